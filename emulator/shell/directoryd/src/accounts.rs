@@ -1,4 +1,5 @@
-//! Connects the account store to its journal file and to the services that query it.
+//! Connects the account store of the emulated Active Directory ("the directory") to its journal
+//! file and to the services that query it.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
@@ -67,7 +68,7 @@ impl Accounts {
             ensure_user(&mut store, user).map_err(StartError::Name)?;
         }
         let journal = Journal::create(&path, &store.snapshot()).map_err(failed)?;
-        // The snapshot already contains these records.
+        // Discard the pending records: the snapshot that the new journal begins with contains them.
         drop(store.take_journal());
         let store = Mutex::new(store);
         Ok(Self {

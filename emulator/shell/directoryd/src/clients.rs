@@ -22,7 +22,8 @@ const GUEST: &str = "guest";
 #[derive(Debug)]
 pub(crate) struct Clients {
     pub(crate) accounts: Arc<Accounts>,
-    /// Whether anonymous access is allowed, because the directory was started without users.
+    /// Whether anonymous access is allowed, because the emulated Active Directory was started
+    /// without users.
     pub(crate) admits_anybody: bool,
 }
 

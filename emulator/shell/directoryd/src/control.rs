@@ -1,5 +1,5 @@
-//! Handles faults and virtual server commands from the directory's control socket. The keywords are
-//! those of lab files.
+//! Handles faults and virtual server commands from the control socket of the emulated Active
+//! Directory. The keywords are those of lab files.
 
 use std::sync::Weak;
 use std::thread;

@@ -1,4 +1,4 @@
-//! The events that the directory reports to its caller.
+//! The events that the emulated Active Directory reports to its caller.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! In-process access to a running directory: the same handlers and journals, without the sockets.
+//! In-process access to a running emulated Active Directory: the same handlers and journals,
+//! without the sockets.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;

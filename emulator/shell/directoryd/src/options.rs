@@ -1,4 +1,4 @@
-//! The start-up options of a directory.
+//! The start-up options of the emulated Active Directory ("the directory").
 
 use std::net::IpAddr;
 use std::path::PathBuf;

@@ -1,4 +1,5 @@
-//! Starts and stops a directory: binds its sockets, and spawns one task for each.
+//! Starts and stops the emulated Active Directory ("the directory"): binds its sockets, and spawns
+//! one task for each.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -96,7 +97,8 @@ impl Server {
             runtime: Some(runtime),
             addresses,
             _control: control,
-            // The only strong reference: the control socket's weak one ends with the server.
+            // This is the only strong reference to the services, so they end with the server; the
+            // control socket holds a weak one.
             inside: Inside::new(services, options.listen, options.ports().netbios),
         })
     }

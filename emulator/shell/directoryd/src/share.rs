@@ -1,5 +1,5 @@
-//! Handles control commands for virtual servers and their shares. This is the part of the server
-//! service that cluster resources use to create and check shares.
+//! Handles control commands for virtual servers and their shares. This is the part of the Windows
+//! server service (LanManServer) that cluster resources use to create and check shares.
 //!
 //! Shares move bulk data, so they have threads of their own.
 
@@ -23,7 +23,7 @@ use control::Fields;
 /// The number of threads that serve shares.
 const WORKERS: usize = 2;
 
-/// The virtual servers, which listen on the directory's SMB port.
+/// The virtual servers, which listen on the SMB port of the emulated Active Directory.
 pub(crate) struct VirtualServers {
     shares: Shares,
     clients: Arc<Clients>,

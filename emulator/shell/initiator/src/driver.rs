@@ -1,4 +1,5 @@
-//! The task behind a path: connects, sends requests, enforces deadlines, and reconnects.
+//! The task behind an iSCSI path (one session with a target): connects, sends requests, enforces
+//! deadlines, and reconnects.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
@@ -253,9 +254,9 @@ impl Driver {
         }
     }
 
-    /// Handles a task management response. A reset gets an outcome, and an aborted command is
-    /// dropped. A command whose abort was refused stays outstanding until its response or a
-    /// reconnect.
+    /// Handles a task management response. The caller of a reset gets its outcome, and an aborted
+    /// command is forgotten. A command whose abort was refused stays outstanding until its response
+    /// or a reconnect.
     fn managed(&mut self, link: &mut Link, tag: Tag, response: u8) {
         let sent = self.flights.get(&tag).map(|flight| flight.sent);
         if let (Some(Sent::Abort(aborted)), COMPLETE | NO_SUCH_TASK) = (sent, response) {

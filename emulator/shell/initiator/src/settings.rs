@@ -1,4 +1,4 @@
-//! The settings and timeouts of a path.
+//! The settings and timeouts of an iSCSI path: one session from an initiator port to a target port.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,8 +16,8 @@ pub struct Settings {
     pub timeouts: Timeouts,
 }
 
-/// The timeouts of a path. The defaults are unsourced, and well below the cluster's own limits for
-/// an unresponsive disk.
+/// The timeouts of a path. The defaults have no documented source, and are well below the cluster's
+/// own limits for an unresponsive disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
     /// The timeout for connecting and logging in.

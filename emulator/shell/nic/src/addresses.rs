@@ -33,8 +33,9 @@ const PROBES: u32 = 3;
 /// Announcements of a new address, and the time between them (ANNOUNCE_NUM, ANNOUNCE_INTERVAL).
 const ANNOUNCEMENTS: u32 = 2;
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(2);
-/// The delay from the last conflict until an address is announced again. By then a resumed former
-/// owner has dropped the address, so the neighbours' ARP caches end up correct.
+/// The delay from the last ARP conflict until an address is announced again. By then a former owner
+/// that resumed from a freeze has dropped the address, so the neighbours' ARP caches end up
+/// correct.
 const DEFEND_AFTER: Duration = Duration::from_millis(500);
 /// The timeout for the kernel's IPv6 duplicate address detection: one probe and a wait of one
 /// second (RFC 4862 section 5.1), plus a margin.

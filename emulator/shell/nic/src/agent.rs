@@ -1,4 +1,5 @@
-//! The NIC agent: a task for each device and socket, and their shared state.
+//! The NIC agent, the process that connects a machine's virtual NICs to the fabric (the lab's
+//! software switch): a task for each device and socket, and their shared state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -32,7 +33,7 @@ use crate::{
 const QUEUE_MAX: usize = 1_024;
 /// The size of the read buffer for the fabric's socket.
 const READ_BYTES: usize = 256 << 10;
-/// The MTU of the storage network: a disk request is one frame.
+/// The MTU of the storage network, large enough for a disk request to fit into one frame.
 const STORAGE_MTU: u16 = 65_000;
 
 /// An open TAP adapter.
@@ -86,7 +87,7 @@ async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce())
     let machine = Arc::new(Machine::open(options, portals, fabric).await?);
     let station = machine.options.station;
     stream::write(&mut writer, &ToFabric::Machine { station }).await?;
-    // If this fails, the reader ends as well.
+    // A write error needs no handling: reading from the fabric then fails too, and ends the agent.
     tokio::spawn(stream::write_each(writer, outgoing, |it| {
         frames::encode(&it)
     }));

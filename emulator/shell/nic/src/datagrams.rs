@@ -118,7 +118,7 @@ impl Datagrams {
         let port = self.ports.get(&network)?;
         let mut buffer = vec![0; DATAGRAM_MAX];
         loop {
-            // An error belongs to an earlier send, whose destination port was closed.
+            // Ignore errors: they report that an earlier send reached a closed port.
             let Ok((len, from)) = port.socket.recv_from(&mut buffer).await else {
                 continue;
             };

@@ -51,7 +51,8 @@ impl Heartbeats {
         let before = before.filter(|it| it.0 != heartbeat);
         route.interval = before.map(|it| it.1.elapsed()).or(route.interval);
         route.sequence = route.sequence.wrapping_add(1);
-        // Wireshark pairs by the number alone, so the two directions must not share any.
+        // Wireshark pairs requests and replies by sequence number alone, so the peer's node number
+        // keeps the numbers of the two directions apart.
         Some(route.sequence.wrapping_add(u32::from(id.1.number()) << 24))
     }
 

@@ -1,4 +1,5 @@
-//! TCP port 3343, over which host managers connect and authenticate (reference section 6.1).
+//! TCP port 3343, over which the nodes' host managers (the cluster service components that set up
+//! connections between nodes) connect and authenticate (reference section 6.1).
 //!
 //! Each message has a connection of its own. The node repeats what is lost, as with datagrams.
 
@@ -56,7 +57,7 @@ async fn accept(machine: &Arc<Machine>, network: NetworkId, address: Ipv4Addr) -
         );
         readers.spawn(timeout(MESSAGE_TIMEOUT, async move {
             let mut bytes = Vec::new();
-            // A port check connects without sending anything.
+            // Ignore empty connections, such as those that only check whether the port is open.
             if stream.read_to_end(&mut bytes).await.is_ok_and(|it| it > 0) {
                 machine.send_to_node(FromFabric::Datagram { network, bytes });
             }

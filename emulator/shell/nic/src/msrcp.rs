@@ -14,7 +14,7 @@ use bottom::netft::tunnel;
 const HEARTBEAT_BYTES: u16 = 92;
 /// The id, the version and a reserved byte.
 const START: [u8; 6] = *b"LAHB\x01\x00";
-/// The size of the header, and also of the extension with the addresses.
+/// The size of the header, and also of the extension with the two IPv4 addresses.
 const PART_BYTES: u16 = 16;
 /// The offset of the second extension's content: a length, and the node's own frame.
 const FRAME_AT: usize = 40;

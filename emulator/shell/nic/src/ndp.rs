@@ -14,7 +14,8 @@ use crate::arp::Mac;
 /// The all-nodes multicast address, and its MAC address (RFC 2464 section 7).
 const EVERYBODY: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const EVERYBODY_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
-/// Receivers ignore any lower hop limit, which shows forwarding (RFC 4861 section 7.1.2).
+/// Receivers ignore a packet with a lower hop limit, since a router must have forwarded it (RFC
+/// 4861 section 7.1.2).
 const HOP_LIMIT: u8 = 255;
 /// The Neighbor Advertisement type, and its flag that overrides cached entries (section 4.4).
 const ADVERTISEMENT: u8 = 136;

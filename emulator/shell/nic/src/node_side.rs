@@ -1,4 +1,5 @@
-//! Serves the cluster service's connection to the agent, which uses the fabric's protocol.
+//! Serves the cluster service's connection to the machine's NIC agent. The connection uses the same
+//! protocol as one to the fabric, the lab's software switch.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,8 @@
-//! The iSCSI portals of an array, which relay connections from its adapters to its target.
+//! The iSCSI portals of an array, which relay connections from its virtual NICs to its target.
 //!
-//! The target listens at the same address as without virtual NICs, so its loopback portal keeps
-//! working and it can be an external target. The relay runs in the agent, which wakes for each
-//! frame anyway.
+//! The target listens at the same address as in a lab without virtual NICs, so it stays reachable
+//! on loopback and may even be outside the lab. The relay runs in the array's NIC agent, which
+//! wakes for each frame anyway.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -71,7 +71,8 @@ impl Portals {
             let (portals, disconnects) = (self.clone(), self.disconnects.subscribe());
             tokio::spawn(async move {
                 tokio::select! {
-                    // Either end sees the connection close, and the initiator tries again.
+                    // A relay error needs no report: both ends see the connection close, and the
+                    // initiator tries again.
                     _ended = portals.relay(&mut stream) => {}
                     () = disconnected(disconnects, peer.ip()) => {
                         let _reset = SockRef::from(&stream).set_linger(Some(Duration::ZERO));

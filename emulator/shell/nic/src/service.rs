@@ -1,4 +1,5 @@
-//! Watches the cluster service's process for hangs, as the network driver does.
+//! Watches the cluster service's process for hangs, as the cluster's network driver (NetFT) does on
+//! Windows.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Frames on the standard streams of a monitor; `windows/channel.h` has the same numbers.
+//! Frames on the standard streams of a resource monitor, the process that runs a resource DLL under
+//! Wine. `windows/channel.h` defines the same numbers for the C side.
 //!
 //! A frame is eight little-endian 32-bit words (kind, id, three numbers, three sizes), then a key
 //! and a name in UTF-16, then data. Both ends come from one build, so there is no version.
@@ -32,7 +33,7 @@ pub mod state {
 /// A call to a monitor. All but `Reply` are answered by [`Message::Returned`].
 #[derive(Clone, Copy, Debug)]
 pub enum Call<'a> {
-    /// Run the batch file, load the DLL, and offer it exactly this version.
+    /// Run the batch file if there is one, load the DLL, and offer it exactly this API version.
     Startup { type_name: &'a str, version: u32 },
     /// Open, with the resource's name.
     Open(&'a str),
@@ -75,8 +76,9 @@ pub struct Returned {
     pub error: u32,
     /// The duration of the call, measured in the monitor.
     pub took: Duration,
-    /// Startup: 1 if the DLL was loaded. Open: 1 if the other resource has the same identifier.
-    /// Online: 1 if it returned an event handle. A control code: the size of its output.
+    /// A value that depends on the call. Startup: 1 if the DLL was loaded. Open: 1 if the monitor's
+    /// other resource has the same identifier. Online: 1 if it returned an event handle. A control
+    /// code: the size of its output.
     pub detail: u32,
     /// The output of a control code.
     pub output: Vec<u8>,

@@ -1,5 +1,5 @@
-//! Builds the monitor and the template Wine prefix, from which those of nodes are copied, on first
-//! use. Both are kept in the user's cache.
+//! Builds the resource monitor (the program that loads resource DLLs) and the template from which
+//! the nodes' Wine prefixes are copied. Both are built on first use and kept in the user's cache.
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -115,7 +115,8 @@ impl Prefix {
     pub(crate) fn initialise(&self) -> io::Result<()> {
         let filled = run(&mut self.command(&["wine", "wineboot", "--init"]));
         self.stop();
-        // Debian's Wine notes its socket directory there, which copies must not share.
+        // Debian's Wine records its socket directory in this file; copies of the prefix must not
+        // share that directory.
         let _absent = fs::remove_file(self.0.join("wineserver"));
         // Disable updates, which would write through a copy's links into the template.
         filled.and(fs::write(self.0.join(".update-timestamp"), "disable\n"))

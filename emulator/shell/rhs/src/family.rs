@@ -205,7 +205,7 @@ pub fn is_running(pid: Pid) -> bool {
 /// Sends a signal to each process, in order.
 pub fn signal<'a>(processes: impl IntoIterator<Item = &'a Pid>, signal: Signal) {
     for pid in processes {
-        // One that has ended meanwhile needs no signal.
+        // A process that has ended meanwhile needs no signal.
         let _gone = kill_process(*pid, signal);
     }
 }
@@ -213,7 +213,8 @@ pub fn signal<'a>(processes: impl IntoIterator<Item = &'a Pid>, signal: Signal) 
 /// Kills every member of a family, including those started meanwhile, and reaps those that are
 /// direct or adopted children of this process.
 pub fn kill(variable: &str, value: &str) {
-    // Supervisors go last: without them, children that are started meanwhile would not be found.
+    // Kill supervisors last: once they are gone, children that were started meanwhile could not be
+    // found.
     kill_all(
         |all| match all.programs(variable, value) {
             programs if programs.is_empty() => all.members(variable, value),

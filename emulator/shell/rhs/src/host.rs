@@ -54,7 +54,8 @@ pub(crate) struct Shared {
     scripts: Mutex<EntryScripts>,
     instances: Mutex<BTreeMap<ResourceId, Opened>>,
     watched: Mutex<Watched>,
-    /// The monitor of its resource DLL, which never shares a host.
+    /// The monitor process of the host's resource DLL. There is at most one, because a DLL resource
+    /// never shares a host.
     pub(crate) monitor: Mutex<Weak<Monitor>>,
 }
 
@@ -203,7 +204,7 @@ fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
     Ok(())
 }
 
-/// Reports checkpoints that change while their resources are online.
+/// Starts a thread that reports changes to the checkpointed registry keys of online resources.
 fn watch_registry(shared: &Arc<Shared>) {
     let Some(registry) = shared.registry() else {
         return;

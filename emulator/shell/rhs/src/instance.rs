@@ -29,7 +29,7 @@ use crate::server::Published;
 /// The time after which an entry point returns ERROR_IO_PENDING and reports later, as Windows
 /// Server advises for anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
-/// The time that a program gets to exit after it was asked to; unsourced.
+/// The time that a program gets to exit after it was asked to; no source gives this value.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A message to the thread of a resource.
@@ -74,7 +74,7 @@ pub(crate) struct Instance {
     offered: Published,
     spec: ResourceSpec,
     program: Option<Program>,
-    /// The Online call of its script, which may have left daemons.
+    /// The process of the script's Online call, kept because it may have left daemons running.
     started_by_script: Option<Program>,
     plug_in: Option<PlugIn>,
     online: bool,
@@ -194,7 +194,8 @@ impl Instance {
             EntryPoint::Offline => return self.offline(call),
             EntryPoint::Terminate | EntryPoint::Close => {
                 let result = self.run_script(entry.name().label());
-                // A guest may be left over from an earlier host.
+                // A virtual machine may still run from an earlier resource host, so treat it as
+                // online and terminate it.
                 self.online |= self.is_machine();
                 self.terminate();
                 self.shared.save(self.resource);
@@ -367,7 +368,8 @@ impl Instance {
             return self.shared.returned(call, self.resource, failed);
         }
         if self.is_machine() {
-            // If this control fails the guest is turned off, and the resource still goes offline.
+            // If this control code fails, the virtual machine is turned off, and the resource still
+            // goes offline.
             let _unheard = self
                 .hold
                 .control(PREPARE_OFFLINE, Vec::new(), &self.spec.parameters);
@@ -445,7 +447,8 @@ impl Instance {
         alive
     }
 
-    /// Checks the resource at its adapter, the lab, its script, its check command and its share.
+    /// Checks the resource's health with each of: the machine's adapter, the lab's model, the
+    /// resource's script, its check command and its share.
     fn look(&mut self, thorough: bool) -> Result<(), u32> {
         self.adapters.works()?;
         self.hold.works()?;
@@ -473,7 +476,7 @@ impl Instance {
 impl Drop for Instance {
     fn drop(&mut self) {
         self.end_plug_in();
-        // A guest outlives its host.
+        // A virtual machine outlives its resource host, so do not terminate it.
         self.online &= !self.is_machine();
         self.terminate();
     }

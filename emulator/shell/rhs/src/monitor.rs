@@ -1,5 +1,5 @@
-//! A resource DLL as a plug-in: starts its monitor in the node's Wine, and translates between the
-//! monitor's frames and the messages of plug-ins.
+//! A resource DLL as a plug-in: starts its monitor (the process that loads the DLL) in the node's
+//! Wine, and translates between the monitor's frames and the messages of plug-ins.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
@@ -56,7 +56,8 @@ pub(crate) fn prepare(dll: Dll<'_>, caches: Option<&Path>, launch: &mut Launch) 
     launch.environment.extend(prefix.environment());
     launch.argv = tools.monitor(&files?);
     prefix.start(&tools, None, |argv| {
-        // Without this host as its owner or its mark, Wine outlives it and ends with the node.
+        // Give Wine neither this host as its owner nor this host's process marker, so that it
+        // outlives the host and ends with the node.
         let mut wine = Launch {
             argv: argv.to_vec(),
             owner: machine.owner,
@@ -77,11 +78,12 @@ impl Monitor {
 
     /// Sends a frame; the answer to id 0 is dropped.
     pub(crate) fn send(&self, id: u32, call: Call<'_>) {
-        // The end of a monitor is reported when its process ends.
+        // Ignore a failed write: the monitor has ended, and its exit is reported separately.
         let _ended = self.to.lock().write_all(&call.encode(id));
     }
 
-    /// Calls an entry point. The first is Open, which returns the error of Startup if that fails.
+    /// Calls an entry point. The first call is always Open; if the DLL's Startup fails, Open
+    /// returns that error.
     pub(crate) fn call(&self, number: u64, entry: &EntryPoint) {
         let control = |of_type, code, input| Call::Control {
             of_type,

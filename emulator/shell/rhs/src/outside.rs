@@ -96,7 +96,8 @@ pub enum FromLab {
     Recover(ResourceId),
     /// Removes the resource's share without notifying the resource.
     RemoveShare(ResourceId),
-    /// The result of a network name's directory registration, for the host that runs the name.
+    /// The result of a network name's registration in Active Directory, for the host that runs the
+    /// name.
     Name {
         /// The Network Name resource.
         resource: ResourceId,

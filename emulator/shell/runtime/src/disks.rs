@@ -21,9 +21,10 @@ use crate::control::DiskCondition;
 use crate::driver::Input;
 use crate::options::{DiskPath, initiator_port};
 
-/// The delay before an initiator reports that it has no path; unsourced, as in the simulator.
+/// The delay before an initiator reports that it has no path; the simulator's value, for which
+/// there is no source.
 const NO_PATH_AFTER: Duration = Duration::from_secs(1);
-/// How long an initiator waits for an outcome; unsourced, as in the simulator.
+/// How long an initiator waits for an outcome; the simulator's value, for which there is no source.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
 
 /// All clustered disks that the node knows.
@@ -214,7 +215,7 @@ impl Known {
 }
 
 /// Registers a key that survives a power loss of the array, or a plain one where the target refuses
-/// APTPL, which SPC-4 makes optional. tgt does.
+/// APTPL, which SPC-4 makes optional. The Linux target tgt refuses it.
 async fn register(path: &Path, lun: Lun, out: Out, deadline: Duration) -> Outcome {
     let send = |out| path.execute_within(lun, Command::PersistentReserveOut(out), deadline);
     match send(out.clone()).await {

@@ -1,5 +1,5 @@
-//! The node's event loop: one task owns the node, feeds it events and passes its effects to the
-//! ports.
+//! The node's event loop: one task owns the node's state machine, feeds it events and passes its
+//! effects to the ports, the modules that do the I/O.
 //!
 //! After every call into the node, the loop drains all effects, then sleeps until the node's
 //! deadline or the next event.
@@ -52,7 +52,7 @@ pub(crate) enum Input {
     Volume(NodeId, Message),
     /// A request from the control socket, with the channel for its response.
     Asked(Request, oneshot::Sender<Answer>),
-    /// The fabric has ended, and with it all networks.
+    /// The fabric (the lab's software switch) has ended, and with it all networks.
     FabricGone,
 }
 
@@ -424,7 +424,7 @@ impl Driver {
 
     /// Shuts down the ports and kills all processes that the node has started.
     async fn end(mut self) {
-        // Programs that wait for I/O cannot be killed.
+        // Fail the mounted disks' I/O first: programs that wait for it cannot be killed.
         self.mounts.abort_all();
         self.fabric.finish().await;
         drop(self.hosts);

@@ -17,7 +17,7 @@ pub struct Options {
     pub config: NodeConfig,
     /// Folder of the cluster database.
     pub folder: PathBuf,
-    /// The fabric's socket.
+    /// The socket of the fabric, the lab's software switch.
     pub fabric: PathBuf,
     /// The path of the control socket, for administrators and faults.
     pub control: PathBuf,

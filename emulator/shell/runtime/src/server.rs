@@ -59,7 +59,8 @@ impl ServerService {
         if let Some(namespace) = options.namespace.clone() {
             check(namespace.clone())?;
             builder.on_thread_start(move || {
-                // `check` has just succeeded. If this fails anyway, binding addresses fails later.
+                // `check` has just entered this namespace successfully. If entering fails anyway,
+                // the error shows later, when addresses are bound.
                 let _checked = rhs::enter(&namespace);
             });
         }

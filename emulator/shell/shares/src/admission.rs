@@ -36,7 +36,8 @@ pub struct Everybody {
 }
 
 impl Everybody {
-    /// Sets the password of a virtual server's computer object. A new one takes milliseconds.
+    /// Sets the password of a virtual server's computer object. Deriving the keys of a new password
+    /// takes milliseconds.
     pub fn set_password(&self, server: &str, domain: &str, password: &str) {
         let name = server.to_lowercase();
         let is_known = |it: &Keys| {

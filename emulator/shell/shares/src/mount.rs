@@ -76,8 +76,8 @@ impl Mount {
     }
 
     /// Drops this handle and waits until the volume is unmounted, which needs all handles dropped.
-    /// The wait for an unresponsive disk ends after ten seconds; its next owner does not wait
-    /// either.
+    /// The wait for an unresponsive disk ends after ten seconds; the disk's next owner does not
+    /// wait for this unmount either.
     pub async fn close(self) {
         let Self {
             volume,

@@ -385,7 +385,7 @@ impl Drop for Shares {
     }
 }
 
-/// Grants access to the proxy's user, as which all clients arrive. Disables leases and durable
+/// Grants access to the user that the proxy logs on as for all clients. Disables leases and durable
 /// handles: after a failover, clients must not keep files open or cache data that may change.
 fn admit(share: Share, is_read_only: bool) -> Share {
     let share = share.leases(false).durable_handles(false);
@@ -398,7 +398,7 @@ fn admit(share: Share, is_read_only: bool) -> Share {
 
 async fn unmounted(share: Online) {
     if let Some(mut unmounted) = share.unmounted {
-        // Stop waiting for an unresponsive disk; its next owner does not wait either.
+        // Give up on an unresponsive disk; its next owner does not wait for this unmount either.
         let _given_up = timeout(UNMOUNT_MAX, unmounted.wait_for(|it| *it)).await;
     }
 }

@@ -224,7 +224,8 @@ pub(crate) fn read(files: &Files, path: &SmbPath, offset: u64, len: u32) -> SmbR
     let mut file = folder.open_file(name).map_err(failure)?;
     let size = file.seek(SeekFrom::End(0)).map_err(failure)?;
     if offset >= size {
-        // The library takes the end of a file's clusters for the end of the file.
+        // The FAT library treats the end of a file's cluster chain as the end of the file, so
+        // detect a chain that is too short here.
         if find(&folder, name)?.is_some_and(|entry| entry.len() > size) {
             let why = "the file is corrupt: it has fewer clusters than its size needs";
             return Err(SmbError::Io(io::Error::new(ErrorKind::InvalidData, why)));

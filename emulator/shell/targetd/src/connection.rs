@@ -156,8 +156,8 @@ impl ServedConnection<'_> {
         }
     }
 
-    /// Closes the other connections before it responds: an initiator logs in again as soon as it
-    /// has the response, and that new connection must stay.
+    /// Finishes a TARGET COLD RESET. It closes the other connections before responding, because an
+    /// initiator logs in again as soon as it has the response, and that new connection must stay.
     fn finish_cold_reset(&mut self) -> Result<(), Ended> {
         self.shared.registry.close_others(self.id);
         self.flush()?;

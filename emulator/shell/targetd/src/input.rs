@@ -72,8 +72,8 @@ impl Input {
             };
             let count = stream.read(&mut room[..most])?;
             self.end += count;
-            // A full small read without a large payload suggests many short PDUs: read more at
-            // once.
+            // A small read that fills up outside a large payload suggests many short PDUs, so
+            // return to full-size reads.
             self.sips &= count < SIP_BYTES;
             return Ok((count, 0));
         };

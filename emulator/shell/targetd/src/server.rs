@@ -337,8 +337,8 @@ fn sanitize(shared: &Shared) {
     }
 }
 
-/// Spawns a connection's thread, or closes the connection so that the initiator retries. This is
-/// decided before the next accept, or a burst of connections would use up the reserved descriptors.
+/// Spawns a connection's thread, or closes the connection so that the initiator retries. It decides
+/// before the next accept, or a burst of connections would use up the reserved descriptors.
 fn admit(
     shared: &Arc<Shared>,
     port: PortId,

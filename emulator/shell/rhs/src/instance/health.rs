@@ -82,8 +82,8 @@ impl Instance {
         Err(code::RESOURCE_FAILED)
     }
 
-    /// Returns the check command. IsAlive falls back to that of LooksAlive, because a failed
-    /// LooksAlive only leads to IsAlive, which therefore must not check less.
+    /// Returns the check command. Without a command of its own, IsAlive uses that of LooksAlive: a
+    /// failed LooksAlive only triggers IsAlive, so IsAlive must detect the same failure.
     fn check_command(&self, thorough: bool) -> &str {
         match self.value(Hosted::IS_ALIVE) {
             command if thorough && !command.is_empty() => command,

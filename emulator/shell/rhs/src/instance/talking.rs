@@ -144,7 +144,7 @@ impl Instance {
     fn settled(&mut self, entry: &EntryPoint, result: EntryResult) -> EntryResult {
         let done = matches!(result, EntryResult::Success | EntryResult::Watched);
         match entry {
-            // The next Open starts another program.
+            // End the plug-in after a failed Open; the next Open starts a new process.
             EntryPoint::Open(_) if matches!(result, EntryResult::Failure { .. }) => {
                 if let Some(mut plug_in) = self.plug_in.take() {
                     plug_in.program.kill();
@@ -195,8 +195,9 @@ impl Instance {
         started.map(|it| it.running_after(wait)).unwrap_or_default()
     }
 
-    /// Injects a failure. A program is killed, except on nodes where it only stands by. A DLL stays
-    /// loaded and fails its checks, so that its Terminate stops the processes that it has started.
+    /// Injects a failure. A plug-in program is killed, except on nodes where its resource is open
+    /// but not online. A DLL stays loaded and fails its checks, so that its Terminate stops the
+    /// processes that it has started.
     pub(super) fn break_plug_in(&mut self) {
         match self.plug_in.as_ref().filter(|it| !it.is_standing_by) {
             Some(_) if self.spec.parameters.dll().is_some() => self.heard(Ok(FromPlugIn::Failed)),

@@ -26,7 +26,7 @@ pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
     }
     let program = find_program(launch)?;
     env::set_current_dir(&launch.directory).map_err(no_directory(launch))?;
-    // A change of user clears this signal, so it comes last.
+    // Set the parent-death signal last, because a change of user clears it.
     set_parent_process_death_signal(Some(Signal::KILL))?;
     if getppid() != Some(parent) {
         return Err(io::Error::other("the supervisor has ended"));
@@ -93,7 +93,7 @@ fn enter_machine(launch: &Launch) -> io::Result<()> {
 }
 
 fn enter_holder(holder: u32) -> io::Result<()> {
-    // The user namespace gives the right to enter the others.
+    // Enter the user namespace first: it gives the right to enter the other namespaces.
     for kind in ["user", "uts", "mnt"] {
         let Ok(own) = fs::metadata(Path::new("/proc/self/ns").join(kind)) else {
             continue;

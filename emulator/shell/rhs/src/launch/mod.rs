@@ -39,8 +39,8 @@ const NOT_STARTED: u8 = 127;
 /// A command and where it runs. A lab stores one without a command for each of its machines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Launch {
-    /// The program and its arguments. A relative path to the program starts at `directory`, or else
-    /// at the lab file.
+    /// The program and its arguments. A relative program path is resolved against `directory`, or
+    /// else against the lab file's directory.
     #[serde(rename = "words")]
     pub argv: Vec<String>,
     /// The working directory, as the machine sees it.
@@ -90,7 +90,8 @@ impl Launch {
     #[must_use]
     pub fn command(&self, ours: &Path) -> Command {
         let mut command = Command::new(ours);
-        // Only a path that is not UTF-8 fails, and the supervisor reports an empty request.
+        // Serialising fails only for a path that is not UTF-8; the supervisor then reports the
+        // empty request as an error.
         let request = serde_json::to_string(self).unwrap_or_default();
         command.arg("supervise").env(LAUNCH, request);
         command.env(family::PROGRAM, family::command_mark());

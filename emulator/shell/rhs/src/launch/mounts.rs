@@ -141,7 +141,8 @@ struct Builder<'a> {
 impl Builder<'_> {
     fn build(&mut self, view: &View) -> io::Result<()> {
         let root = Path::new("/");
-        // First, because files that were opened below the old root cannot be bound afterwards.
+        // Shadow the root first, because files that were opened below the old root cannot be bound
+        // afterwards.
         let is_new = |it: &Bind| !it.target.exists() && nearest_directory(&it.target) == root;
         if view.binds.iter().any(is_new) || view.overlays.is_some() {
             self.shadow(root, |_| false)?;
@@ -210,7 +211,7 @@ impl Builder<'_> {
             let entry = entry?;
             let (old, new) = (entry.path(), staging.join(entry.file_name()));
             match copy_entry(&old, &new, is_emptied(&old)) {
-                // It was removed meanwhile, or this user could not use it anyway.
+                // The entry was removed meanwhile, or this user could not use it anyway.
                 Err(_) if fs::metadata(&old).is_err() => {}
                 copied => copied?,
             }
@@ -236,8 +237,8 @@ fn copy_entry(old: &Path, new: &Path, is_emptied: bool) -> io::Result<()> {
 fn is_for_services(path: &Path) -> bool {
     let id = |path| fs::symlink_metadata(path).ok().map(|it| it.uid());
     let is_of_system = id(path) == id(Path::new("/run")) || path.ends_with("user");
-    // In a user namespace all other owners look the same, but their directories are often shared
-    // with a group.
+    // In a user namespace all other owners map to one id, so ownership does not identify a
+    // service's directory. Such a directory is often group-writable, so accept that too.
     let is_shared = |it: fs::Metadata| it.is_dir() && (!is_of_system || it.mode() & 0o022 != 0);
     fs::symlink_metadata(path).is_ok_and(is_shared)
 }

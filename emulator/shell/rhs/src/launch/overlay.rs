@@ -42,7 +42,8 @@ impl Overlays {
             done.map_err(context(format!("cannot overlay {}", directory.display())))?;
         }
         for (path, source) in kept {
-            // It may have been unmounted or removed meanwhile.
+            // Ignore an error, except for the lab's folder: the mount may have been unmounted or
+            // removed meanwhile.
             if let Err(error) = mount_bind_recursive(source.path(), &path)
                 && self.kept.starts_with(&path)
             {

@@ -23,7 +23,8 @@ use crate::descriptors;
 
 /// How long a container may take to accept a command.
 const ACCEPT_MAX: Duration = Duration::from_secs(10);
-/// The longest request in bytes; the kernel allows no longer environment variable.
+/// The longest request in bytes. It is passed on in an environment variable, and the kernel allows
+/// none that is longer.
 const REQUEST_MAX: u64 = 128 << 10;
 
 /// Runs a command in the container that listens at `socket`, and returns its exit code.

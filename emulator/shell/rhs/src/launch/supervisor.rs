@@ -42,14 +42,17 @@ const HANDLED: [Blocked; 7] = [
     Blocked::SIGCHLD,
 ];
 
-/// Runs a command; returns its exit code in the proxy.
+/// Forks the supervisor, which forks the command. The calling process becomes the proxy, and
+/// returns the command's exit code. It must have only one thread.
 pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     let handled = SigSet::from_iter(HANDLED);
     handled.thread_block()?;
     // A signalfd reports the signals of whichever process reads it.
     let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK)?;
     let (near, far) = UnixStream::pair()?;
-    // Pause and kill spare both processes by name, so each sets its name only after forking.
+    // When the lab pauses or kills a machine's programs, it skips processes named as a proxy or a
+    // supervisor. A child inherits the name, so each sets it only after forking; otherwise the
+    // command would be skipped too.
     if let Some(supervisor) = fork()? {
         thread::set_name(family::PROXY)?;
         drop(far);
@@ -78,7 +81,8 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
 /// Forks. Returns the child's PID in the parent, and `None` in the child.
 #[expect(unsafe_code, reason = "a subreaper has to be a process of its own")]
 fn fork() -> io::Result<Option<Pid>> {
-    // SAFETY: `supervise` is called in a process with one thread, and starts no other.
+    // SAFETY: the only caller is `run`, which requires a single-threaded process and starts no
+    // thread, so the child cannot inherit a lock that another thread holds.
     Ok(match unsafe { nix::unistd::fork() }? {
         ForkResult::Parent { child } => Pid::from_raw(child.as_raw()),
         ForkResult::Child => None,
@@ -91,7 +95,7 @@ fn proxy(supervisor: Pid, mut line: &UnixStream, signals: &SignalFd) -> io::Resu
         pass_on(signals, Some(supervisor));
     }
     let mut report = [KILLED, 0];
-    // Without a report the supervisor was killed, and the command with it.
+    // If no report arrives, the supervisor was killed and the command with it; keep `KILLED`.
     let _killed = line.read_exact(&mut report);
     let [code, supervisor_stays] = report;
     if supervisor_stays == 0 {
@@ -166,7 +170,8 @@ fn wait_for(watched: &[std::os::fd::BorrowedFd<'_>], timeout: Option<&Timespec>)
     polled.iter().map(|it| !it.revents().is_empty()).collect()
 }
 
-/// Passes on the signals that processes have sent. Those of a terminal reach the command directly.
+/// Forwards to `to` the pending signals that other processes have sent. Signals from a terminal are
+/// not forwarded, because they reach the command directly.
 fn pass_on(signals: &SignalFd, to: Option<Pid>) {
     while let Ok(Some(info)) = signals.read_signal() {
         let number = i32::try_from(info.ssi_signo).ok();

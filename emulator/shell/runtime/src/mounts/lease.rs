@@ -70,7 +70,7 @@ impl Lease {
     }
 
     async fn wait_for(&self, condition: impl FnMut(&Option<Instant>) -> bool) {
-        // It fails only without a sender, and `self` is one.
+        // The wait fails only if the channel has no sender, and `self` is a sender.
         let _met = self.0.subscribe().wait_for(condition).await.is_ok();
     }
 }

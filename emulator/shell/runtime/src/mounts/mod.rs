@@ -71,7 +71,8 @@ struct Mount {
     lease: Lease,
     /// The worker's queue. The node has at most a check and an unmount outstanding.
     requests: Sender<Job>,
-    /// The members with a call in `requests`. Their retries are dropped, which bounds the queue.
+    /// The members that have a call queued in `requests`. Their retries are dropped, which bounds
+    /// the queue.
     callers: Arc<Mutex<NodeSet>>,
     service: Option<Arc<UnixStream>>,
 }

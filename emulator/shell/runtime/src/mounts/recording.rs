@@ -1,4 +1,5 @@
-//! The log of a mounted disk's writes and flushes, from which the lab builds crash states.
+//! The log of a mounted disk's writes and flushes, from which the lab builds crash states: the
+//! contents that a power loss could leave on the disk.
 //!
 //! An entry is three little-endian `u64` (time, byte offset on the disk, length) and then the data;
 //! a flush has the length 0. An entry is written after the disk completes the operation and before
@@ -16,7 +17,7 @@ use shares::BlockDisk;
 use crate::clock::Clock;
 
 const HEAD_BYTES: usize = 24;
-/// The recording ends at this size. Its start is enough to build states from.
+/// The size at which recording stops. The entries up to there suffice to build crash states.
 const BYTES_MAX: u64 = 1 << 30;
 
 /// An entry of a log.

@@ -31,8 +31,9 @@ pub(super) fn found(answer: Answer) -> Result<FileAttr, Errno> {
     })
 }
 
-/// Returns how long the kernel may keep attributes. It checks those of every directory in a path,
-/// which would be a third of all requests to the coordinator.
+/// Returns how long the kernel may cache a file's attributes. Those of directories are cached,
+/// because the kernel checks every directory in a path, and these checks would be a third of all
+/// requests to the volume's coordinator node.
 pub(super) fn lifetime(attributes: &FileAttr) -> Duration {
     match attributes.kind {
         FileType::Directory => Duration::from_millis(100),

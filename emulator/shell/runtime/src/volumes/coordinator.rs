@@ -12,7 +12,8 @@ use super::protocol::{Answer, Call, CallId, FileRequest, Reply, Request};
 use super::store::Store;
 use super::unsynced::Unsynced;
 
-/// Errors of the disk and not of a request. Members wait for the next coordinator instead.
+/// The errors that mean that the disk has failed, not just one request. They get no reply, so
+/// members wait for the next coordinator.
 const FATAL: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::UCLEAN, Errno::BADMSG];
 
 /// Serves a shared volume for as long as it is mounted, and keeps nothing beyond that.
@@ -95,8 +96,8 @@ impl Coordinator {
         }
     }
 
-    /// Carries out a call once. Without a reply its sender repeats it. Nodes that are not among the
-    /// `members` lose their locks.
+    /// Executes a call at most once, even if it is repeated. On `None` no reply is sent, and the
+    /// sender repeats the call. Nodes that are not among the `members` lose their locks.
     pub fn serve(&mut self, members: NodeSet, call: &Call) -> Option<Reply> {
         let id = call.id;
         let nodes = self.sessions.keys().copied();

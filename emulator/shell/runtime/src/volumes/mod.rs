@@ -48,7 +48,8 @@ use protocol::{Answer, CallId, Request};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 /// The interval at which an unanswered request is resent.
 const REPEAT_AFTER: Duration = Duration::from_millis(100);
-/// How often an idle member checks its session; a new coordinator waits for all of them.
+/// How often an idle member checks its session; a new coordinator waits until all members have
+/// resumed.
 const PING_EVERY: Duration = Duration::from_secs(1);
 /// The capacity of the reply queue. Only the latest request needs a reply.
 const REPLIES_MAX: usize = 8;

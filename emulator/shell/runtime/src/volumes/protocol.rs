@@ -10,7 +10,7 @@ pub(super) const TRANSFER_MAX: u32 = 128 << 10;
 /// The root directory; FUSE uses the same inode number.
 pub(super) const ROOT: FileId = FileId(1);
 
-/// The id of a file, directory or symbolic link. It never changes, even with the coordinator.
+/// The id of a file, directory or symbolic link. It stays the same when the coordinator changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FileId(pub u64);
 
@@ -147,7 +147,7 @@ pub(super) enum Answer {
     NoSession,
     Found(FileId, Attributes),
     Data(Vec<u8>),
-    /// The offset of a write, and the file's write epoch.
+    /// The offset of a write, and the file's write epoch, which a `Replay` of the write must quote.
     Written {
         offset: u64,
         epoch: u64,

@@ -23,9 +23,9 @@ use super::protocol::{
     Answer, Attributes, Change, Entry, FileId, FileRequest, Listed, ROOT, TRANSFER_MAX,
 };
 
-/// The attribute with a file's write epoch and its writer. Only writes of the present epoch may be
-/// unsynced, and only they are replayed: so a replay never overwrites what another node wrote
-/// later.
+/// The extended attribute with a file's write epoch and its writer. A new epoch begins, after a
+/// sync, when another node changes the file. Only writes of the current epoch may be unsynced, and
+/// only they are replayed, so a replay never overwrites what another node wrote later.
 const EPOCH: &str = "user.looksalive.epoch";
 /// The maximum number of directory entries in one reply.
 const LISTED_MAX: usize = 128;
@@ -141,7 +141,8 @@ impl Store {
         file.sync_all()
     }
 
-    /// Writes again, unless the file is gone or its epoch has ended, which made the write durable.
+    /// Repeats a write from epoch `of`, unless the file is gone or that epoch has ended, which made
+    /// the write durable.
     pub(super) fn replay(&self, file: FileId, of: u64, offset: u64, data: &[u8]) -> io::Result<()> {
         match self.content(file) {
             Ok(file) if epoch(&file)?.0 == of => file.write_all_at(data, offset),
@@ -221,7 +222,7 @@ impl Store {
     fn set(&self, file: FileId, change: &Change, writer: Writer) -> io::Result<Answer> {
         let (path, metadata) = self.find(file)?;
         if metadata.is_file() {
-            // A replay of earlier writes would undo a new size or time.
+            // Begin a new epoch, or a replay of earlier writes would undo the new size or time.
             let content = self.content(file)?;
             begin_epoch(&content, writer)?;
             change.size.map_or(Ok(()), |it| content.set_len(it))?;

@@ -76,7 +76,7 @@ pub(super) struct Waiting {
 enum Asked {
     /// The client.
     Client(Waiting),
-    /// An errand of the proxy.
+    /// The proxy itself, which sent the request to implement a blocking lock or a server-side copy.
     Proxy(oneshot::Sender<Vec<u8>>),
 }
 
@@ -243,7 +243,8 @@ impl Link {
         })
     }
 
-    /// Passes a frame on, or begins an errand for it.
+    /// Forwards a frame to the backend, or starts an errand: a task that implements the request
+    /// with several backend requests.
     pub(super) async fn send(&mut self, frame: Vec<u8>, mut waits: Vec<Waiting>) -> io::Result<()> {
         while self.errands.try_join_next().is_some() {}
         if self.cancelled.cancel(&frame) {

@@ -136,7 +136,7 @@ impl Negotiated {
     /// Returns the response's body. `now` is a file time; `salt` is for the preauthentication hash.
     pub(super) fn answer(&self, server: &Identity, now: u64, salt: &[u8; 32]) -> Option<Vec<u8>> {
         let Protection { dialect, cipher } = self.protection;
-        // Each names one choice: SHA-512 with its salt, the cipher, AES-CMAC.
+        // Each negotiate context names one choice: SHA-512 with its salt, the cipher, AES-CMAC.
         let cipher = cipher.map_or(0, Cipher::number).to_le_bytes();
         let choices = [
             (
