@@ -46,7 +46,8 @@ impl Backend {
     }
 }
 
-/// Makes `--backend local` and `docker` need the argument `file`: generated labs are simulated.
+/// Makes `--backend local` and `docker` require the argument `file`, because the labs that are
+/// generated without one run only in the simulator.
 pub(crate) fn needs_file(file: clap::Arg) -> clap::Arg {
     file.required_if_eq_any([("backend", "local"), ("backend", "docker")])
 }

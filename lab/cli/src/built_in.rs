@@ -17,7 +17,8 @@ macro_rules! files {
     };
 }
 
-/// The files by their paths below `topologies`; those in folders are parts of others.
+/// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
+/// are included by other lab files.
 const FILES: [(&str, &str); 38] = files![
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
@@ -59,8 +60,8 @@ const FILES: [(&str, &str); 38] = files![
     "virtual-nics.lab.yaml",
 ];
 
-/// Reads and checks the first of these that exists: the file at a path, the same with the ending of
-/// lab files, the built-in lab of that name, the lesson of that number or name.
+/// Reads and checks the first of these that exists: the file at a path, that path with `.lab.yaml`
+/// appended, the built-in lab of that name, the lesson of that number or name.
 ///
 /// # Errors
 /// There is none of them, or the file cannot be read.

@@ -1,4 +1,5 @@
-//! The ways to name a real cluster on the command line: by its subject file, or by its name.
+//! The ways to name a real cluster on the command line: by its subject file (the file that lists
+//! its nodes and the changes allowed on it), or by its name.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +15,7 @@ use crate::output;
 pub(crate) enum ClusterName {
     /// The path of its subject file.
     File(PathBuf),
-    /// Its own name or that of a node, which is asked for the other nodes.
+    /// The name of the cluster or of one node. That computer is asked for the list of nodes.
     Computer(String),
     /// The cluster that this machine is a node of.
     ThisNode,
@@ -52,7 +53,8 @@ impl ClusterName {
                 return Ok(Ok(cluster));
             }
         };
-        // A run asks before it uses this permission. Anything more needs a subject file.
+        // Allow only creating the suite's own groups; a run asks the user before doing so. Any
+        // other permission needs a subject file.
         let may = vec![May::OwnGroups];
         Ok(sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
     }

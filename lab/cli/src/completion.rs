@@ -43,7 +43,8 @@ fn with_names(shell: Shell, script: String) -> String {
     match shell {
         Shell::Bash => script + include_str!("completion/names.bash"),
         Shell::Fish => script + include_str!("completion/names.fish"),
-        // Zsh calls the function that is named like the file, so ours takes that name.
+        // Zsh calls the function that is named like the script's file, so our name-completing
+        // function takes that name and clap's is renamed.
         Shell::Zsh => {
             let ours = concat!(
                 include_str!("completion/names.zsh"),

@@ -2,7 +2,7 @@
 
 use clap::Command;
 
-/// The commands that get a line each. Every system has them.
+/// The commands for beginners, which get a line each. Every build has them.
 const FIRST_DAY: [(&str, &[&str]); 2] = [
     (
         "Write and run labs",

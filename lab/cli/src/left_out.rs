@@ -21,8 +21,8 @@ pub(crate) struct LeftOut {
 }
 
 impl LeftOut {
-    /// Returns what the simulator omits of a lab's scenario, or of a swarm seed, which runs no
-    /// workloads at all.
+    /// Returns what the simulator omits of a lab's scenario, or, with `is_swarm`, of a run of
+    /// `looksalive swarm`, which runs no workloads at all.
     pub(crate) fn of(lab: &Lab, is_swarm: bool) -> Option<Self> {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
         let programs = session.world().plan.program_names();
@@ -41,7 +41,8 @@ impl LeftOut {
         })
     }
 
-    /// Turns a good `exit` into an inconclusive one if the lab's purpose was left out.
+    /// Turns a good `exit` into an inconclusive one if the simulator has omitted the programs that
+    /// the lab is meant to test.
     pub(crate) fn limit(left_out: Option<&Self>, exit: Exit) -> Exit {
         match exit {
             Exit::Good if left_out.is_some_and(|it| it.inconclusive) => Exit::Inconclusive,
@@ -50,7 +51,7 @@ impl LeftOut {
     }
 }
 
-/// Writes one line.
+/// Formats the omission as one line.
 impl fmt::Display for LeftOut {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "not tested: backend `sim` leaves out {}", self.what)?;

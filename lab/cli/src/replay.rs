@@ -132,7 +132,8 @@ impl Replay {
                 }
             }
         } else if length == self.length || only.is_some() {
-            // Otherwise the scenario's `random` steps draw from the run's seed: play it as is.
+            // Draw a schedule of faults if `--for` or `--only` is given, or if the scenario's
+            // `random` step uses the run's seed. Any other scenario is played as written.
             let schedule = Schedule::draw(&lab, (seed, length), only)?;
             let mut numbers = only.into_iter().flatten();
             if let Some(unknown) = numbers.find(|it| !schedule.numbers().contains(it)) {

@@ -135,7 +135,8 @@ impl Run {
         let seed = seed(&lab, self.seed);
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
-                // Answers do not affect the run, so it can be recorded separately.
+                // The learner's answers do not affect the run, so it is recorded in a separate
+                // session.
                 let session = || open(lab.clone(), seed, true);
                 let recording = recorded.then(session).transpose()?;
                 let recording =
@@ -216,7 +217,8 @@ fn warn_of_steps(report: &RunReport) {
             ));
         }
     }
-    // A passed step with a warning is an action that was accepted and failed later, unawaited.
+    // A step that passed with a warning is an action that the cluster accepted, and that failed
+    // later while the scenario did not wait for it.
     let mut passed = report
         .steps
         .iter()
@@ -253,7 +255,8 @@ fn cannot_write(folder: &Path) -> String {
     format!("cannot write the report to {}", folder.display())
 }
 
-/// Warns if a run passed although a step was skipped, which only `lab: 1` files allow.
+/// Warns if a run passed although a step was skipped, which only version 1 of the lab file format
+/// allows.
 fn warn_of_skipped(report: &RunReport) {
     let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
     if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {

@@ -1,5 +1,5 @@
-//! `looksalive shrink`: reduces the plan of a failing swarm seed to the acts that cause the
-//! failure.
+//! `looksalive shrink`: reduces the plan of a failing swarm seed to the acts (faults and actions)
+//! that cause the failure.
 
 mod live;
 
@@ -143,7 +143,8 @@ impl Shrink {
         if let Some(path) = &self.save {
             save(&whole.only(&shrunk.acts), path)?;
         }
-        // Keep the whole plan's numbers, which `--only` takes. Its lines are sorted by time.
+        // Keep each act's number in the whole plan, because `--only` takes those. The plan's lines
+        // are sorted by time, so a line's position is not its number.
         for (place, line) in whole.to_string().lines().enumerate() {
             let number = line
                 .split_whitespace()

@@ -1,4 +1,5 @@
-//! Parses durations, shards and lists of acts on the command line.
+//! Parses durations, shards and lists of acts (the numbered faults and actions of a swarm seed) on
+//! the command line.
 
 use std::time::Duration;
 

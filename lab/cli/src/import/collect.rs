@@ -1,4 +1,5 @@
-//! Runs the collector of `audit` and `import` on the nodes of a real cluster.
+//! Runs the read-only PowerShell script that collects the listings for `audit` and `import` on the
+//! nodes of a real cluster.
 
 use anyhow::{Context, bail};
 use file::ClusterKind;
@@ -49,7 +50,8 @@ pub(crate) fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
         outputs.map(|(node, it)| it.map_err(|why| format!("{node}: {why}")))
     };
     for name in &nodes {
-        // A node whose service is stopped answers too, with errors in place of the cluster.
+        // A node whose service is stopped answers too, but with errors instead of the cluster's
+        // listings.
         let cluster = run(std::slice::from_ref(name), Part::Cluster).collect::<Result<String, _>>();
         let cluster = cluster.and_then(|it| match import::why_no_cluster(&it) {
             Some(why) => Err(format!("{name}: {why}")),

@@ -99,7 +99,7 @@ impl Sources {
                 files.push(read(&file)?);
             }
         }
-        // A scheduled task has no console, and no input either.
+        // Standard input is empty, as in a scheduled task, so ask the cluster of this node.
         if let Some(name) = this_node.filter(|_| files.iter().all(|it| it.bytes.is_empty())) {
             return collect(&name);
         }

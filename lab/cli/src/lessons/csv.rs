@@ -10,8 +10,8 @@ pub(super) type Row = (usize, Vec<String>);
 /// # Errors
 /// The line of a row whose quotation mark is never closed.
 pub(super) fn read(text: &str, delimiter: u8) -> Result<Vec<Row>, usize> {
-    // The reader accepts an unclosed quotation mark, so append a sentinel row that it would
-    // swallow.
+    // The CSV reader silently accepts an unclosed quotation mark. To detect one, append a sentinel
+    // row, which the open quotation would swallow.
     let text = normalised(text, delimiter.into()) + "\nend";
     let mut reader = ReaderBuilder::new();
     let reader = reader.delimiter(delimiter).has_headers(false);

@@ -18,7 +18,7 @@ const OPEN_QUOTES_MAX: usize = 20;
 /// The content of one file.
 #[derive(Debug, Default)]
 pub(super) struct Class {
-    /// One for each row of a table.
+    /// The students' submissions; a table yields one for each row.
     pub(super) hand_ins: Vec<HandIn>,
     /// Why rows could not be read, each with its line.
     pub(super) problems: Vec<String>,

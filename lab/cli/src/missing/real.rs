@@ -1,4 +1,4 @@
-//! The stub of `real` in a build without labs of processes and containers.
+//! The stub of the module `real`, for builds that cannot run labs of processes or containers.
 
 #[cfg(feature = "suite")]
 mod for_suite;
@@ -14,7 +14,7 @@ use crate::backend::{Backend, Expose};
 #[cfg(feature = "suite")]
 pub(crate) use for_suite::{allow_many_files, conformance, doctor, gc, inspect};
 
-/// Does nothing, because this build has no labs that outlast it.
+/// Does nothing, because this build starts no processes or containers that could outlast it.
 pub(crate) fn take_all_down() {}
 
 /// Returns the number of CPUs for containers.

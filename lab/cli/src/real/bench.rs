@@ -97,7 +97,8 @@ impl Bench {
         if let Some(What::Failover(failover)) = &self.what {
             return failover.run(self.format);
         }
-        // Measure memory first: what an earlier world has freed would hide what this one allocates.
+        // Measure memory first: a simulation would reuse the memory that an earlier one has freed,
+        // which would hide its own allocations.
         let memory = cost::memory()?;
         let mut figures = Vec::new();
         for situation in &SITUATIONS {

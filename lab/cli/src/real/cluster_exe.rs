@@ -38,7 +38,7 @@ pub(crate) fn run_if_called() -> Option<ExitCode> {
     };
     let code = code.unwrap_or(INVALID_PARAMETER);
     eprintln!("System error {code} has occurred.\n{reason}");
-    // Linux keeps eight bits of an exit code.
+    // Linux keeps only the low eight bits of an exit code; make sure that they are not zero.
     Some(code.to_le_bytes()[0].max(1).into())
 }
 

@@ -107,7 +107,8 @@ impl Exec {
             Err(exit) => return Ok(exit),
         };
         let ours = std::env::current_exe().context("cannot find the looksalive executable")?;
-        // A container has no way to the lab's API, which could start programs outside it.
+        // Run cluster.exe here, not on the node. A container must not reach the lab's API, which
+        // could start programs outside the container.
         if let [name, arguments @ ..] = self.command.as_slice()
             && name == cluster_exe::NAMES[0]
         {

@@ -1,4 +1,5 @@
-//! A running lab on the page: the lab daemon records it, and `open` relays frames and clicks.
+//! Shows a running lab on a web page: the lab daemon records the lab, and `looksalive open` relays
+//! the recorded frames to the page and the user's clicks to the lab.
 
 use admin::{Refusal, Request, Response, Status};
 use anyhow::{Context, bail};
@@ -16,7 +17,7 @@ const STEP_KEYS: [&str; 9] = [
     "move", "online", "offline", "start", "stop", "drain", "resume", "migrate", "failover",
 ];
 
-/// Records from a page's first request on, so that an unwatched lab has no overhead.
+/// A recorder that starts at the page's first request, so that an unwatched lab has no overhead.
 #[derive(Default)]
 pub(super) struct Recorder(Option<Reel>);
 

@@ -126,7 +126,7 @@ pub(crate) fn play(
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
-    // A swarm builds many labs in one process.
+    // Raise the limit on open files, because `looksalive swarm` builds many labs in one process.
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
     let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;

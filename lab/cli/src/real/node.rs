@@ -161,10 +161,10 @@ impl Node {
         let plan = Plan::new(&lab)?;
         let mode = mode(&self, &plan)?;
         if let Some(namespace) = &self.namespace {
-            // Its iSCSI connections leave through the machine's adapters.
+            // Enter the machine's network namespace, so that iSCSI connections use its adapters.
             rhs::enter(namespace)?;
         }
-        // Resource hosts may start in another directory.
+        // Make paths absolute, because resource hosts may start in another directory.
         let absolute = |path: Option<PathBuf>| path.map(std::path::absolute).transpose();
         let chap = accounts(&self, &plan)?;
         let start = NodeStart {

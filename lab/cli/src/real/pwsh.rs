@@ -75,7 +75,8 @@ impl Pwsh {
         shell
             .env("LOOKSALIVE", &program)
             .env("LOOKSALIVE_STATE", lab::root());
-        // Shells that end together can corrupt their shared start-up profile, and then none starts.
+        // Turn off .NET's start-up profile: shells that exit together can corrupt that shared file,
+        // and then no shell starts.
         shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
         shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
         let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
@@ -152,8 +153,8 @@ fn first_in(variable: &str, folder: &std::path::Path) -> anyhow::Result<std::ffi
     )?)
 }
 
-/// Returns a pipe with `line` and then our standard input. `cat` copies that, because this process
-/// is about to become the shell.
+/// Returns a pipe with `line` and then our standard input. A `cat` process copies the input,
+/// because this process is about to become the shell.
 fn input_after(line: &str) -> anyhow::Result<io::PipeReader> {
     let (reader, mut writer) = io::pipe()?;
     writeln!(writer, "{line}")?;

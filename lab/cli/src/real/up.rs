@@ -109,7 +109,8 @@ impl Up {
         }
         match first_line {
             Some(Response::Refused { refusal }) => {
-                // The message says that the lab was taken down, which the daemon is still doing.
+                // Wait for the daemon to finish taking the lab down, because the message says that
+                // it was.
                 let _ended = daemon.wait();
                 bail!("{refusal}")
             }

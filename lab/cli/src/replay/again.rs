@@ -60,7 +60,7 @@ impl Run {
         }
     }
 
-    /// Returns the state at the call of the watcher with the index `place`.
+    /// Replays the run, and returns the state at its change with the index `place`.
     pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<StateDump> {
         let (mut places, mut taken) = (0.., None);
         self.play(&mut |world| {
@@ -95,7 +95,8 @@ impl Run {
     }
 }
 
-/// Converts a step that the user typed into an act of a swarm plan.
+/// Converts a step that the user typed into an act (a fault or action) of a `looksalive swarm`
+/// plan.
 fn of_swarm(step: Step) -> anyhow::Result<swarm::Act> {
     let (text, kind) = match step.kind {
         StepKind::Fault(fault) => (format!("fault: {}", step.text), ActKind::Fault(fault)),

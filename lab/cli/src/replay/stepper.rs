@@ -1,4 +1,7 @@
 //! The interactive debugger of `replay`: moves forward and back through a run on typed commands.
+//!
+//! The run is recorded on a *tape*, with one *look* (the new timeline lines and violations) for
+//! each change of the simulated world.
 
 use std::io::{self, BufRead, IsTerminal};
 use std::time::Duration;

@@ -1,4 +1,6 @@
 //! Records a run's timeline change by change, so that the debugger can move without rerunning it.
+//!
+//! Each change is stored as a [`Look`].
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

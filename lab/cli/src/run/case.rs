@@ -66,8 +66,9 @@ fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
-/// Returns the case for all invariants. Its detail has a line for each violation, finding, exempted
-/// overlap and untested program.
+/// Returns the test case for all invariants. Its detail has a line for each violation, finding,
+/// untested program and exempted overlap (a time with two owners at once that an invariant
+/// tolerates).
 fn invariants(run: &RunReport) -> Case {
     let broken = run.violations.iter();
     let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));

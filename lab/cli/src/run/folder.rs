@@ -76,7 +76,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         files.push((EVENTS_FILE.to_owned(), lines(&report.log.events())?));
         files.extend(histories(report)?);
     } else {
-        // `prepare` created it as a test.
+        // Remove the unwanted file, which `prepare` created only to test that the folder is
+        // writable.
         fs::remove_file(folder.join(EVENTS_FILE))?;
     }
     if keeps(wanted.report.keep_logs) {

@@ -8,7 +8,8 @@ use play::story::Topic;
 /// How many program failures are shown: the first one and the most recent ones.
 const CAUSES_MAX: usize = 4;
 
-/// Returns the report; the exempted overlaps are summarised unless `all_overlaps`.
+/// Returns the report. Exempted overlaps (times with two owners at once that an invariant
+/// tolerates) are summarised, or listed one by one if `all_overlaps` is set.
 pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     let mut text = format!(
         "{} (release {}, seed {}, backend {})\n\n",
@@ -90,7 +91,7 @@ pub(super) fn causes(run: &RunReport) -> String {
     text
 }
 
-/// Formats the limits of the verdict: findings, exemptions, and checks that were not made.
+/// Formats the caveats of the verdict: findings, exempted overlaps, and checks that were not made.
 pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
     let exempted: Vec<String> = match all_overlaps {
         true => run

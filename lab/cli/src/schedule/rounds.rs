@@ -1,4 +1,5 @@
-//! Generates faults for a lab without `random` steps: drill rounds with random order and lengths.
+//! Generates faults for a lab without `random` steps, in the rounds of a failover drill: clients
+//! write, one fault strikes, and the cluster recovers. Order and lengths are random.
 
 use std::time::Duration;
 
@@ -8,9 +9,9 @@ use file::rounds::{Rounds, lift_limits, recovery_time};
 
 use super::Drawer;
 
-/// Random stream of the rounds.
+/// The id of the random number stream from which rounds are drawn.
 const STREAM: u64 = 0x302;
-/// The approximate length of a round, excluding three times the node failure detection time.
+/// The approximate length of a round, to which three times the failure detection time is added.
 const ROUND: Duration = Duration::from_secs(10);
 /// The minimum and maximum time that clients write before a fault.
 const WRITING: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(3));
@@ -38,7 +39,8 @@ pub(super) fn replace_scenario(
     length: Duration,
 ) {
     let detection = drawer.session.world().plan.detection_max;
-    // Only a drill states that several copies of the client may run at once.
+    // Run several copies of the client at once only if the lab's drill does so: nothing else shows
+    // that the client allows it.
     let clients = lab.drill_steps().find_map(|it| match it {
         DrillStep::Burst { clients, .. } => Some(*clients),
         _ => None,
@@ -60,7 +62,8 @@ pub(super) fn replace_scenario(
     let mut has_lost_power = false;
     for left in (0..count).rev() {
         rounds.role = rng.pick(&roles).copied();
-        // A seed without a power loss might risk no write, and be inconclusive.
+        // End with a power loss if there was none: without one no write might be at risk, and the
+        // seed would be inconclusive.
         let round = match draw(&rounds, &mut rng) {
             _ if left == 0 && !has_lost_power => Round::PowerOff,
             round => round,

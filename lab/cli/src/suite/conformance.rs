@@ -375,7 +375,7 @@ impl Run {
             done: kept.done()?,
             ..selection
         };
-        // The report is built from the saved runs, which include these.
+        // Drop this result: the report is built from the saved runs, which include the new ones.
         let _runs_of_now = self.play(&selection, factory, &kept.saver());
         let report = self.described(kept.end(factory.name())?, factory.as_ref());
         if selection.shard.is_none() {

@@ -1,5 +1,8 @@
 //! `looksalive explain`: describes an event, an error number or a property, using the tables of the
 //! emulator and the conformance suite.
+//!
+//! "The reference" is `conformance/reference.toml`, which has a row for each documented fact of
+//! Windows, in numbered sections.
 
 mod events;
 mod meanings;
@@ -19,7 +22,8 @@ use topics::Topic;
 
 /// The maximum number of lines in each part of the text output; JSON has all.
 const SHOWN_MAX: usize = 6;
-/// Each built-in lab with the events that it logs, fewest first. A test of `sim` writes it.
+/// Each built-in lab with the events that it logs, fewest first. A test of the crate `sim`
+/// generates this file.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
 /// Explain events, error numbers, properties, or a pasted message
@@ -194,7 +198,8 @@ fn from_rows<'r>(name: &str, rows: impl Iterator<Item = &'r Fact>) -> Explanatio
             None => row.text.clone(),
         });
         let (address, is_about_it) = conformance::document(row.section(), name).unzip();
-        // The main document of a later row's section may be about something else.
+        // After the first source, add only documents about this very name: the main document of a
+        // row's section may be about something else.
         let is_wanted = found.sources.is_empty() || is_about_it == Some(true);
         add(&mut found.sources, address.filter(|_| is_wanted));
         for case in &row.cases {
@@ -231,7 +236,8 @@ fn not_emulated(row: &Fact) -> Option<String> {
 
 fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     let name = id.to_string();
-    // Outside section 9, the list of events, a number may be a time, a port or an error.
+    // Section 9 of the reference lists events. In other sections a number may be a time, a port or
+    // an error.
     let is_about = |row: &&Fact| {
         if span_of(&row.text).is_some() {
             return false;
@@ -271,7 +277,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     let when = conformance::when_logged(id).map(str::to_owned);
     found.when = when.or(base::event_label(id));
     let is_logged = !found.meaning.is_empty() || found.when.is_some();
-    // The cases of a row need not log this event; those whose title states it do.
+    // The cases that cover a row need not log this event, so list those whose title names it.
     let mut stating = conformance::all_cases();
     stating.retain(|it| is_logged && has_word(&it.title, &name));
     stating.sort_by_key(|it| !it.id.starts_with("events/"));
@@ -284,7 +290,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         .related
         .retain(|it| !found.cases.contains(it) && !it.starts_with("events/"));
     let label = play::words::event_level(id);
-    // Section 9 has the list of all events of the cluster, 16 SQL Server and Hyper-V.
+    // Section 9 lists all events of the cluster; section 16 covers SQL Server and Hyper-V.
     found.cite_if_unsourced(if label.is_some() { "9" } else { "16" });
     let is_known = !(found.meaning.is_empty() && found.when.is_none() && found.labs.is_empty());
     is_known.then_some(Explanation {
@@ -321,7 +327,8 @@ fn property(word: &str, reference: &Reference) -> Option<Explanation> {
     let mut found = from_rows(name, rows);
     if let Some((_, section, meaning)) = meanings::of(name) {
         found.meaning.insert(0, (*meaning).to_owned());
-        // A row may be of a section whose main document is about something else.
+        // Cite only the property's own section: a row that mentions it may belong to a section
+        // about something else.
         found.sources.clear();
         found.cite_if_unsourced(section);
     }

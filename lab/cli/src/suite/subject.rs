@@ -186,7 +186,8 @@ pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit>
         Ok(None) => return Ok(Exit::Usage),
         Err(finding) => (vec![finding], None),
     };
-    // Counting rehearses every case, which is slow, so it is skipped if anything is missing.
+    // Counting the applicable cases simulates each of them, which is slow, so it is skipped if a
+    // prerequisite is missing.
     let survey = survey.filter(|_| findings.iter().all(|it| it.missing.is_none()));
     if survey.is_some() {
         output::error("the nodes lack nothing; counting the cases that apply");

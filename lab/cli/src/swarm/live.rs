@@ -17,7 +17,8 @@ use crate::schedule::Schedule;
 pub(super) struct Evidence {
     /// Why it is inconclusive, if it is.
     pub(super) doubt: Option<String>,
-    /// Failovers and restarts that its verified workloads went through; absent without those.
+    /// The number of failovers and restarts that workloads with verified writes went through;
+    /// absent if there are no such workloads.
     pub(super) failovers: Option<u64>,
 }
 

@@ -1,4 +1,5 @@
-//! Accumulates the results of a swarm's seeds.
+//! Accumulates the results of `looksalive swarm`, which runs a lab with random faults once for each
+//! seed.
 
 use std::fmt::Write;
 
@@ -27,10 +28,12 @@ pub(crate) struct Tally {
     /// How many failed.
     failed: u64,
     virtual_ms: Millis,
-    /// The exempted overlaps; absent in files of earlier releases.
+    /// The totals of exempted overlaps: times with two owners at once that an invariant tolerates.
+    /// Absent in files of earlier releases.
     #[serde(default)]
     exempted: Exemptions,
-    /// The rare conditions that were reached; absent in files of earlier releases.
+    /// The rare situations that the simulator tracks for coverage, and that some seed has reached.
+    /// Absent in files of earlier releases.
     #[serde(default)]
     reached: Reached,
     /// The first failures, up to [`FAILURES_MAX`].
@@ -41,7 +44,8 @@ pub(crate) struct Tally {
     /// The first inconclusive seeds, each with its reason.
     #[serde(default)]
     doubts: Vec<(u64, String)>,
-    /// Failovers and restarts that verified workloads went through; absent without those.
+    /// The number of failovers and restarts that workloads with verified writes went through;
+    /// absent if there are no such workloads.
     #[serde(default)]
     failovers: Option<u64>,
     /// The parts of the lab that the simulator did not run.

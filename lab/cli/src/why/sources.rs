@@ -26,7 +26,8 @@ const ZIP_BYTES_MAX: usize = 128 << 20;
 impl Why {
     /// Reads all logs that the arguments name.
     pub(super) fn read(&self, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
-        // A scheduled task has no console, and no input either.
+        // A scheduled task has no terminal, but its empty standard input also means that no logs
+        // are piped in.
         let has_no_input =
             || stdin().is_terminal() || stdin().lock().fill_buf().is_ok_and(<[u8]>::is_empty);
         let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());

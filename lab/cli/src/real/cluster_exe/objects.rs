@@ -1,5 +1,5 @@
-//! The objects of a snapshot as cluster.exe prints them. The tables of states are those of Windows;
-//! no sample of its properties was found, so that table is ours.
+//! The objects of a cluster snapshot as cluster.exe prints them. The status tables follow samples
+//! from Windows. No sample of a property table was found, so its layout is our own.
 
 use admin::{GroupState, Kind, Properties, Snapshot, Value};
 

@@ -29,7 +29,7 @@ impl Switch {
     }
 }
 
-/// The abbreviation and the full word of each object; the log has no kind.
+/// The abbreviation, the full word and the kind of each object type; the object `log` has no kind.
 const OBJECTS: [(&str, &str, Option<Kind>); 4] = [
     ("node", "node", Some(Kind::Node)),
     ("group", "group", Some(Kind::Group)),
@@ -37,7 +37,7 @@ const OBJECTS: [(&str, &str, Option<Kind>); 4] = [
     ("log", "log", None),
 ];
 
-/// Each option as the documents write it, and the objects that have it in that form. The part in
+/// Each option as Microsoft documents it, and the objects that have it in that form. The part in
 /// brackets may be left out, and a colon stands for a value.
 const SWITCHES: [(&str, Switch, &str); 19] = [
     ("stat[us]", Switch::Status, "node group resource"),

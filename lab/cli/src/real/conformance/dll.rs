@@ -66,7 +66,7 @@ impl Run {
             fs::create_dir_all(folder).with_context(because)?;
         }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
-        // The summary style only applies to clusters.
+        // The summary style only applies to clusters, so a DLL gets text instead.
         let style = Some(self.style())
             .filter(|it| *it != Style::Summary)
             .unwrap_or(Style::Text);

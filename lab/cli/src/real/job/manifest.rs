@@ -36,7 +36,7 @@ spec:
 ",
             self.name
         );
-        // It mostly waits for files, so it requests little CPU and is scheduled sooner.
+        // The pod mostly waits for files, so it requests little CPU and is scheduled sooner.
         head + &self.template(1, None, ("100m", ""))
     }
 

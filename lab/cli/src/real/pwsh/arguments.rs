@@ -52,7 +52,7 @@ fn decoding(text: &str) -> String {
 }
 
 /// Wraps a command that uses Windows account types, so that it is compiled only after our modules
-/// have replaced those. PowerShell resolves .NET types when it compiles a command.
+/// have replaced those types. PowerShell resolves .NET types when it compiles a command.
 fn deferred(command: &str) -> String {
     if !command.to_ascii_lowercase().contains("security.principal.") {
         return command.to_owned();

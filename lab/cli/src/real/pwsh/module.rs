@@ -28,7 +28,8 @@ const SHADOWED: [&str; 7] = [
     "shutdown.exe",
 ];
 
-/// Modules of Windows that scripts import by name. LabWindows has their commands.
+/// The Windows modules that scripts import by name. They are empty here, because our module
+/// LabWindows defines their commands.
 const EMPTY_MODULES: [&str; 10] = [
     "CimCmdlets",
     "DnsClient",

@@ -1,6 +1,8 @@
-//! The namespaces in which a shell has the host name of its node and resolves the names of labs.
+//! The Linux namespaces in which a PowerShell session has the host name of its node and resolves
+//! the names of labs.
 //!
-//! The module fills the hosts file, because labs and roles come and go while a script runs.
+//! Our PowerShell module, not this code, fills the hosts file, because labs and roles come and go
+//! while a script runs.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

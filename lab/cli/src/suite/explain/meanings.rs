@@ -1,7 +1,8 @@
 //! Describes the properties that administrators tune. Their bounds and defaults are in the tables
 //! of the emulator.
 
-/// A property, the section of the reference that has its documents, and its meaning.
+/// A property's name, the section of `conformance/reference.toml` whose documents describe it, and
+/// its meaning.
 type Row = (&'static str, &'static str, &'static str);
 
 #[rustfmt::skip]
