@@ -1,5 +1,7 @@
 //! Runs one case, and combines its attempts into one result.
 //!
+//! A *subject* is the cluster under test: simulated, emulated or real.
+//!
 //! A later attempt never improves the verdict of an earlier valid one.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -98,8 +100,8 @@ fn row_of(case: &Case, generation: Generation, ended: Result<(), Stop>) -> Row {
     Row::new(case, generation, verdict, why, Duration::ZERO)
 }
 
-/// Returns the first attempt that the subject does not declare void, and the reasons for the void
-/// ones.
+/// Runs a case until the subject does not declare the attempt void. Returns that attempt, and the
+/// reasons why the earlier ones were void.
 fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attempt, Vec<String>) {
     let mut voided = Vec::new();
     loop {
@@ -235,7 +237,7 @@ fn violation_text(violation: &Violation) -> String {
     format!("invariant {checker} violated after {at}: {what}")
 }
 
-/// The released name of [`run_case`].
+/// A deprecated alias of [`run_case`], kept because it was released.
 #[deprecated(note = "use `run_case`")]
 #[must_use]
 pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {

@@ -1,5 +1,7 @@
 //! Conformance cases and their verdicts. A case is one statement about behaviour, the clauses that
 //! it covers, and the code that tests it.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use crate::subject::Refusal;
 use crate::trial::Trial;
@@ -13,9 +15,10 @@ pub struct Case {
     pub id: String,
     /// The expected behaviour, as a sentence.
     pub title: String,
-    /// The clauses of the register that this case covers.
+    /// The clauses of `clauses.toml`, the list of required behaviours, that this case covers.
     pub clauses: &'static [&'static str],
-    /// Rows of the reference that its assertions rest on, besides the clauses.
+    /// The rows of `reference.toml`, the list of documented facts, that its assertions also rest
+    /// on.
     pub source: &'static [Source],
     /// Generations of Windows Server that it applies to.
     pub generations: &'static [Generation],

@@ -91,7 +91,8 @@ impl Kept {
     }
 
     fn row(&self, case: &Case, generation: Generation) -> Row {
-        // Earlier releases stored only the result of the rerun.
+        // Earlier releases stored only the result of the slower rerun, so a pass there means that
+        // the first attempt did not pass.
         let (verdict, why, flaky) = match (self.verdict, self.slower) {
             (Verdict::Passed, true) => (Verdict::Inconclusive, Some(FIRST_LOST.to_owned()), true),
             (verdict, _) => (verdict, self.why.clone(), self.flaky),

@@ -1,4 +1,6 @@
 //! Comparisons of expected and measured values, and the choice of the one that summarises a run.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,11 +31,11 @@ pub struct NodeMeasurement {
 /// The priority of a comparison as the headline of its case, lowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
-    /// A state or value. A case ends with its main one, so the last counts.
+    /// A state or value. A case ends with its main comparison, so the last of this kind is chosen.
     State,
-    /// An interval or a delay. Later ones are details of the first, so the first counts.
+    /// An interval or a delay. Later times are details of the first, so the first is chosen.
     Time,
-    /// A phase of a failover. Its time includes those before, so the last counts.
+    /// A phase of a failover. Its time includes the earlier phases, so the last is chosen.
     Phase,
     /// A comparison that did not hold.
     Failure,

@@ -1,5 +1,8 @@
 //! The externally observable state of a cluster, as plain data.
 //!
+//! A *subject* is the cluster under test: simulated, emulated or real. A *mark* is a position in
+//! the list of the cluster's events; what comes after it is new.
+//!
 //! Names are those of the lab file. Claimed and actual state are separate: [`GroupSeen::owner`]
 //! comes from the cluster's table, and [`ResourceSeen::running_on`] is the ground truth.
 
@@ -30,7 +33,7 @@ pub struct Observation {
     /// The frames between nodes since the lab was formed, without heartbeats, in sending order;
     /// `None` if the subject cannot inspect them.
     pub frames: Option<Vec<Frame>>,
-    /// The signs and their nodes, instead of `events`, for subjects that are seen only from
+    /// Each [`Sign`] with its node. It replaces `events` for clusters that are seen only from
     /// outside.
     pub outward: Vec<(String, Sign)>,
     /// Whether a case has read `events`, and so needs the nodes' internal notices.
@@ -96,7 +99,7 @@ pub struct Frame {
     pub view: Option<u64>,
     /// Id of the round that it belongs to.
     pub request: Option<u64>,
-    /// The number of multicasts that its causal time stamp names.
+    /// The number of earlier multicasts that it depends on, according to its causal time stamp.
     pub after: Option<u64>,
     /// Its protection on the wire.
     pub protection: Option<Protection>,

@@ -1,4 +1,7 @@
 //! The invariants that can be checked from outside a cluster, on each poll of its nodes.
+//!
+//! An *overlap* is a time in which a resource runs on two nodes, or two partitions both claim
+//! quorum.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -60,7 +63,8 @@ impl PollChecks {
         let before = std::mem::take(&mut self.open);
         let overlaps = running_twice(seen).chain(two_quorums(seen));
         let overlaps = overlaps.map(|(invariant, what)| (invariant, what, self.allowance));
-        // After a node or link fault, the cluster may lack quorum and show no states to compare.
+        // Look for stray resources only before any node or link fault: afterwards the cluster may
+        // lack quorum and show no states to compare.
         let strays = strays(seen).filter(|_| self.allowance.is_zero());
         let all: Vec<_> = overlaps
             .chain(strays.map(|what| (SINGLE_OWNER, what, STATE_LAG_MAX)))

@@ -1,4 +1,6 @@
 //! The results of a run of the suite, as a text table and as JSON.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 mod chart;
 mod cluster;

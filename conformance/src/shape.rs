@@ -9,7 +9,8 @@ use crate::lab::Witness;
 pub struct Shape {
     /// The configured votes of each node, `n1` first.
     pub votes: Vec<u32>,
-    /// Its witness. On Pacemaker, a share stands for whatever lets half of the nodes go on.
+    /// Its witness. On Pacemaker, `Share` stands for any mechanism that lets half of the nodes keep
+    /// quorum.
     pub witness: Witness,
     /// The number of networks that carry cluster traffic.
     pub networks: usize,

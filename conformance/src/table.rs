@@ -1,4 +1,6 @@
 //! The results of several subjects on the same cases, side by side.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use crate::case::Verdict;
 use crate::report::{Report, Row, unchecked_line};

@@ -1,4 +1,7 @@
 //! One run of one case: wraps the subject with the steps and assertions that cases are written in.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real. A *mark* is a position in
+//! the list of the cluster's events; what comes after it is new.
 
 mod directory;
 mod each_node;
@@ -43,7 +46,7 @@ pub struct Trial<'a> {
     pub(crate) notes: Vec<String>,
     /// Values in which a real cluster differs from the case's expectation, without failing it.
     pub(crate) differences: Vec<String>,
-    /// The exact values that the case rests on, each with its evidence if it has a mark.
+    /// The exact values that the case rests on, each with its evidence if the case gives any.
     values: BTreeMap<String, Option<Evidence>>,
     pub(crate) on_nodes: Vec<NodeMeasurement>,
     /// The measured times of the conditions that the case waited for.

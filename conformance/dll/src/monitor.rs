@@ -1,4 +1,5 @@
-//! The monitor of one case, called as resource control would call it.
+//! The resource monitor (the process that loads the DLL) of one case, called as the cluster's
+//! resource control would call it.
 
 use std::io::{self, BufReader, Write};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -62,7 +63,8 @@ impl<'a> Monitor<'a> {
         if monitor.answers() {
             return Ok(monitor);
         }
-        // Wine fails to start a process now and then. The DLL has not been loaded yet.
+        // Try once more: Wine fails to start a process now and then, and the DLL has not been
+        // loaded yet.
         drop(monitor.process);
         Self::spawn(subject, monitor.wine).map_err(unstarted)
     }
@@ -276,7 +278,7 @@ impl<'a> Monitor<'a> {
     }
 
     fn send(&mut self, id: u32, call: Call<'_>) {
-        // The reader notices the end of the monitor.
+        // Ignore a failed write: the reading side notices that the monitor has ended.
         let _ended = self.to.write_all(&call.encode(id));
     }
 

@@ -1,4 +1,7 @@
 //! Sends polls and commands to the nodes of a real cluster: chooses the node, and applies timeouts.
+//!
+//! The *subject file* is the user's description of a real cluster: its nodes, and the changes
+//! allowed on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -326,7 +329,8 @@ impl Cluster {
     }
 }
 
-/// Chooses the member with the smallest view, which after a node loss is the newest.
+/// Chooses the member to send commands through: the one with the smallest membership view, which
+/// after a node loss is the newest.
 fn speaker(looks: &Looks) -> Option<String> {
     let told = looks
         .iter()

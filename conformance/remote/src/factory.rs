@@ -1,4 +1,8 @@
 //! The factory for a real cluster: locks it, runs the cases one by one, and rolls back all changes.
+//!
+//! A *subject* is the interface through which a conformance case drives the cluster under test. The
+//! *subject file* is the user's description of a real cluster: its nodes, and the changes allowed
+//! on it.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -116,7 +120,8 @@ impl Factory for Remote {
         }
     }
 
-    /// Retries after a quarantine: the rollback has cleared it, along with the node's loss count.
+    /// Returns true after a quarantine, because the rollback has cleared it along with the node's
+    /// loss count.
     fn tries_again(&self, why: &str) -> bool {
         why.ends_with(QUARANTINED)
     }

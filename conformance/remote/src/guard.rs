@@ -1,5 +1,5 @@
-//! Refuses changes of settings that are unsafe on a real cluster, or need more than `settings` in
-//! `may`.
+//! Refuses changes of settings that are unsafe on a real cluster, or that need more than the
+//! permission `settings` in the `may` list of the cluster's subject file.
 
 use file::{May, RealCluster};
 

@@ -1,8 +1,8 @@
-//! Runs the commands of this machine that switch the power of nodes, in `sh` or, on Windows, in
-//! PowerShell.
+//! Runs power hooks: the user's commands on this machine that switch the power of nodes, in `sh`
+//! or, on Windows, in PowerShell.
 //!
-//! They often contain passwords, and may print them. So a command is never quoted, and what it
-//! prints goes to the terminal only.
+//! Hooks often contain passwords, and may print them. So no message repeats a hook's command, and
+//! its output goes to the terminal only.
 
 use std::process::{Child, Stdio};
 use std::thread::sleep;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The last record of the System log, and that of the cluster's operational log.
+/// The number of the last record in the System log, and in the cluster's operational log.
 pub(crate) type Records = [u64; 2];
 
 /// The configuration of a cluster, which does not change while a case runs.

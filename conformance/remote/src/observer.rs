@@ -23,7 +23,7 @@ pub(crate) struct Observer {
     told: Look,
     /// The running programs, each with its node.
     programs: Vec<(String, Program)>,
-    /// Programs that were declared failed and still run.
+    /// Programs whose resources the case has failed, and that have not exited yet.
     doomed: Vec<(String, Program)>,
     /// The resource names, indexed by the ids that observations use.
     numbered: Vec<String>,

@@ -1,5 +1,11 @@
 //! The operations on a real cluster, with the permission and the rollback of each.
 //!
+//! The *subject file* is the user's description of a real cluster: its nodes, and the changes
+//! allowed on it.
+//!
+//! The *recording resource* is a Generic Script of the suite that logs each call of its entry
+//! points.
+//!
 //! There is no operation for evicting, destroying, forcing quorum or touching storage, and none for
 //! a group or resource whose name does not begin with `la-`.
 
@@ -179,8 +185,8 @@ pub(crate) enum RemoteOperation {
     SwitchResource(Own, bool),
     Fail(Own),
     Node(Member, Turn),
-    /// Schedules the node to remove a firewall rule after `partition-timeout`. It precedes the
-    /// rule.
+    /// Schedules the node to remove a firewall rule after `partition-timeout`. It is sent before
+    /// the rule is added.
     Expire {
         node: Member,
         rule: Own,
@@ -248,8 +254,8 @@ impl RemoteOperation {
     }
 
     /// Returns the rollback operations, given the overwritten value. Changes to a group need none,
-    /// as the group is deleted. A disturbing operation restarts all services, since any may have
-    /// stopped.
+    /// as the group is deleted. If the operation may cost nodes their membership, the rollback
+    /// starts all cluster services, since any may have stopped.
     pub(crate) fn undone_by(&self, before: Option<String>, members: &[Member]) -> Vec<Self> {
         match self.clone() {
             Self::Expire { node, rule } => return vec![Self::Reconnect { node, rule }],

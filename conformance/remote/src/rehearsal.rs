@@ -92,7 +92,8 @@ impl Survey {
             Err(_) => return Err(unfit(self.why_it_fails(case))),
             Ok(()) => {}
         }
-        // A case without steps would only test the initial placement, which this subject sets.
+        // Reject a case without steps: it would only test the initial placement of groups, which
+        // the suite itself sets on a real cluster.
         let seen = &rehearsal.veil.seen;
         if rehearsal.steps == 0 && !seen.groups.is_empty() && seen.calls.is_empty() {
             return Err(unfit(FORMS_NONE));

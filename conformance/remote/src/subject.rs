@@ -1,5 +1,7 @@
 //! The subject for one case on a real cluster. All times are those of this machine, which no fault
 //! affects.
+//!
+//! A *subject* is the interface through which a conformance case drives the cluster under test.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +34,8 @@ const HEALTH_MAX: Duration = Duration::from_secs(60);
 const RECOVERY_MAX: Duration = Duration::from_secs(180);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
-/// A wait of this length has no documented bound, so its clock pauses while a node boots.
+/// The timeout with which cases wait for something that has no documented bound. The clock of such
+/// a wait pauses while a node boots.
 const UNDOCUMENTED: Duration = Duration::from_secs(300);
 /// The time by which a timed fault may overrun.
 const OVERRUN_MAX: Duration = Duration::from_secs(2);
@@ -173,7 +176,8 @@ impl Real {
         let due = self.script.next_due().unwrap_or_default();
         let operations = self.script.due(self.now());
         for batch in self.script.survey.batches(&operations) {
-            // No case relies on the moment at which a node has booted.
+            // Power hooks need not end a fault on time: no case relies on the moment at which a
+            // node boots.
             let is_exact = !batch.iter().any(RemoteOperation::is_hook);
             match self.change(&batch, true) {
                 Ok((_, (_, ended))) if is_exact && ended > due + OVERRUN_MAX => {
@@ -240,8 +244,8 @@ impl Real {
             was_blocked = true;
             if let Some(looks) = split_brain(cluster, &self.looks) {
                 self.observer.take(&looks, cluster.speaker.as_deref());
-                // The process list includes recording scripts on standby, which are not a
-                // violation.
+                // Skip the check if there are recording scripts: they also run on standby nodes,
+                // which is not a violation.
                 if self.script.recorders.is_empty() {
                     self.check_invariants();
                 }
@@ -258,7 +262,8 @@ impl Real {
         }
         self.observer.take(&looks, cluster.speaker.as_deref());
         self.check_invariants();
-        // A cluster counts the losses of earlier cases against a node.
+        // A quarantine casts doubt on the case, because the cluster also counts a node's losses in
+        // earlier cases.
         let quarantined = looks.values().flatten().flat_map(Look::quarantined).next();
         if let Some(node) = quarantined {
             self.distrust(&format!("{node} {QUARANTINED}"));
@@ -283,7 +288,8 @@ impl Real {
     }
 }
 
-/// Returns why a cluster might not survive a fault. All nodes must be up only for a case's first.
+/// Returns why a cluster might not survive a fault. Only a case's first fault requires all nodes to
+/// be up.
 pub(crate) fn weakness(seen: &Observation, is_first: bool) -> Option<String> {
     let absent = seen.nodes.iter().find(|(_, it)| !it.holds_quorum());
     if let Some((node, _)) = absent.filter(|_| is_first) {

@@ -227,7 +227,7 @@ impl Survey {
         let taken = listed("it has", groups().chain(resources).filter(like_ours));
         let remedy = "remove or rename what no ledger of this machine knows";
         let mut findings = vec![Finding::new("names with la- for itself", taken, remedy)];
-        // Groups of our own disturb no other role.
+        // Creating the suite's own groups disturbs no other role.
         let is_harmless = |it: &May| matches!(it, May::Read | May::OwnGroups);
         if !self.allows(May::DisturbRoles) && !self.file.may.iter().all(is_harmless) {
             let roles = groups().filter(|it| !like_ours(it));
@@ -238,7 +238,8 @@ impl Survey {
         findings
     }
 
-    /// Checks the prerequisite of one kind of fault. Without it only those cases are inconclusive.
+    /// Checks the prerequisite of one kind of fault. If it is missing, only the cases with that
+    /// fault are inconclusive.
     pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
         let (needs, missing, remedy) = match fault {
             May::Partition => (

@@ -1,6 +1,9 @@
 //! Checks that the faults of a case are in effect, without asking the cluster: a case whose fault
 //! had no effect proves nothing, whether its assertions held or not.
 //!
+//! The *subject file* is the user's description of a real cluster: its nodes, and the changes
+//! allowed on it.
+//!
 //! Commands that stop a service check that themselves, on the node.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +21,8 @@ const POWER_OFF_MAX: Duration = Duration::from_secs(20);
 /// The delay until a partition is first checked: after its immediate effects, and before nodes are
 /// detected as lost.
 const FIRST_CHECK: Duration = Duration::from_secs(1);
-/// Cases expect that Windows restarts a cluster service after a minute; that is unsourced.
+/// The time within which cases expect Windows to restart a cluster service. They assume a delay of
+/// a minute, for which there is no source.
 const RESTART_MAX: Duration = Duration::from_secs(75);
 
 /// An active firewall rule.

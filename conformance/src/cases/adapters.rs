@@ -1,5 +1,7 @@
 //! Cases for the cluster's sockets and virtual adapter. They need a subject whose machines have
 //! virtual NICs.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use super::EVENTUALLY;
 use crate::case::{Case, Mark};
@@ -13,7 +15,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// One generation is enough, because the machines are the same for all.
+/// The only generation that these cases run on. One is enough, because the machines are the same
+/// for all.
 const LAST: &[Generation] = &[Generation::V2022];
 
 fn members_hear_each_other_on_port_3343() -> Case {

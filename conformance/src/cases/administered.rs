@@ -52,7 +52,8 @@ fn a_minority_forms_by_force() -> Case {
             trial.within(EVENTUALLY, "both are up and run the group", |seen| {
                 seen.all_up(["n4", "n5"]) && seen.online("app") && counted(seen, 2, 5)
             })?;
-            // The tag has a time stamp and the node id, as in ``2007/12/31-15`35`55.889_4``.
+            // The database's Paxos tag has a time stamp and the node id, as in
+            // ``2007/12/31-15`35`55.889_4``.
             let tag = trial.seen().tag("n5").map(|tag| tag.to_string());
             let stamped = tag.is_some_and(|tag| tag.contains('/') && tag.contains("_4"));
             trial.check("the epochs of its tag are a time stamp of n4", stamped)

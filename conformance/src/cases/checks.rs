@@ -205,7 +205,8 @@ const TABLE: &[Looked] = &[
         misses: Check::Process,
         ..BASE
     },
-    // Clauses NAME-2 to ADDR-5 swap the checks of names and addresses; they hold with `SWAP` set.
+    // Clauses NAME-2 to ADDR-5 of `clauses.toml` describe the checks of names and addresses the
+    // other way round. They hold only with the property in `SWAP` set.
     Looked {
         id: "a-name-with-the-checks-of-an-address",
         title: "With swapped checks IsAlive of a network name asks the stack for its address",

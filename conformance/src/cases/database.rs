@@ -1,4 +1,6 @@
 //! Cases for the cluster database: its content, its durability, and failures of its disk.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
@@ -76,8 +78,8 @@ fn an_answered_change_is_on_every_member() -> Case {
     }
 }
 
-/// Forms four nodes, fails the local disk of one that is not the locker, and changes a property.
-/// Returns that node and the mark before the fault.
+/// Forms four nodes, fails the local disk of one that does not hold the global update lock, and
+/// changes a property. Returns that node and the mark before the fault.
 fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     trial.form(&Lab::of(4))?;
     // Wait until the updates from forming the cluster are done.

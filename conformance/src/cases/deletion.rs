@@ -7,8 +7,8 @@ use super::{SAMPLE, secs};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::trial::Trial;
 
-/// The vendor's events say that objects are deleted or disabled; which of the two is inferred from
-/// the name of the property.
+/// The source of these cases. Microsoft's event texts say that computer objects are deleted or
+/// disabled; which of the two happens is inferred from the name of the property.
 const OBJECT: &[Source] = &[("8", Mark::Inferred)];
 
 pub(super) fn cases() -> Vec<Case> {

@@ -1,4 +1,6 @@
 //! Cases for dependencies: the order of coming online and going offline, and how failures spread.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, break_once, enters, secs};
 use crate::case::{Case, Mark, Stop};

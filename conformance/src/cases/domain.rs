@@ -1,4 +1,5 @@
-//! Cases for network names in a domain: computer objects, NetBIOS names, and directory faults.
+//! Cases for network names in a domain: computer objects, NetBIOS names, and Active Directory
+//! faults.
 
 use super::{EVENTUALLY, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};

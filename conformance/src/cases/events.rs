@@ -110,7 +110,8 @@ fn event(logged: &'static Logged) -> Case {
             trial.form(&(logged.lab)())?;
             trial.run(secs(30));
             let before = trial.logged(0, id);
-            // Other roles of a real cluster may log it.
+            // A count of zero is only inferred, because other roles of a real cluster may log the
+            // event.
             let what = format!("events {id} of a healthy lab");
             trial.equal_to(&what, before.len(), Evidence::Inferred.of(0))?;
             let mark = trial.mark();

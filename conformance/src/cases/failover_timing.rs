@@ -160,7 +160,8 @@ fn a_raised_threshold_delays_the_removal() -> Case {
             trial.form(&Lab::of(3).or_nodes(2..))?;
             let raised = trial.number(&Of::Cluster, "SameSubnetThreshold")? + 10;
             trial.requires("a SameSubnetThreshold of at most 110", raised <= 120)?;
-            // The threshold across subnets must not be the lower one.
+            // Raise CrossSubnetThreshold first, because it must not be lower than
+            // SameSubnetThreshold.
             for name in ["CrossSubnetThreshold", "SameSubnetThreshold"] {
                 let value = trial.number(&Of::Cluster, name)?.max(raised);
                 trial.act(format!("{{ do: set, property: {name}, value: {value} }}"))?;

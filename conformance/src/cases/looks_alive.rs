@@ -1,4 +1,6 @@
 //! Cases for LooksAlive, the quick health check: when it is called, and the effects of its result.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{PROGRAM, SAMPLE, SINCE_2008, secs, steady};
 use crate::case::{Case, Mark, Stop};

@@ -1,5 +1,5 @@
-//! Released ids of cases that were merged, as they differed only in shape, or were renamed.
-//! Filters and stored results keep working with them.
+//! The former ids of cases that were renamed, or merged because they differed only in their labs.
+//! Filters and stored results from earlier releases keep working with these ids.
 
 /// Returns the former ids of a case, one for each of its labs.
 pub(crate) fn former_ids(id: &str) -> Vec<String> {

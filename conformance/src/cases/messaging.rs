@@ -319,7 +319,7 @@ fn a_command_goes_to_the_owner_of_its_object() -> Case {
                     seen.owner("app") == Some(owner) && seen.online("app")
                 })?;
                 let mark = trial.frame_mark();
-                // Commands are given to the lowest active node.
+                // These commands go to the active node with the lowest id.
                 trial.act("{ do: offline, group: app }")?;
                 trial.run(secs(5));
                 trial.act("{ do: online, group: app }")?;
@@ -364,7 +364,8 @@ fn gossip_goes_round_before_a_view_is_proposed() -> Case {
     }
 }
 
-/// The services that connect nodes and agree on a view, and so send without one.
+/// The services below messaging. They connect nodes and agree on a membership view, so their frames
+/// belong to no view.
 const BELOW: [&str; 3] = ["membership", "host", "security"];
 
 fn every_word_of_a_manager_goes_through_messaging() -> Case {

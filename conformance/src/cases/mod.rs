@@ -1,5 +1,7 @@
 //! The cases, one file per component.
 //!
+//! A *subject* is the cluster under test: simulated, emulated or real.
+//!
 //! Each asserts only what a clause of the register or a sourced row of the reference states.
 //! Undocumented bounds, such as the total time of a failover, are wide on purpose.
 

@@ -1,4 +1,6 @@
 //! Cases for the DNS registration of network names, and for its failures.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::domain::{NAME, is_online};
 use super::{ALL, EVENTUALLY, SINCE_2008, SINCE_2012, secs};

@@ -170,8 +170,8 @@ fn a_planned_stop_is_announced() -> Case {
     }
 }
 
-/// Powers off `lost` of `nodes` nodes, and returns the time from n1's last lost peer to its next
-/// quorum count.
+/// Powers off `lost` of `nodes` nodes, and returns the time from when n1 detects the last loss
+/// until it next counts the votes.
 fn regroup(trial: &mut Trial<'_>, nodes: u8, lost: u8) -> Result<Duration, Stop> {
     let lab = Lab::of(nodes);
     trial.form(&lab)?;

@@ -92,7 +92,7 @@ fn a_lost_node_sends_its_group_down_the_list() -> Case {
             trial.power_off(&["n2".into()])?;
             goes_to(trial, "n5")?;
             trial.power_off(&["n5".into()])?;
-            // Below the last preferred owner come the other nodes by their ids.
+            // After the last preferred owner, the other nodes follow in the order of their ids.
             goes_to(trial, "n1")
         }),
     }
@@ -154,7 +154,7 @@ fn a_move_to_a_node_that_is_down_is_refused() -> Case {
                 seen.up("n1") && seen.nodes.values().all(|it| !it.view.contains("n2"))
             })?;
             trial.run(secs(10));
-            // MS-CMRP specifies error 5005 for the API.
+            // The error number is only inferred: for the API, MS-CMRP specifies 5005 instead.
             trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5050))?;
             let online = trial.seen().online("app");
             trial.check("the group stays online", online)

@@ -1,4 +1,6 @@
 //! Helpers for the cases about SQL Server, Hyper-V and Storage Spaces Direct.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use std::time::Duration;
 

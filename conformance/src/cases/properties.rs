@@ -72,7 +72,7 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     }
     for value in row.refused.iter().filter(is_tried) {
         trial.mark_value(format!("the range of {}", row.name), Some(Documented));
-        // Microsoft lists both error 13 and error 87.
+        // The error number is only inferred: Microsoft lists both 13 and 87.
         trial.refuses(row.set(value), Inferred.of(87))?;
     }
     for value in row.taken.iter().filter(is_tried) {
@@ -115,7 +115,7 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
 }
 
 /// Returns the expected default: from 2022 on, the value captured on a real cluster, if any. No
-/// source decides it for 2016 and 2019, so these may have either value.
+/// source settles it for 2016 and 2019, so these may have the documented or the captured value.
 fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
@@ -343,7 +343,7 @@ const TABLE: &[Row] = &[
     documented(Group, "ColdStartSetting", SINCE_2016, |_| "0", GROUPS)
         .takes(&["1", "2"])
         .refuses(&["3"]),
-    // Published listings have 4294967295 too.
+    // The default is only inferred: published listings show 4294967295 as well as 0.
     inferred(Group, "ResiliencyPeriod", SINCE_2016, |_| "0", GROUPS).takes(&["60"]),
     documented(Group, "AntiAffinityClassNames", EVER, |_| "", GROUPS),
     documented(Resource, "RestartAction", EVER, |_| "2", RESOURCES)

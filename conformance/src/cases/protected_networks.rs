@@ -1,4 +1,6 @@
 //! Virtual machines whose host loses the link of their network.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use base::Generation::{V2008R2, V2012};
 use base::Notice;

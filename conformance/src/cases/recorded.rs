@@ -1,6 +1,8 @@
 //! LooksAlive and IsAlive as a resource sees them. These cases use only the calls that a Generic
-//! Script has recorded and the states that the cluster shows, so they apply to real clusters of
-//! any shape.
+//! Script has recorded and the states that the cluster shows, so they apply to real clusters of any
+//! shape.
+//!
+//! A *mark* is a position in the list of recorded calls; what comes after it is new.
 
 mod every_node;
 mod failures;

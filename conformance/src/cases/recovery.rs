@@ -1,4 +1,6 @@
 //! Steps that break a resource and assert how its group recovers.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use std::time::Duration;
 
@@ -23,8 +25,9 @@ pub(super) fn prompt(trial: &Trial<'_>, policy: &str) -> String {
 }
 
 /// Returns the longest time that a resource's settings allow for a restart or a move: its
-/// RestartDelay, and its PendingTimeout for the stop and for the start. It is at most
-/// [`EVENTUALLY`], and that is the bound for labs, whose groups may have many resources.
+/// RestartDelay, and its PendingTimeout for the stop and for the start. The result is at most
+/// [`EVENTUALLY`]. Emulated labs always get that maximum, because their groups may have many
+/// resources.
 pub(super) fn bound(trial: &mut Trial<'_>, resource: &str) -> Result<Duration, Stop> {
     let is_windows = trial.shape().is_some_and(|it| !it.is_pacemaker());
     let Some((group, name)) = resource.split_once('/').filter(|_| is_windows) else {

@@ -1,5 +1,7 @@
 //! Nodes that are lost and may come back with their virtual machines, and nodes that left too
 //! often: isolation and quarantine (2016 and later).
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{EVENTUALLY, SINCE_2016, secs};
 use crate::case::{Case, Mark, Stop};

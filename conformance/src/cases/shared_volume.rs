@@ -1,4 +1,6 @@
 //! Partition manager and the file system of cluster shared volumes.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{EVENTUALLY, SAMPLE, SINCE_2008R2, secs};
 use crate::case::{Case, Mark, Stop};

@@ -1,4 +1,6 @@
 //! Cases for file shares, which are healthy as long as clients can see them.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use super::{ALL, EVENTUALLY, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};

@@ -288,7 +288,8 @@ fn a_resource_moves_with_what_it_is_tied_to() -> Case {
             trial.needs(secs(60), "the groups are apart", |seen| {
                 seen.owner("other") == Some(target)
             })?;
-            // MS-CMRP allows the change if that node is a possible owner.
+            // The refusal is only inferred: MS-CMRP allows the change if the target group's node is
+            // a possible owner of the resource.
             trial.refuses(change, Inferred.of(5015))?;
             done(trial, &format!("{{ do: move, group: web, to: {target} }}"))?;
             trial.needs(secs(60), "they are together", |seen| {

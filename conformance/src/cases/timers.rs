@@ -1,4 +1,4 @@
-//! The times that follow from a cluster's own settings.
+//! Computes the time bounds of cases, such as for detecting a lost node, from a cluster's settings.
 
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ use crate::subject::Of;
 use crate::timed::Bound;
 use crate::trial::Trial;
 
-/// No setting of Pacemaker limits how long it takes to show a membership that corosync has formed.
+/// The time allowed for Pacemaker to show a membership that corosync has formed; no setting limits
+/// it.
 const PUBLISHING: Duration = secs(10);
 /// Pacemaker's default timeout of a start.
 const OPERATION: Duration = secs(20);
@@ -70,9 +71,9 @@ impl Timers {
         })
     }
 
-    /// Computes the timers of corosync. An idle ring holds its token for less than a quarter of the
-    /// timeout, so the last token can be that much older than the fault. A round of consensus may
-    /// have to be repeated.
+    /// Computes the timers of corosync. In an idle ring a node may hold the token for up to a
+    /// quarter of the token timeout, so the timeout may start that much before the fault. A round
+    /// of consensus may have to be repeated.
     fn of_corosync(it: Corosync) -> Self {
         let (token, consensus) = (it.token.as_millis(), it.consensus.as_millis());
         let from = format!("token {token} ms + 2 × consensus {consensus} ms");
@@ -87,8 +88,9 @@ impl Timers {
     }
 }
 
-/// Forms a cluster with a program, and returns how long that may take to start. It does nothing, so
-/// on Windows it gets a PendingTimeout that is short enough to be a useful bound.
+/// Forms a cluster with a program, and returns how long the program may take to start. The program
+/// starts at once, so on Windows it gets a PendingTimeout that is short enough to be a useful
+/// bound.
 pub(super) fn form_with_program(trial: &mut Trial<'_>) -> Result<Step, Stop> {
     let lab = Lab::of(3).or_nodes(2..);
     if trial.shape().is_some_and(|it| it.is_pacemaker()) {

@@ -1,4 +1,6 @@
 //! Virtual machines: kinds of move, a migration that fails, and the loss of their volume.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use base::ProductEvent::{
     self, GuestBooted, GuestPausedCritical, GuestResumed, GuestSaved, GuestTurnedOff,
@@ -108,7 +110,7 @@ fn a_migration_needs_the_cluster_name() -> Case {
         generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&machine(Lab::of(2).domain(), "web", "", ""))?;
-            // The domain has the object once the cluster's name has been online.
+            // Wait for the cluster's name to come online, which creates its computer object.
             trial.run(secs(30));
             trial.fault("{ directory: ad, do: change-password, account: CLU1 }")?;
             let mark = trial.mark();

@@ -1,6 +1,7 @@
 //! Reads a cluster's votes, and computes the expected outcome of a node loss or a split.
 //!
-//! Cases compute their expectations here instead of naming a size, so they hold on every shape.
+//! Cases compute their expectations here instead of assuming a number of nodes, so they hold on any
+//! cluster.
 
 use base::{Feature, QuorumModel};
 
@@ -42,7 +43,8 @@ impl Configured {
         let total = match (self.is_dynamic, self.witness) {
             (false, witness) => all + witness,
             (true, 0) => voters.saturating_sub(1) | 1,
-            // With a witness, several nodes never go below three votes.
+            // With a witness, a cluster of more than one node never has fewer than three votes in
+            // total.
             (true, _) => (voters | 1).max(if all > 1 { 3 } else { 1 }),
         };
         (if self.is_two_node { 1 } else { total / 2 + 1 }, total)

@@ -242,7 +242,8 @@ fn a_drained_node_keeps_its_vote() -> Case {
                     let node = seen.nodes.get("n2");
                     node.is_some_and(|it| it.state == NodeState::Paused)
                 })?;
-                // The witness is offline for a moment if the core group has to move.
+                // Assert only membership at first: the witness's vote is missing for a moment if
+                // the core group has to move.
                 trial.stays(secs(30), "it is a member", |seen| is_cluster(seen, &nodes))?;
                 trial.within(secs(60), "all nodes count as before", |seen| {
                     nodes.iter().all(|it| votes(seen, it) == before)

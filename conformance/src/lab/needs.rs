@@ -1,4 +1,7 @@
-//! A case's requirements on an existing cluster, and fitting its lab to that cluster.
+//! A case's requirements on an existing cluster, and the adaptation of its lab to that cluster's
+//! shape: its nodes, witness, networks and settings.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use std::ops::{Bound, RangeBounds};
 
@@ -89,7 +92,8 @@ impl Lab {
             }
             (_, true, false) => Some("dynamic quorum".to_owned()),
             (_, false, true) => Some("fixed votes, and dynamic quorum is on".to_owned()),
-            // The waits of such cases are fixed, and could end before a fault is noticed.
+            // A case for one exact shape has fixed waits, which could end before a slow cluster
+            // notices a fault.
             _ if shape.detects_slowly() => {
                 Some("heartbeats that miss a node within 40 s".to_owned())
             }

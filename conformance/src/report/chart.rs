@@ -30,8 +30,8 @@ fn bounded(row: &Row) -> impl Iterator<Item = (&Timed, &Bound)> {
     times.filter_map(|it| Some((it, it.bound.as_ref()?)))
 }
 
-/// The time axis that all bars share. A bound may run off its end: timeouts of minutes would
-/// squeeze what was measured.
+/// The time axis that all bars share. A bound may run off its end, because fitting in timeouts of
+/// minutes would make the measured bars too short to read.
 struct Axis {
     step_ms: u64,
 }

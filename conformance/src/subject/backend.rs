@@ -1,4 +1,6 @@
 //! Adapts any scenario backend to a subject: the simulator, or a lab of real processes.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -347,7 +349,8 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
     };
     let snapshot = world.snapshot(id).filter(|_| service != Service::Stopped);
     let model = world.plan.settings.model;
-    // Live labs do not know this state, and would scan their process tables for nothing.
+    // Query only the simulator: live labs do not know this state, and would scan their process
+    // tables for nothing.
     let machine = world.info.is_simulated.then(|| world.inspect(id.into()));
     let cluster_state = machine.and_then(|it| it.cluster_state);
     NodeSeen {

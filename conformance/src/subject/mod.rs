@@ -74,8 +74,8 @@ pub trait Subject {
         Vec::new()
     }
 
-    /// Returns observations that are not violations but belong in the report, such as an overlap
-    /// within the deadlines of a lost owner.
+    /// Returns observations that are not violations but belong in the report, such as a resource
+    /// that ran on two nodes while its lost owner still had time to stop.
     fn findings(&self) -> Vec<String> {
         Vec::new()
     }
@@ -305,7 +305,7 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
-/// The released name of [`BackendSubject`].
+/// A deprecated alias of [`BackendSubject`], kept because it was released.
 #[deprecated(note = "use `BackendSubject`")]
 pub type Staged<W> = BackendSubject<W>;
 
@@ -321,7 +321,7 @@ pub trait Factory: Send + Sync {
         self.patience()
     }
 
-    /// The released name of [`Self::timeout`].
+    /// A deprecated alias of [`Self::timeout`], kept because it was released.
     #[deprecated(note = "use `timeout`")]
     fn patience(&self) -> Option<Duration> {
         None

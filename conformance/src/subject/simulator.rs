@@ -1,4 +1,6 @@
 //! The simulator as a subject: the lab's cluster in virtual time.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use base::Generation;
 use sim::{Options, Session};
@@ -6,7 +8,7 @@ use sim::{Options, Session};
 use super::{BackendSubject, Factory, Refusal, Subject};
 use crate::{Case, Shape, Timed};
 
-/// The fixed seed of every case. Cases test behaviour; the swarm explores other seeds.
+/// The fixed seed of every case. Cases test behaviour; `looksalive swarm` explores other seeds.
 const SEED: u64 = 1;
 
 /// Makes simulator subjects.

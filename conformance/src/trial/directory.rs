@@ -1,4 +1,6 @@
 //! Assertions about a network name's DNS records and service principal names.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use super::Trial;
 use crate::case::Stop;

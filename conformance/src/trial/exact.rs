@@ -1,4 +1,7 @@
-//! Assertions of exact values. A real cluster does not fail on a value that is only inferred.
+//! Assertions of exact values. If a real cluster deviates from a value that is only inferred, the
+//! report shows a *difference* instead of a failure. An emulated lab always fails on a deviation.
+//!
+//! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 
 use std::collections::BTreeMap;
 
@@ -120,7 +123,8 @@ impl Trial<'_> {
         }
     }
 
-    /// Returns the exact values that were asserted so far, each with its evidence if it has a mark.
+    /// Returns the exact values that were asserted so far, each with its evidence if the case gives
+    /// any.
     #[must_use]
     pub fn values(&self) -> &BTreeMap<String, Option<Evidence>> {
         &self.values

@@ -1,4 +1,6 @@
 //! Forms the cluster of a case, or adopts an existing one.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use std::time::Duration;
 
@@ -30,7 +32,8 @@ impl Trial<'_> {
             seen.all_up(names.iter().map(String::as_str))
                 && lab.group_names().all(|group| seen.online(group))
         };
-        // On a real cluster all else is up already, so a role that fails has nothing to wait for.
+        // On a real cluster, stop waiting when a role has failed: everything else is up already, so
+        // the role will not recover.
         let is_real = self.shape.is_some();
         let failed = |seen: &Observation| {
             let mut groups = lab.group_names().filter(|_| is_real);

@@ -1,4 +1,6 @@
 //! Asserts intended violations, where a documented administrative action breaks an invariant.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use super::Trial;
 use crate::case::Stop;

@@ -36,7 +36,8 @@ impl Trial<'_> {
     ) -> Result<(), Stop> {
         let (least, most, took) = (bounds.0.words(), bounds.1.words(), time.words());
         let text = format!("{what} takes {least} to {most}, and it took {took}");
-        // Both ends of what is measured may be seen late.
+        // Allow for lateness on both sides: the start and the end of the time may each be observed
+        // late.
         let late = self.subject.lateness();
         let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
         self.offer(

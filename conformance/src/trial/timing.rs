@@ -1,4 +1,6 @@
 //! Times from a fault to its consequences, checked with the error of their measurement.
+//!
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 use std::time::Duration;
 
@@ -73,7 +75,8 @@ impl Trial<'_> {
         self.compare((what, &bound), most.saturating_sub(least), took)
     }
 
-    /// Compares a time with a bound, whose true end may be earlier by `doubt`.
+    /// Compares the measured time with a bound whose upper end may in fact be up to `doubt`
+    /// earlier.
     fn compare(
         &mut self,
         (what, bound): (&str, &Bound),
@@ -124,7 +127,8 @@ impl Trial<'_> {
         self.subject
             .wait_closely(timeout, &mut poll)
             .then_some(())?;
-        // In virtual time every change is seen when it happens.
+        // In virtual time every change is seen when it happens. In real time it may have happened
+        // at any time since the previous poll.
         let late = self.subject.lateness();
         let least = if late.is_zero() { now } else { unmet };
         let least = least.saturating_sub(watch.fault.1 + late);

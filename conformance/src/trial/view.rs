@@ -46,7 +46,7 @@ impl View {
         let new = seen.events.iter().skip(timeline.events.len());
         timeline.events.extend(new.cloned());
         timeline.at = seen.at;
-        // Names and numbers are needed to read the timeline.
+        // Keep the nodes' names and ids, without their state, because events refer to them.
         let nodes = seen
             .nodes
             .iter()

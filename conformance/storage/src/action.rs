@@ -33,7 +33,7 @@ impl Victim {
 pub(super) enum Action {
     /// PERSISTENT RESERVE IN with this service action.
     Read(u8),
-    /// REGISTER with the right key, zero when there is none.
+    /// REGISTER with the sender's current key, or with zero if it is not registered.
     Register,
     RegisterWithWrongKey,
     RegisterAndIgnore,
@@ -48,7 +48,7 @@ pub(super) enum Action {
         abort: bool,
         victim: Victim,
     },
-    /// REGISTER AND MOVE to the outsider.
+    /// REGISTER AND MOVE to the outsider, the initiator that is not registered.
     Move {
         unregister: bool,
     },

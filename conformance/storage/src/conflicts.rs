@@ -107,7 +107,8 @@ pub(super) fn cases() -> Vec<Case> {
             line.name.replace('-', " ")
         );
         let case = Case::new(id, title, SECTION, move |bench| legacy(bench, &line));
-        // The annex has no row for some commands; those rest on general knowledge.
+        // Annex B of SPC-2 has no row for some commands; their expected results rest on general
+        // knowledge.
         case.unverified_if(is_doubtful)
     });
     under_types.chain(under_legacy).collect()

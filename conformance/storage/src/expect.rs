@@ -1,4 +1,7 @@
 //! Computes the expected outcome of each action, by the rules of PERSISTENT RESERVE OUT (SPC-4).
+//!
+//! Three initiators take part: the *holder* of the reservation, another *registrant*, and an
+//! unregistered *outsider*.
 
 use crate::action::{Action, CHANGED, Victim, holds, named_type};
 use crate::answer::{

@@ -175,7 +175,7 @@ impl fmt::Display for Cause {
     }
 }
 
-/// The Windows verdict is left out, because it is printed before the cases run.
+/// Formats the findings without the Windows verdict, which is printed before the cases run.
 impl fmt::Display for Findings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = &self.report;

@@ -83,7 +83,7 @@ const ATTENTIONS_MAX: u32 = 32;
 const SLOW_MAX: u32 = 2;
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
-/// A port with the policy of a run.
+/// A port to the LUN, with the run's rules for retries and time limits.
 #[derive(Debug)]
 pub(super) struct Host {
     pub name: String,

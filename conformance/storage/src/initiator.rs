@@ -134,8 +134,8 @@ pub(super) struct Initiator {
     login: Login,
     lun: u16,
     session: Option<InitiatorSession>,
-    /// Whether the next case may use the session: it is the first one, all its commands were
-    /// answered, and it has left no state at the target that CLEAR does not remove.
+    /// Whether the next case may use the session: it has not been replaced by a new login, all its
+    /// commands were answered, and it has left no state at the target that CLEAR does not remove.
     pub is_reusable: bool,
     /// The name used in the transcript.
     name: String,
@@ -156,7 +156,7 @@ impl Initiator {
         index: usize,
         qualifier: u16,
     ) -> Result<Self, Error> {
-        // Roles that share a name must still be different nexuses.
+        // Roles that share an initiator name must still be different I_T nexuses, so vary the ISID.
         let shares = index.saturating_sub(array.accounts.count() - 1);
         let isid = ISID + (u32::try_from(shares).unwrap_or_default() << 16);
         let login = array

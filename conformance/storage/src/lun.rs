@@ -38,8 +38,8 @@ impl Lun {
         })
     }
 
-    /// Groups ports into LUNs by their identities. If a port is left alone, all are taken as one
-    /// LUN, and the profile reports that its identity differs between hosts.
+    /// Groups ports into LUNs by their identities. If some identity has only one port, all ports
+    /// are taken as one LUN, and the profile reports that its identity differs between hosts.
     pub(super) fn of_ports(
         ports: Vec<Box<dyn Port>>,
         options: &Options,

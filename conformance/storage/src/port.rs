@@ -83,7 +83,8 @@ pub(super) fn send_on_paths(
         if !(registers && reply.status == GOOD || answer::is_standby(&reply)) {
             break;
         }
-        // The caller's retry after a unit attention would repeat the paths that are done.
+        // Retry after a unit attention here, because the caller's retry would repeat the command on
+        // the paths that are done.
         for _ in 0..16 {
             reply = path.send(cdb, data_out, data_in_max)?;
             if !matches!(reply.sense, Some((UNIT_ATTENTION, _))) {

@@ -1,4 +1,5 @@
-//! PREEMPT beyond the matrix: shared keys, races, types that are ignored, bystanders.
+//! Cases for PREEMPT that `matrix.rs` does not cover: shared keys, races, ignored types, and
+//! registrants that are not involved.
 
 use crate::Case;
 use crate::answer::{

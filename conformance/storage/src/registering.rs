@@ -1,4 +1,5 @@
-//! Cases for REGISTER and related actions beyond the matrix: parameter lists, flags and keys.
+//! Cases for REGISTER and related actions that `matrix.rs` does not cover: parameter lists, flags
+//! and keys.
 
 use crate::Case;
 use crate::answer::{INVALID_FIELD_IN_CDB, INVALID_FIELD_IN_LIST, PARAMETER_LIST_LENGTH, Want};
@@ -319,7 +320,8 @@ fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
     out.more = list_of(&ids);
     bench.out(Role::Holder, &out, Want::Good)?;
     let keys = bench.state()?.keys;
-    // The outsider's name also stands for its other sessions, such as those of the profile.
+    // There may be more than three: the outsider's initiator name also covers its other sessions,
+    // such as those of the Windows profile.
     let shared = keys.len() >= 3 && keys.iter().all(|one| *one == key);
     bench.check("fewer than three nexuses have the key", shared)?;
     let same_key = Out::new(REGISTER, key, key);

@@ -1,4 +1,4 @@
-//! REGISTER AND MOVE beyond the matrix.
+//! Cases for REGISTER AND MOVE that `matrix.rs` does not cover.
 
 use crate::Case;
 use crate::answer::{INVALID_FIELD_IN_CDB, INVALID_FIELD_IN_LIST, Want};

@@ -1,4 +1,4 @@
-//! PERSISTENT RESERVE IN: keys, reservation, capabilities, full status (sections 2 to 4).
+//! Cases for PERSISTENT RESERVE IN: keys, reservation, capabilities and full status.
 
 use crate::Case;
 use crate::answer::{INVALID_FIELD_IN_CDB, Want, is_unknown};

@@ -1,5 +1,4 @@
-//! Cases for registrations and reservations across lost sessions, new nexuses and resets (sections
-//! 10 and 11).
+//! Cases for registrations and reservations across lost sessions, new I_T nexuses and resets.
 
 use crate::Case;
 use crate::answer::Want;

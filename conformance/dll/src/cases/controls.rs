@@ -1,7 +1,7 @@
-//! The cases on control codes: one for each code whose page says that a DLL must support it.
+//! The cases on control codes: one for each code that a DLL must support according to Microsoft.
 //!
-//! A monitor serves such a code itself if the DLL returns 1, so that is a difference, not a
-//! failure.
+//! The resource monitor serves such a code itself if the DLL returns 1 (ERROR_INVALID_FUNCTION), so
+//! the report shows that as a difference, not a failure.
 
 use base::code;
 use conformance::Stop;
@@ -106,7 +106,8 @@ pub(super) const CASES: &[Case] = &[
     },
 ];
 
-/// A control code is one of these two objects with one of the operations below.
+/// The object part of a control code: resource or resource type. It is combined with one of the
+/// operations below.
 pub(super) const RESOURCE: u32 = 0x0100_0000;
 pub(super) const TYPE: u32 = 0x0200_0000;
 const ENUM: u32 = 0x79;
@@ -132,7 +133,7 @@ pub(super) fn control(code: u32, input: &[u8], room: u32) -> Call<'_> {
 
 fn unknown_control(it: &mut Monitor<'_>) -> Outcome {
     it.open()?;
-    // Codes that only read, are not assigned, and are outside the range of vendors.
+    // These codes only read, are not assigned, and are outside the range reserved for vendors.
     for code in [0x010f_fff1, 0x020f_fff1] {
         let error = it.call(control(code, &[], DATA_MAX))?.error;
         check(

@@ -20,7 +20,8 @@ pub(crate) struct Case {
 }
 
 const STATED: &[Source] = &[("1.4", Mark::Stated)];
-/// The documents say what state the resource is in; that IsAlive shows it is inferred.
+/// The source for cases that use IsAlive to learn the resource's state. Microsoft documents the
+/// state, but that IsAlive reflects it is inferred.
 const INFERRED: &[Source] = &[("1.4", Mark::Inferred)];
 
 pub(crate) fn all() -> impl Iterator<Item = &'static Case> {

@@ -106,7 +106,7 @@ const RESNAME_NOT_FOUND: u32 = 5080;
 const ADVISED: Duration = Duration::from_millis(300);
 
 fn startup_refuses(it: &mut Monitor<'_>, type_name: &str, version: u32, wanted: u32) -> Outcome {
-    // A DLL that refuses everything proves nothing.
+    // Check first that the DLL accepts valid arguments: one that refuses everything proves nothing.
     Monitor::start(it.subject)?.try_open()?;
     let error = it.startup(type_name, version)?;
     check(

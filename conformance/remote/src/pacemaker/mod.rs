@@ -60,7 +60,7 @@ impl Dialect for Pacemaker {
             } => recorder(group, resource, policy)?,
             RemoteOperation::Recorder(_, what) => files(what)?,
             RemoteOperation::Verify(_, what) => verify(what),
-            // A rule's addresses have their own timeout, so only check that nft works.
+            // The addresses in an nft rule expire by themselves, so only check that nft works.
             RemoteOperation::Expire { .. } => "nft list tables".to_owned(),
             RemoteOperation::Discard(group) => format!("discard {}", word(group)),
             RemoteOperation::Place(group, node) => {
@@ -119,7 +119,8 @@ fn files(what: &Files) -> Option<String> {
     Some(match what {
         Files::Install => "install_recorder".to_owned(),
         Files::Uninstall => "uninstall_recorder".to_owned(),
-        // Any monitor that fails fails the resource: Pacemaker does not confirm it by another.
+        // A failure of LooksAlive alone cannot be emulated: in Pacemaker any failed monitor fails
+        // the resource, without a second check.
         Files::Flags(_, flags) if *flags == [Flag::LooksAlive] => return None,
         Files::Flags(resource, flags) => {
             let flags = flags.iter().map(|it| format!(" {it}"));

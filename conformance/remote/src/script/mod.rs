@@ -1,5 +1,8 @@
 //! Translates the steps of a case into operations on one real cluster, or refuses them with a
 //! reason. Nothing is executed here, so a rehearsal and a run use the same script.
+//!
+//! The *subject file* is the user's description of a real cluster: its nodes, and the changes
+//! allowed on it.
 
 mod actions;
 mod faults;

@@ -44,7 +44,8 @@ impl Script {
         let found = self.recorders.iter().find(|(it, _)| it == path);
         let other = || unfit("only the health checks of a Generic Script can be scripted here");
         let (_, resource) = found.ok_or_else(other)?;
-        // In this order, the IsAlive that follows a failed LooksAlive has its flag already.
+        // Set the IsAlive flag first, so that it is in place for the IsAlive that follows a failed
+        // LooksAlive.
         let answers = [
             (Flag::IsAlive, health.is_alive),
             (Flag::LooksAlive, health.looks_alive),

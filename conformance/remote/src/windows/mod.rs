@@ -257,7 +257,7 @@ fn switch(kind: &str, name: &Own, on: bool) -> String {
 }
 
 fn property(Property { of, name }: &Property) -> String {
-    // The one property that cmdlets have another name for.
+    // NodeDrainStatus is the only property that the cmdlets know by another name.
     let name = name.replace("NodeDrainStatus", "DrainStatus");
     format!("({}) {}", object(of), text(name))
 }

@@ -49,7 +49,7 @@ fn stolen(trial: &mut Trial<'_>) -> Result<(), Stop> {
 fn type_control_hangs(trial: &mut Trial<'_>) -> Result<(), Stop> {
     /// CLUSCTL_RESOURCE_TYPE_GET_CLASS_INFO.
     const CLASS_INFO: u32 = 0x0200_000D;
-    // An online resource would time out in a health check first.
+    // Take the group offline, or a health check would time out before the control code does.
     offline(trial, "app")?;
     trial.fault(format!("{{ resource: {PROGRAM}, do: hang, for: 10m }}"))?;
     trial.control(&Of::Type("Generic Application".into()), CLASS_INFO, &[])?;

@@ -229,7 +229,8 @@ pub(super) const EVENTS: &[Logged] = &[
         "the share witness is not got",
         WITNESS,
         witness_share,
-        // A witness known to have failed is not contacted, so cut off a node that then tries it.
+        // The cluster does not contact a witness that it knows has failed. So cut off a node
+        // instead, which then tries to reach the witness and fails.
         |trial| fault(trial, "{ nic: n2/lan, do: down }"),
     ),
     logged(
@@ -319,7 +320,7 @@ pub(super) const EVENTS: &[Logged] = &[
         QUORUM,
         three,
         |trial| {
-            // With dynamic quorum, the last node to stop could start alone.
+            // Stop n1 first: with dynamic quorum, the last node to stop could start alone.
             act(trial, "{ do: stop, node: n1 }")?;
             trial.run(secs(30));
             act(trial, "{ do: stop, node: [n2, n3] }")?;

@@ -25,7 +25,8 @@ pub(super) struct Row {
     pub(super) name: &'static str,
     /// The generations that have it.
     pub(super) there: Span,
-    /// Whether a source states that other generations lack it, so that they must refuse its name.
+    /// Whether a source states that other generations lack the property, and so must refuse its
+    /// name.
     pub(super) nowhere_else: bool,
     /// Its default value in each generation.
     pub(super) unset: fn(Generation) -> &'static str,

@@ -1,5 +1,7 @@
 //! Cases that put a role with a recording script on every node, and test all nodes at once.
 //!
+//! A *mark* is a position in the list of recorded calls; what comes after it is new.
+//!
 //! Times are compared within the record of one node, so they do not depend on the polls.
 
 mod intervals;

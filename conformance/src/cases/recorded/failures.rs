@@ -1,4 +1,6 @@
 //! Cases for the cluster's reaction when a health check fails or hangs.
+//!
+//! A *mark* is a position in the list of recorded calls; what comes after it is new.
 
 use std::time::Duration;
 
@@ -71,7 +73,8 @@ fn is_alive_follows() -> Case {
                 "LooksAlive fails twice, each time with IsAlive",
                 delays.len() >= 2,
             )?;
-            // Well before the next poll. A busy node may delay single calls.
+            // "At once" means well before the next poll. Use the median, because a busy node may
+            // delay single calls.
             delays.sort();
             let at_once = delays.get(delays.len().saturating_sub(1) / 2) < Some(&secs(2));
             trial.check("IsAlive follows within 2 s", at_once)
@@ -197,7 +200,8 @@ fn checks_resume_after_a_restart() -> Case {
 }
 
 /// No source says whether PendingTimeout or DeadlockTimeout limits a call of a script, so the case
-/// allows the longer one. DeadlockTimeout stays as it is: it arms a watchdog of the kernel.
+/// allows the longer one. The case does not shorten DeadlockTimeout, because that arms a watchdog
+/// of the kernel.
 fn a_hang_is_given_up() -> Case {
     Case {
         id: "is-alive/a-script-that-hangs-is-failed".into(),

@@ -71,8 +71,8 @@ impl Port for Multipath {
 #[derive(Debug)]
 struct Mpathpersist {
     map: Scsi,
-    /// The multipathd command that restores its previous key for the map. It registers that key on
-    /// every path that returns, so one of ours must not stay.
+    /// The multipathd command that restores multipathd's previous key for the map. multipathd
+    /// registers its key on every path that comes back, so it must not keep one of ours.
     restore: Vec<String>,
 }
 

@@ -34,7 +34,8 @@ impl Port for Scsi {
     }
 
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
-        // Root may send anything on a read-only handle, and closing one does not wake udev.
+        // Open read-only: root may still send any command, and closing a read-only handle does not
+        // make udev probe the device.
         let options = ["sg_raw", "--verbose", "--readonly", "--binary"];
         let mut argv = Vec::from(options.map(String::from));
         argv.push(format!("--timeout={TIMEOUT_SECONDS}"));

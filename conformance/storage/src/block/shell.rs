@@ -145,7 +145,7 @@ impl Process {
         let (output, writer) = io::pipe()?;
         command.stdin(Stdio::piped());
         command.stdout(writer.try_clone()?).stderr(writer);
-        // Ctrl-C must not reach it: the LUN is restored through it afterwards.
+        // Ctrl-C must not reach the shell, because the LUN is restored through it afterwards.
         let mut child = command.process_group(0).spawn()?;
         let mut input = child.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
         let (requests, pending) = mpsc::channel();

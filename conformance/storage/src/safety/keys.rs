@@ -25,8 +25,9 @@ pub(crate) const fn own_key(number: u16) -> u64 {
 
 /// Returns the distinct keys that were not left by a run of looksalive.
 ///
-/// Released programs also used small keys, which people choose too. Those count as ours only in the
-/// combinations that these programs left: 0xe beside the holder's key, and a long run from 0x100.
+/// Earlier releases also used small keys, which people choose too. Such keys count as ours only in
+/// the combinations that those releases left: 0xe together with the holder role's key, and a long
+/// sequence of consecutive keys from 0x100.
 pub(super) fn foreign(keys: &[u64]) -> Vec<u64> {
     let run = (0x100..0x146).take_while(|key| keys.contains(key)).count() as u64;
     let is_ours = |key: u64| {

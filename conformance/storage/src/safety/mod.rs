@@ -162,7 +162,8 @@ impl Guard {
         let cleared = self.clear(lun, &survey, is_named(lun, options));
         cleared.map_err(|problem| Unprepared::Problem(at, problem))?;
         if survey.unreadable.is_some() {
-            // A reservation that is gone now may have hidden the data.
+            // Survey again: a reservation that has just been removed may have blocked reading the
+            // data.
             survey = Survey::take(lun).map_err(failed)?;
             survey
                 .unreadable
@@ -174,7 +175,8 @@ impl Guard {
         let mut scratch = read_scratch(lun).map_err(failed)?;
         let (name, block) = (lun.name(), scratch.block());
         if scratch.is_marked() {
-            // Without a copy the mark stays, and the machine that has one can still restore it.
+            // The block holds the test data of a killed run. If this machine lacks the saved
+            // original, leave that data, so that the machine with the copy can still restore it.
             announce(&match scratch.recover(&options.folder) {
                 Ok(()) => format!("restoring block {block} of {name}, which a killed run left"),
                 Err(path) => format!(
@@ -294,7 +296,7 @@ pub(super) fn newcomer(keys: &[u64]) -> Option<String> {
     (!keys.is_empty()).then_some(text)
 }
 
-/// The rule that ports with one identity break if they lead to different disks.
+/// The rule that is broken if ports with the same identity lead to different disks.
 pub(super) const ONE_DISK: &str = "ports that report one identity must lead to one disk";
 
 fn same_size(host: &mut Host, size: Capacity) -> Result<(), Problem> {

@@ -116,7 +116,7 @@ impl Scratch {
         }
         fs::create_dir_all(folder)?;
         let path = self.copy_path(folder, &digest(&self.original));
-        // Not truncated: it may be the only copy, left by a run that was killed.
+        // Do not truncate the file: it may be the only copy, left by a run that was killed.
         let mut options = File::options();
         let options = options.write(true).create(true).truncate(false).mode(0o600);
         let mut file = options.open(&path)?;

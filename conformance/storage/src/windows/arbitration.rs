@@ -129,7 +129,8 @@ fn at_once<R: Send>(
     all: &mut [Contender<'_>],
     step: impl Fn(&mut Host, u64) -> R + Sync,
 ) -> Vec<R> {
-    // A pending unit attention would cost its host a round trip, and with it the race.
+    // Consume pending unit attentions first: one would cost its host a round trip, and with it the
+    // race.
     let ready = Command::test_unit_ready();
     let start = Barrier::new(all.len());
     in_parallel(all, |(host, key)| {

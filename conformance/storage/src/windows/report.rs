@@ -26,7 +26,7 @@ pub enum Fitness {
 }
 
 impl Fitness {
-    /// The released name of [`Self::Undetermined`].
+    /// A deprecated alias of [`Self::Undetermined`], kept because it was released.
     #[deprecated(note = "use `Undetermined`")]
     #[expect(non_upper_case_globals, reason = "it was a variant")]
     pub const NotJudged: Self = Self::Undetermined;
@@ -48,7 +48,7 @@ impl fmt::Display for Fitness {
     }
 }
 
-/// The result of one test. Over several LUNs the last in this order counts.
+/// The result of one test. With several LUNs, the status that is declared last here wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {

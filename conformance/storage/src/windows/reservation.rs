@@ -77,7 +77,8 @@ fn take_over_and_leave(a: &mut Host, b: &mut Host, scratch: &Scratch) -> Step {
     a.sees_keys("unregistering must remove the key", &[])
 }
 
-/// More than the 8 keys that fit into Windows' first buffer for READ KEYS.
+/// The number of keys in the long list: more than the 8 that fit into Windows' first buffer for
+/// READ KEYS.
 const MANY_KEYS: u16 = 12;
 
 /// Tests what storage pools need: changing keys with REGISTER, and reading long lists of keys.

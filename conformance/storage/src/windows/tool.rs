@@ -1,4 +1,4 @@
-//! Repeats the tests that write through the multipath tools of the hosts.
+//! Repeats the tests that write, sending reservation commands through the hosts' multipath tools.
 //!
 //! The array has passed them over its single paths, so a failure here is the tool's defect. Safety
 //! checks and the restoration never go through a tool.

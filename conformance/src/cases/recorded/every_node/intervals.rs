@@ -17,11 +17,12 @@ const OWN: (&str, &str) = (
     "own",
     "poll: { looks-alive: 3s, is-alive: 12s }, restart: { on-failure: do-nothing }",
 );
-/// The script that inherits the intervals of its type, which Pacemaker does not have.
+/// The script that inherits the intervals of its type. Pacemaker has no intervals by type.
 const INHERITS: (&str, &str) = ("inherits", "");
-/// A check this soon after Online is not one of the periodic ones.
+/// A check within this time after Online is not one of the periodic ones.
 const WITH_ONLINE: Duration = secs(2);
-/// A longer interval of the type would not fit into the safe profile.
+/// The longest interval of the type that is measured; a longer one would not fit into the time
+/// limit of the safe profile.
 const INTERVAL_MAX: Duration = secs(100);
 /// From this interval on, one gap between calls is enough; shorter ones use the median of three.
 const LONG: Duration = secs(20);
@@ -99,7 +100,7 @@ fn measure(
             scripts.iter().all(|it| check.interval(it, seen).is_some())
         });
     }
-    // A short interval has had many more calls by now than it needs.
+    // Evaluate the checks only after the longest wait, so that a short interval has many samples.
     for check in checks() {
         let seen = trial.seen();
         let results: Vec<_> = scripts

@@ -1,4 +1,6 @@
 //! The restart policy on every node: restart, failover, and the retry of a failed role.
+//!
+//! A *mark* is a position in the list of recorded calls; what comes after it is new.
 
 use std::time::Duration;
 
@@ -17,7 +19,8 @@ const CHECKS: &str = "poll: { looks-alive: 2s, is-alive: 600s }, pending: 10s";
 const PENDING: Duration = secs(10);
 /// How long LooksAlive and the polls may take to show a failure.
 const NOTICED: Duration = secs(10);
-/// RestartDelay. Twice this is longer than the bound of a restart.
+/// The RestartDelay that cases set. It is so long that a doubled delay would exceed the time
+/// allowed for a restart.
 const DELAY: Duration = secs(12);
 const PERIOD: Duration = secs(40);
 /// The time between two failures in one RestartPeriod: more than half of it.
@@ -39,7 +42,8 @@ pub(super) fn then_fails_over() -> Case {
             let scripts = form(trial, 2, "failover: { limit: 1 },", &[script])?;
             let restart = Expected::Restart("RestartDelay", set_delay(trial, &scripts)?);
             round(trial, &scripts, "first failure", restart)?;
-            // Counted from the restart, in case a cluster begins the period there.
+            // Wait a whole RestartPeriod after the restart, in case a cluster counts the period
+            // from the restart and not from the failure.
             trial.run(PERIOD + secs(2));
             let second = trial.seen().at;
             round(trial, &scripts, "failure after RestartPeriod", restart)?;
@@ -216,7 +220,8 @@ impl Expected {
             (Self::Restart(_, delay), Outcome::Restarted(after)) => {
                 (delay * 4 / 5..=self.latest()).contains(after)
             }
-            // The two nodes have their own clocks, so the wait of the round is the bound.
+            // The two nodes' clocks cannot be compared, so only the timeout in `round` bounds a
+            // failover.
             (Self::Failover, Outcome::Moved(..)) => true,
             _ => false,
         };
