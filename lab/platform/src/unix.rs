@@ -73,7 +73,7 @@ pub fn create_private_folder(path: &Path) -> io::Result<()> {
 
 /// Ends this process at once, without any clean-up.
 pub fn kill_this_process() -> ! {
-    // The standard library can only abort, which dumps core.
+    // Have a shell send SIGKILL, because the standard library can only abort, which dumps core.
     let _aborts_otherwise = shell("kill -KILL $PPID").status();
     std::process::abort()
 }

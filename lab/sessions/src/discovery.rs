@@ -1,4 +1,5 @@
-//! Finds the nodes of a Windows cluster for which there is no subject file.
+//! Finds the nodes of a Windows cluster for which there is no subject file, the file in which a
+//! user lists them.
 
 use std::time::Instant;
 

@@ -83,7 +83,8 @@ pub struct Link {
     open: u32,
     /// The last request.
     asked: String,
-    /// The time of the last answer, or of the next request if none was pending then.
+    /// The start of the current silence: the last answer, or the sending of a request while none
+    /// was pending.
     silent_since: Instant,
 }
 

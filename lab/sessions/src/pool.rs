@@ -20,7 +20,8 @@ pub enum Session {
     Watch,
 }
 
-/// Sessions with the nodes of a cluster, by the names that its subject file gives them.
+/// Sessions with the nodes of a cluster, by the names that its subject file (the user's description
+/// of it) gives them.
 ///
 /// A session is opened by its first request, and replaced after it has ended or hung.
 #[derive(Debug)]

@@ -1,6 +1,7 @@
 //! Removes secrets from text that ends up in transcripts and reports.
 //!
-//! Hooks are not handled here: neither their commands nor their output is ever stored.
+//! The user's power hooks (commands that switch nodes on and off) are not handled here: neither
+//! their commands nor their output is ever stored.
 
 use file::RealCluster;
 
@@ -20,7 +21,7 @@ const NAMES: [&str; 8] = [
 /// 88 characters.
 const KEY_MIN: usize = 40;
 
-/// The parts of a subject file that must not be stored.
+/// The parts of a subject file (the user's description of a real cluster) that must not be stored.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Secrets(Vec<(String, String)>);
 
