@@ -100,7 +100,8 @@ fn row_of(case: &Case, generation: Generation, ended: Result<(), Stop>) -> Row {
     Row::new(case, generation, verdict, why, Duration::ZERO)
 }
 
-/// Runs a case until the subject does not declare the attempt void. Returns that attempt, and the
+/// Runs a case until an attempt is not void, at most `TRIES_MAX` times. An attempt is void if it is
+/// inconclusive for a reason that the factory wants retried. Returns the last attempt, and the
 /// reasons why the earlier ones were void.
 fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attempt, Vec<String>) {
     let mut voided = Vec::new();

@@ -17,8 +17,8 @@ pub struct Case {
     pub title: String,
     /// The clauses of `clauses.toml`, the list of required behaviours, that this case covers.
     pub clauses: &'static [&'static str],
-    /// The rows of `reference.toml`, the list of documented facts, that its assertions also rest
-    /// on.
+    /// The rows of `reference.toml`, the list of documented facts, that the case's assertions rest
+    /// on besides its clauses.
     pub source: &'static [Source],
     /// Generations of Windows Server that it applies to.
     pub generations: &'static [Generation],

@@ -1,5 +1,5 @@
-//! Stored results of runs, without the data that the suite has for each case. They are used to
-//! merge the shards of a run, and to resume an interrupted one.
+//! Stored results of runs. They omit what the suite itself knows about each case, such as its title
+//! and clauses. They are used to merge the shards of a run, and to resume an interrupted one.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -91,8 +91,8 @@ impl Kept {
     }
 
     fn row(&self, case: &Case, generation: Generation) -> Row {
-        // Earlier releases stored only the result of the slower rerun, so a pass there means that
-        // the first attempt did not pass.
+        // Earlier releases of looksalive stored only the result of the slower rerun, so a stored
+        // pass at the lower speed means that the first attempt did not pass.
         let (verdict, why, flaky) = match (self.verdict, self.slower) {
             (Verdict::Passed, true) => (Verdict::Inconclusive, Some(FIRST_LOST.to_owned()), true),
             (verdict, _) => (verdict, self.why.clone(), self.flaky),
@@ -112,7 +112,7 @@ impl Kept {
     }
 }
 
-/// A run that this suite does not have.
+/// The error for a stored result whose case or generation this suite does not have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnknownRun(String);
 

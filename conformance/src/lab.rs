@@ -40,7 +40,8 @@ pub struct Lab {
     nodes: u8,
     witness: Witness,
     networks: usize,
-    /// The requirements on a real cluster; absent if it must have exactly this shape.
+    /// The requirements on a real cluster that stands in for this lab; `None` if the cluster must
+    /// have exactly the lab's nodes, witness and networks.
     needs: Option<needs::Needs>,
     dynamic: bool,
     heartbeat: Option<String>,
@@ -158,7 +159,8 @@ impl Lab {
         self
     }
 
-    /// Enforces anti-affinity: a group stays offline rather than share a node with its class.
+    /// Enforces anti-affinity: a group stays offline rather than share a node with another group of
+    /// its anti-affinity class.
     #[must_use]
     pub fn enforced_anti_affinity(mut self) -> Self {
         self.enforced_anti_affinity = true;
@@ -229,7 +231,7 @@ impl Lab {
         self.group("fs", &format!("{{ resources: {{ {resources} }} }}"))
     }
 
-    /// Makes `san` a pool of Storage Spaces Direct.
+    /// Makes the lab's storage, `san`, a pool of Storage Spaces Direct.
     #[must_use]
     pub fn spaces_direct(mut self) -> Self {
         self.spaces_direct = true;

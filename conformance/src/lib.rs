@@ -1,9 +1,11 @@
 //! The conformance suite: the required behaviour of a failover cluster, written once and run on any
-//! subject. Start reading at [`Case`] and [`Subject`].
+//! *subject*, which is a simulated, emulated or real cluster. Start reading at [`Case`] and
+//! [`Subject`].
 //!
 //! A [`Case`] drives a [`Subject`] in the lab file's syntax and checks only what can be seen from
-//! outside: an [`Observation`]. It names the clauses of the register that it covers and the rows of
-//! the reference that it rests on. Unsourced facts are never asserted: [`Mark`] has no variant for
+//! outside: an [`Observation`]. Each case names the *clauses* that it covers (required behaviours,
+//! listed in `clauses.toml`) and the rows of the *reference* that it rests on (documented facts,
+//! listed in `reference.toml`). Unsourced facts are never asserted: [`Mark`] has no variant for
 //! them.
 //!
 //! Invariants are checked by the subject, after every event; a violation fails the case.
@@ -64,7 +66,7 @@ pub use words::Worded;
 #[expect(deprecated, reason = "released names")]
 pub use {attempt::judge, subject::Staged};
 
-/// The register of clauses as text.
+/// The text of `clauses.toml`, the list of required behaviours.
 pub const CLAUSES: &str = include_str!("../clauses.toml");
-/// The register of reference rows as text.
+/// The text of `reference.toml`, the list of documented facts.
 pub const REFERENCE: &str = include_str!("../reference.toml");

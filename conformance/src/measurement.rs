@@ -28,7 +28,8 @@ pub struct NodeMeasurement {
     pub problem: Option<String>,
 }
 
-/// The priority of a comparison as the headline of its case, lowest first.
+/// The priority of a comparison when choosing the headline: the one comparison that reports show
+/// for a case. Lowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
     /// A state or value. A case ends with its main comparison, so the last of this kind is chosen.

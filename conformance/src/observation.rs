@@ -1,10 +1,11 @@
 //! The externally observable state of a cluster, as plain data.
 //!
-//! A *subject* is the cluster under test: simulated, emulated or real. A *mark* is a position in
-//! the list of the cluster's events; what comes after it is new.
+//! A *subject* is the cluster under test: simulated, emulated or real. A *notice* is a node's
+//! report of something that happened in its cluster service. A *mark* is a position in the list of
+//! the cluster's events; what comes after it is new.
 //!
-//! Names are those of the lab file. Claimed and actual state are separate: [`GroupSeen::owner`]
-//! comes from the cluster's table, and [`ResourceSeen::running_on`] is the ground truth.
+//! Names are those of the lab file. Claimed and actual state are separate: [`GroupSeen::owner`] is
+//! what the cluster claims, and [`ResourceSeen::running_on`] is the ground truth.
 
 use base::{
     EntryName, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
@@ -93,11 +94,11 @@ pub struct Frame {
     pub service: &'static str,
     /// The manager and type of its message, such as `gum prepare`.
     pub word: String,
-    /// The sender's sequence number.
+    /// The sender's sequence number for this frame.
     pub sequence: Option<u64>,
-    /// Epoch of the view that it belongs to.
+    /// The epoch of the membership view that the frame belongs to.
     pub view: Option<u64>,
-    /// Id of the round that it belongs to.
+    /// The id of the round of requests and replies that the frame belongs to.
     pub request: Option<u64>,
     /// The number of earlier multicasts that it depends on, according to its causal time stamp.
     pub after: Option<u64>,
@@ -134,13 +135,15 @@ pub struct NodeSeen {
     pub view: BTreeSet<String>,
     /// The votes as this node counts them; `None` while it has no view.
     pub votes: Option<Votes>,
-    /// The tag of its replica of the cluster database; `None` while it does not run.
+    /// The Paxos tag (version) of its replica of the cluster database; `None` while the node does
+    /// not run.
     pub tag: Option<PaxosTag>,
     /// The result of GetNodeClusterState on its machine, if the subject can query it.
     pub cluster_state: Option<u32>,
     /// Its event log while it runs: the originating node and the Windows event id of each entry.
     pub log: Vec<(String, u16)>,
-    /// Whether it has loaded `0.Cluster`, the hive of the copy on the witness disk.
+    /// Whether the node has loaded `0.Cluster`, the registry hive that holds the witness disk's
+    /// copy of the cluster database.
     pub has_witness_hive: bool,
     /// Its registry, as text, by key.
     pub registry: BTreeMap<String, String>,
@@ -197,9 +200,9 @@ pub enum WitnessState {
 /// One group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupSeen {
-    /// The owner in the cluster's table, as the newest quorate view has it.
+    /// The owner according to the newest membership view that has quorum.
     pub owner: Option<String>,
-    /// Its derived state.
+    /// The group's state, derived from the states of its resources.
     pub state: GroupState,
     /// Its resources by name.
     pub resources: BTreeMap<String, ResourceSeen>,
@@ -214,7 +217,8 @@ pub struct ResourceSeen {
     pub state: ResourceState,
     /// The live nodes that really run it at this moment.
     pub running_on: BTreeSet<String>,
-    /// The flags of its share, where it has one that clients see and the subject shows them.
+    /// The flags of the resource's file share; `None` unless clients can see such a share and the
+    /// subject reports its flags.
     pub share_flags: Option<u32>,
 }
 
@@ -265,7 +269,7 @@ impl Observation {
         group.state == GroupState::Online && group.resources.values().all(runs)
     }
 
-    /// Returns the owner of a group in the cluster's table.
+    /// Returns the owner of a group, according to the cluster.
     #[must_use]
     pub fn owner(&self, group: &str) -> Option<&str> {
         self.groups.get(group)?.owner.as_deref()

@@ -13,13 +13,13 @@ use crate::shape::Shape;
 use crate::subject::{Violation, invariants};
 use crate::words::Worded;
 
-/// The name and the clause of an invariant.
+/// The name of an invariant, and the ids of the clauses in `clauses.toml` that require it.
 type Invariant = (&'static str, &'static str);
 const SINGLE_OWNER: Invariant = ("single-owner", "RCM-8");
 const ONE_PRIMARY: Invariant = ("one-primary", "MM-10, QRM-1");
 
-/// How long a node that is cut off may take to stop, with default heartbeats: their 10 s, and
-/// the 135 s of ClusSvcHangTimeout.
+/// How long a node that is cut off may take to stop, with default settings: 10 s for missed
+/// heartbeats, and the 135 s of ClusSvcHangTimeout.
 const STOP_MAX: Duration = Duration::from_secs(145);
 /// How long a running process may contradict the cluster's resource states, which lag behind.
 const STATE_LAG_MAX: Duration = Duration::from_secs(10);
@@ -48,7 +48,8 @@ impl PollChecks {
         all
     }
 
-    /// Allows overlaps for as long as a lost node may take to stop: Windows does not wait for it.
+    /// Allows overlaps for as long as a lost node may take to stop: Windows starts that node's
+    /// groups elsewhere without waiting for the stop.
     pub fn expect_lost_nodes(&mut self, shape: &Shape) {
         self.allowance = STOP_MAX + shape.slack();
     }
@@ -63,8 +64,8 @@ impl PollChecks {
         let before = std::mem::take(&mut self.open);
         let overlaps = running_twice(seen).chain(two_quorums(seen));
         let overlaps = overlaps.map(|(invariant, what)| (invariant, what, self.allowance));
-        // Look for stray resources only before any node or link fault: afterwards the cluster may
-        // lack quorum and show no states to compare.
+        // Look for stray resources (running where the cluster does not show them) only before any
+        // node or link fault: afterwards the cluster may lack quorum and show no states to compare.
         let strays = strays(seen).filter(|_| self.allowance.is_zero());
         let all: Vec<_> = overlaps
             .chain(strays.map(|what| (SINGLE_OWNER, what, STATE_LAG_MAX)))
@@ -130,7 +131,8 @@ fn two_quorums(seen: &Observation) -> Option<(Invariant, String)> {
     })
 }
 
-/// Finds the resources that run on one node, where the cluster shows them elsewhere or stopped.
+/// Describes each resource that runs on exactly one node, although the cluster shows it as stopped
+/// or on another node.
 fn strays(seen: &Observation) -> impl Iterator<Item = String> {
     seen.groups.values().flat_map(|group| {
         group.resources.iter().filter_map(|(name, resource)| {

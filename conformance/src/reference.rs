@@ -1,5 +1,5 @@
-//! The register of reference rows: every fact that the vendor states, by section, with the cases
-//! that show it or the reason why none does.
+//! The reference (`reference.toml`): one row for every fact that the vendor states, by section,
+//! with the cases that show the fact or the reason why none does.
 //!
 //! `xtask clauses` reads the same file through this module. docs/sources.md names the sources; a
 //! row here states the required behaviour in our own words. Unsourced facts have no row.
@@ -27,7 +27,8 @@ pub struct Fact {
     pub text: String,
     /// The reliability of its source: `MS`, `MSx`, `SEC` or `INF`.
     pub mark: String,
-    /// Cases that show it: an id, or all below `name/`.
+    /// The cases that show the fact. Each entry is a case id, or a prefix `name/` for all ids below
+    /// it.
     #[serde(default)]
     pub cases: Vec<String>,
     /// Its coverage outside the suite: a test, a table, or a rule of lab files.

@@ -1,4 +1,5 @@
-//! The clause register: what a failover cluster consists of, each statement with an id.
+//! The clause register (`clauses.toml`): the statements of what a failover cluster must have and
+//! do. Each statement is a *clause*, and has an id.
 //!
 //! `xtask clauses` reads the same file through this module and compares it with the cases.
 

@@ -31,9 +31,10 @@ pub struct Row {
     /// The generation that this run was for, in the lab file's syntax; absent where there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<String>,
-    /// Clauses that it shows.
+    /// The ids of the required behaviours in `clauses.toml` that the case covers.
     pub clauses: &'static [&'static str],
-    /// Rows of the reference that it rests on.
+    /// The sections of `reference.toml`, the list of documented facts, that the case rests on, each
+    /// with its reliability.
     pub source: &'static [(&'static str, Mark)],
     /// The verdict.
     pub verdict: Verdict,
@@ -46,12 +47,12 @@ pub struct Row {
     /// Whether that rerun passed. The verdict is still the first run's.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub flaky: bool,
-    /// The reasons why the subject declared earlier attempts void, such as a quarantine caused by
-    /// other cases.
+    /// The reasons why earlier attempts were discarded as void and repeated, such as a node's
+    /// quarantine that other cases caused.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub voided: Vec<String>,
     /// Invariants that the subject did not check; absent if the case did not get to an assertion.
-    /// Left out of JSON, which has them once for the report.
+    /// They are left out of a row's JSON, because the report lists them once for all rows.
     #[serde(skip)]
     pub unchecked: Option<Vec<String>>,
     /// Remarks that do not affect the verdict, such as a tuned setting.
@@ -69,7 +70,7 @@ pub struct Row {
     /// The headline comparison: the one that failed, or else the case's main time or state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measurement: Option<Measurement>,
-    /// Wall time; left out of JSON, which is equal for equal runs.
+    /// The wall time of the run. It is left out of JSON, so that equal runs give equal JSON.
     #[serde(skip)]
     pub took: Duration,
 }
@@ -135,14 +136,14 @@ impl Row {
 /// The results of one run of the suite.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Version of this document.
+    /// The version of the JSON format.
     pub version: u32,
     /// The name by which the subject was chosen.
     pub subject: String,
     /// The real cluster that was tested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<TestedCluster>,
-    /// The profile that selected the cases.
+    /// The profile (a named set of cases, such as `safe`) that selected the cases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub profile: Option<&'static str>,
     /// Verdict of the run as a whole.
@@ -151,7 +152,7 @@ pub struct Report {
     pub counts: BTreeMap<&'static str, usize>,
     /// How many of the failed and inconclusive runs are flaky.
     pub flaky: usize,
-    /// How many differences the runs have.
+    /// The total number of [`Row::differences`] in all runs.
     #[serde(skip_serializing_if = "is_zero")]
     pub differences: usize,
     /// Invariants that were not checked on this subject.
@@ -293,7 +294,7 @@ pub(crate) fn unchecked_line(subject: &str, unchecked: &[String]) -> Option<Stri
     (!names.is_empty()).then(|| format!("invariants not checked on {subject}: {names}"))
 }
 
-/// The number of inapplicable cases with the same reason from which they are listed together.
+/// From this number on, inapplicable cases with the same reason are listed together.
 const MANY: usize = 5;
 
 impl fmt::Display for Row {

@@ -8,8 +8,9 @@ use base::Generation;
 use crate::case::Case;
 use crate::cases;
 
-/// The cases of the safe profile besides those of properties. None takes a node or a link away, or
-/// changes a setting, and together they fit into a quarter of an hour.
+/// The cases of the `safe` profile, which is meant for a cluster that is in use, besides those of
+/// `SAFE_PROPERTIES`. None takes a node or a link away, or changes a setting, and together they fit
+/// into a quarter of an hour.
 const SAFE: [&str; 15] = [
     "checks/every-node-calls-them-at-their-intervals",
     "restart/every-node-restarts-and-then-fails-over",
@@ -27,7 +28,8 @@ const SAFE: [&str; 15] = [
     "groups/an-administrator-moves-a-group",
     "placement/a-move-to-no-possible-owner-is-refused",
 ];
-/// Safe cases that run only when a filter names them, because a case for every node covers them.
+/// Safe cases that run only when a filter selects them, because a case in `SAFE` already tests the
+/// same on every node.
 const SAFE_ON_REQUEST: [&str; 2] = [
     "looks-alive/a-script-is-called-at-the-interval-of-its-type",
     "is-alive/a-script-is-called-at-its-own-interval",
@@ -38,8 +40,8 @@ const SAFE_PROPERTIES: [&str; 2] = ["properties/group-", "properties/resource-"]
 /// The criteria that select runs.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
-    /// Part of the id of a case, or a clause id. If there is no such id, it is looked for in ids
-    /// and titles without regard to case, hyphens and spaces. Absent: everything.
+    /// Part of the id of a case, or a clause id. If no id matches, the text is looked for in ids
+    /// and titles without regard to case, hyphens and spaces. `None` selects all cases.
     pub filter: Option<String>,
     /// Only cases that are safe as the first run on a cluster that is in use.
     pub is_safe: bool,
@@ -57,7 +59,8 @@ impl Selection {
     pub fn cases(&self) -> Vec<Case> {
         let mut cases = cases::all();
         if let Some(filter) = &self.filter {
-            // A filter for the disk array cases must not match cases that merely mention storage.
+            // A filter `storage/…` is meant for the separate suite of disk array cases, so it must
+            // not match cases here that merely mention storage.
             let is_storage = filter.split('/').next() == Some("storage");
             let is_exact = is_storage || cases.iter().any(|case| has_id(case, filter));
             cases.retain(|case| {

@@ -14,9 +14,9 @@ pub struct Shape {
     pub witness: Witness,
     /// The number of networks that carry cluster traffic.
     pub networks: usize,
-    /// Whether some of those networks lack a node, so that heartbeats cross subnets.
+    /// Whether some of those networks do not reach every node, so that heartbeats cross subnets.
     pub is_routed: bool,
-    /// Whether votes follow the membership.
+    /// Whether dynamic quorum is on, so that votes follow the membership.
     pub is_dynamic: bool,
     /// SameSubnetDelay and SameSubnetThreshold, where the cluster has them.
     pub heartbeat: Option<(Duration, u32)>,
@@ -90,8 +90,8 @@ impl Shape {
         self.slack() > Duration::from_secs(30)
     }
 
-    /// Returns by how much detecting a lost node exceeds the ten seconds that the fixed waits of
-    /// cases allow for.
+    /// Returns how much longer than ten seconds the cluster takes to detect a lost node. The fixed
+    /// waits of cases allow for ten seconds.
     pub(crate) fn slack(&self) -> Duration {
         let windows = self.heartbeat.map(|(delay, missed)| delay * missed);
         let corosync = self.corosync.map(|it| it.token + it.consensus);

@@ -1,12 +1,14 @@
-//! The documents behind the sections of the reference, read from the manual's table of them.
+//! The documents behind each section of the reference (the suite's list of documented facts), read
+//! from the table in docs/sources.md.
 
 const SOURCES: &str = include_str!("../../docs/sources.md");
 /// The base URL of the Failover Cluster API reference.
 pub(crate) const API: &str =
     "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
 
-/// Returns the URL of a section's document about `topic` (an event or a property), or else of its
-/// first one, and whether it is about the topic. Returns `None` for a section without links.
+/// Returns the URL of a section's document about `topic` (an event or a property), or else of the
+/// section's first document. The flag says whether the document is about the topic. Returns `None`
+/// for a section without links.
 #[must_use]
 pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
     let start = format!("| {section} |");

@@ -22,9 +22,9 @@ pub struct Listed {
     pub id: String,
     /// Its title.
     pub title: String,
-    /// Clauses that it shows.
+    /// The ids of the required behaviours in `clauses.toml` that the case covers.
     pub clauses: &'static [&'static str],
-    /// Rows of the reference that it rests on.
+    /// The sections of `reference.toml`, the list of documented facts, that the case rests on.
     pub source: &'static [Source],
     /// Generations that it applies to, in the lab file's syntax.
     pub generations: Vec<&'static str>,
@@ -83,7 +83,7 @@ pub fn run_silently(
 }
 
 /// Runs the selection with libtest's progress lines on standard output. libtest has fewer verdicts
-/// than this suite, so print the report's table afterwards.
+/// than this suite, so the caller should print the report's table afterwards.
 #[must_use]
 pub fn run_with_progress(
     selection: &Selection,

@@ -11,7 +11,7 @@ use std::fmt;
 /// One table: case and generation by subject.
 #[derive(Debug, Clone, Serialize)]
 pub struct Table {
-    /// Version of this document.
+    /// The version of the JSON format.
     pub version: u32,
     /// The subjects, in the order in which they were chosen.
     pub subjects: Vec<String>,

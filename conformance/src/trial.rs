@@ -1,7 +1,8 @@
 //! One run of one case: wraps the subject with the steps and assertions that cases are written in.
 //!
 //! A *subject* is the cluster under test: simulated, emulated or real. A *mark* is a position in
-//! the list of the cluster's events; what comes after it is new.
+//! the list of the cluster's events; what comes after it is new. Each event holds a *notice*, a
+//! node's report of something that happened in its cluster service.
 
 mod directory;
 mod each_node;
@@ -52,7 +53,7 @@ pub struct Trial<'a> {
     /// The measured times of the conditions that the case waited for.
     pub(crate) times: Vec<Timed>,
     pub(crate) headline: Headline,
-    /// Violations that the case has asserted.
+    /// The invariant violations that the case has provoked on purpose, and that do not fail it.
     pub(crate) intended: Vec<Violation>,
 }
 
@@ -94,7 +95,8 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Creates a run whose assertions see only the timeline, to audit what a case observes.
+    /// Creates a run whose assertions see only the timeline (the list of events, without the
+    /// cluster's state), to audit what a case observes.
     #[cfg(test)]
     pub(crate) fn timeline_only(subject: &'a mut dyn Subject, generation: Generation) -> Self {
         Self {
@@ -180,7 +182,7 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// Reads a property through a node, or through any.
+    /// Reads a property through the node `through`, or through any node.
     ///
     /// # Errors
     /// When the subject cannot.
@@ -343,7 +345,8 @@ impl<'a> Trial<'a> {
         )))
     }
 
-    /// Returns `bound`, extended for a cluster that is tuned to detect lost nodes late.
+    /// Returns `bound`, extended if a real cluster's heartbeat settings make it slow to detect lost
+    /// nodes.
     pub(crate) fn lengthened(&self, bound: Duration) -> Duration {
         bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
     }

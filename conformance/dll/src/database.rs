@@ -1,5 +1,5 @@
-//! The cluster database of a case: one group, in which the DLL's two resources depend on a
-//! disk, an address and a network name. Those three are entries only, and nothing of them runs.
+//! The cluster database of a case: one group, in which the DLL's two resources depend on a disk, an
+//! address and a network name. Those three exist only as database entries, and never run.
 
 use base::{DiskId, Generation, GroupId, NetworkId, ResourceId};
 use middle::database::Hive;

@@ -54,7 +54,8 @@ impl Subject<'_> {
         report
     }
 
-    /// Runs a case in the `unused` Wine or in a new one, and puts it back if it is still unused.
+    /// Runs a case in the Wine prefix `unused`, or in a new prefix if there is none. Leaves the
+    /// prefix in `unused` for the next case, unless a resource has been online in it.
     fn run_case(&self, case: &Case, unused: &mut Option<Wine>) -> Row {
         let (start, mut differences) = (Instant::now(), Vec::new());
         let outcome = Monitor::start_in(self, unused.take()).and_then(|mut monitor| {

@@ -14,9 +14,10 @@ use crate::Subject;
 use crate::database::{Database, SECOND_NAME};
 use crate::wine::{Process, Wine};
 
-/// The polling interval for interrupts.
+/// How often a wait checks whether the user has interrupted the run.
 const POLL: Duration = Duration::from_millis(100);
-/// The time allowed for Wine and the batch file, which does not count against the DLL.
+/// The time allowed for starting Wine and running the user's `--setup` batch file, which does not
+/// count against the DLL.
 const LOADING_MAX: Duration = Duration::from_secs(120);
 /// The limits on PendingTimeout periods and on status reports, for a DLL that stays pending for
 /// ever.
@@ -35,7 +36,7 @@ pub(crate) struct Monitor<'a> {
     pub(crate) is_watched: bool,
     /// The DLL's deviations from Microsoft's pages that do not fail the case.
     pub(crate) differences: Vec<String>,
-    /// The processes that were started since the first Online; absent before it.
+    /// The processes that were started since the first Online; `None` before that call.
     pub(crate) started: Option<Started>,
     pub(crate) database: Database,
     /// The last entry point, and the DLL's last warning or error.
@@ -52,7 +53,7 @@ impl<'a> Monitor<'a> {
         Self::start_in(subject, None)
     }
 
-    /// Starts a monitor in this Wine, or else in a new one.
+    /// Starts a monitor in the prefix `wine`, or in a new prefix if that is `None`.
     pub(crate) fn start_in(subject: &'a Subject<'a>, wine: Option<Wine>) -> Result<Self, Stop> {
         subject.goes_on()?;
         let unstarted = |why| Stop::Inconclusive(format!("the monitor did not start: {why}"));
@@ -74,7 +75,8 @@ impl<'a> Monitor<'a> {
         self.returned(LOADING_MAX).is_ok()
     }
 
-    /// Ends the monitor, and returns its Wine unless a resource has been online in it.
+    /// Ends the monitor, and returns its Wine prefix unless a resource has been online in that
+    /// prefix.
     pub(crate) fn into_unused_wine(self) -> Option<Wine> {
         drop(self.process);
         self.started.is_none().then_some(self.wine)

@@ -16,10 +16,10 @@ use crate::operation::{Member, RemoteOperation, Turn, Verify};
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
-/// The timeout of a poll for a node that may have no power.
+/// How long a poll waits for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
 /// The silence after which the session with a powered-off node is replaced. SSH times out by itself
-/// about then, but remoting tries to restore a lost connection for minutes.
+/// about then, but PowerShell remoting tries to restore a lost connection for minutes.
 const LOST_AFTER: Duration = Duration::from_secs(30);
 /// The timeout of a request that does not involve the cluster service.
 const QUICK_MAX: Duration = Duration::from_secs(1);
@@ -64,7 +64,8 @@ impl Cluster {
         }
     }
 
-    /// Polls all nodes at once. Nodes with an entry in `after` also return their later events.
+    /// Polls all nodes at once. A node with an entry in `after` also returns the events that it has
+    /// logged since those records.
     pub(crate) fn look(&mut self, after: &BTreeMap<String, Records>) -> Looks {
         self.abandon_poll();
         loop {
@@ -179,7 +180,8 @@ impl Cluster {
         looks.into_iter().map(describe).collect()
     }
 
-    /// Runs an operation on the right node. An error means that its outcome is unknown.
+    /// Runs an operation on the node that it names, or else on `through`, or else on the speaker.
+    /// An error means that the outcome is unknown.
     pub(crate) fn run(
         &mut self,
         operation: &RemoteOperation,
@@ -316,7 +318,7 @@ impl Cluster {
         self.file.nodes.iter().map(|(it, _)| it.clone()).collect()
     }
 
-    /// Returns the deadline of a request that was sent at this time.
+    /// Returns the deadline of a request that was sent at the time `sent`.
     fn limit(&self, sent: Instant) -> Instant {
         self.deadline.unwrap_or(sent + ANSWER_MAX)
     }

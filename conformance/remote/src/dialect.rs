@@ -16,7 +16,8 @@ pub(crate) trait Dialect: Sync {
     /// Returns the command that reads the cluster's configuration.
     fn ask_setup(&self) -> &'static str;
     fn setup(&self, answer: &str) -> Result<Setup, String>;
-    /// Returns the command that reads a node's status, and its events after these records.
+    /// Returns the command that reads a node's status, and the events logged since the records
+    /// `after`.
     fn ask_look(&self, after: Option<Records>) -> String;
     /// Returns the command that lists only the running programs, without using the cluster service.
     fn ask_programs(&self) -> &'static str;
@@ -32,7 +33,8 @@ pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
     }
 }
 
-/// Returns the command for an operation: a local power hook, or a command for a node.
+/// Returns the command for an operation: either a power hook, which is the user's command that
+/// switches a node's power from this machine, or a command to run on a node.
 pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result<String, Refusal> {
     let RemoteOperation::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = operation else {
         let lacks = || unfit("it needs a property, policy or order that only Windows has");

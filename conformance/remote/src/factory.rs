@@ -38,10 +38,12 @@ pub struct Remote {
     shared: Shared,
     survey: Arc<Survey>,
     timeout: Duration,
-    /// The time after which the run ends if any case has not passed, and whether that has happened.
+    /// The time after which the run ends, provided that `has_problem` is set, which means that some
+    /// case has not passed.
     deadline: Option<Instant>,
     has_problem: AtomicBool,
-    /// The rehearsals so far, by case and release.
+    /// The results of rehearsals, by case and release. A rehearsal runs a case in the simulator to
+    /// forecast whether it applies and what it would do to the real cluster.
     rehearsed: Mutex<BTreeMap<(String, Generation), Result<Forecast, Refusal>>>,
 }
 
@@ -112,7 +114,8 @@ impl Factory for Remote {
         Ok(())
     }
 
-    /// Predicts only for Windows on one subnet per network, which is what the simulator models.
+    /// Predicts the case's times only for Windows on one subnet per network, which is what the
+    /// simulator models.
     fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
         match self.survey.shape() {
             shape if shape.is_pacemaker() || shape.is_routed => Vec::new(),
@@ -120,8 +123,8 @@ impl Factory for Remote {
         }
     }
 
-    /// Returns true after a quarantine, because the rollback has cleared it along with the node's
-    /// loss count.
+    /// Returns true if the case ended because a node was quarantined: the rollback has cleared the
+    /// quarantine, and the count of that node's losses of membership.
     fn tries_again(&self, why: &str) -> bool {
         why.ends_with(QUARANTINED)
     }

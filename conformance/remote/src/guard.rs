@@ -1,12 +1,14 @@
 //! Refuses changes of settings that are unsafe on a real cluster, or that need more than the
-//! permission `settings` in the `may` list of the cluster's subject file.
+//! permission `settings`. The user grants permissions in the `may` list of the file that describes
+//! the cluster.
 
 use file::{May, RealCluster};
 
 use crate::operation::{Object, RemoteOperation};
 
-/// The watchdogs of the cluster service and of resource hosts, which can end in stop 0x9E
-/// (reference section 1.5). Any value is refused: even one that the cluster should reject.
+/// Parts of the names of the watchdog properties of the cluster service and of resource hosts. A
+/// watchdog can end in stop 0x9E (reference section 1.5), so any value is refused: even one that
+/// the cluster should reject.
 const WATCHDOGS: [&str; 5] = [
     "hangtimeout",
     "hangrecovery",
@@ -14,7 +16,7 @@ const WATCHDOGS: [&str; 5] = [
     "deadlock",
     "watchdog",
 ];
-/// Cluster properties that decide when a slow node is removed.
+/// Parts of the names of the cluster properties that decide when a slow node is removed.
 const MEMBERSHIP: [&str; 4] = ["subnet", "crosssite", "regroup", "requestreplytimeout"];
 const LOSES_NODES: [May; 4] = [
     May::StopService,

@@ -1,5 +1,5 @@
-//! The rollback ledger of a real cluster: each change's undo operations are on disk before it is
-//! made.
+//! The rollback ledger of a real cluster: the operations that undo a change are written to disk
+//! before the change is made.
 
 use std::fs::{self, File, TryLockError};
 use std::io;

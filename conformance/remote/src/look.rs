@@ -18,7 +18,7 @@ pub(crate) struct Setup {
     pub(crate) witness: String,
     /// Whether votes follow the membership.
     pub(crate) dynamic: bool,
-    /// The configured votes, by node; one where it is not listed.
+    /// The configured votes, by node. A node that is not listed has one vote.
     #[serde(default)]
     pub(crate) votes: BTreeMap<String, u32>,
     /// Settings that decide quorum and timing, by the cluster's own names for them.
@@ -51,7 +51,7 @@ pub(crate) struct Look {
     /// Whether its cluster service runs.
     pub(crate) service: bool,
     pub(crate) quorate: bool,
-    /// The reason why it reports nothing about the cluster.
+    /// The reason why the node reports nothing about the cluster.
     pub(crate) why: String,
     pub(crate) nodes: Vec<Node>,
     pub(crate) votes: Count,
@@ -85,7 +85,8 @@ pub(crate) struct Count {
     pub(crate) total: u32,
 }
 
-/// A group with its owner node, or a resource with its group. States have their Windows names.
+/// A group or a resource. `by` names the group's owner node, or the resource's group. States have
+/// their Windows names.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct Held {
     pub(crate) name: String,

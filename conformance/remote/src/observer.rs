@@ -23,7 +23,7 @@ pub(crate) struct Observer {
     told: Look,
     /// The running programs, each with its node.
     programs: Vec<(String, Program)>,
-    /// Programs whose resources the case has failed, and that have not exited yet.
+    /// The programs that have not exited yet, although the case has made their resources fail.
     doomed: Vec<(String, Program)>,
     /// The resource names, indexed by the ids that observations use.
     numbered: Vec<String>,
@@ -42,7 +42,8 @@ impl Observer {
         }
     }
 
-    /// Expects a resource's program to exit. Polls may miss the failed state, but not that exit.
+    /// Expects a resource's program to exit. Polls may miss the resource's failed state, but they
+    /// cannot miss that the program is gone.
     pub(crate) fn expect_failure(&mut self, resource: &Own) {
         let name = resource.to_string();
         let program = self.programs.iter().find(|(_, it)| it.resource == name);

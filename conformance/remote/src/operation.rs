@@ -77,7 +77,7 @@ pub(crate) enum Turn {
     /// Resumes it if it is paused.
     Unpause,
     Stop,
-    /// Stops the services of all nodes together, through this one.
+    /// Stops the cluster services of all nodes together, by a command on this node.
     StopCluster,
     Start,
     /// Ends its quarantine.
@@ -96,9 +96,9 @@ pub(crate) enum Flag {
     LooksAlive,
     /// IsAlive fails.
     IsAlive,
-    /// Both fail until the next Online.
+    /// LooksAlive and IsAlive fail until the next Online.
     Broken,
-    /// Neither returns.
+    /// Neither LooksAlive nor IsAlive returns.
     Hang,
 }
 
@@ -185,8 +185,8 @@ pub(crate) enum RemoteOperation {
     SwitchResource(Own, bool),
     Fail(Own),
     Node(Member, Turn),
-    /// Schedules the node to remove a firewall rule after `partition-timeout`. It is sent before
-    /// the rule is added.
+    /// Schedules the node to remove a firewall rule after the subject file's `partition-timeout`.
+    /// This operation is sent before the rule is added.
     Expire {
         node: Member,
         rule: Own,
@@ -197,7 +197,7 @@ pub(crate) enum RemoteOperation {
         rule: Own,
         from: Vec<String>,
     },
-    /// Removes such a firewall rule if it exists.
+    /// Removes a firewall rule that `Cut` has added, if the rule exists.
     #[serde(rename = "mend")]
     Reconnect {
         node: Member,
@@ -318,7 +318,7 @@ impl RemoteOperation {
         is_alike && (places.is_some_and(|(a, b)| a != b) || groups.is_some_and(|(a, b)| a != b))
     }
 
-    /// Returns whether a power hook on this machine performs the operation.
+    /// Returns whether a power hook (the user's command on this machine) performs the operation.
     pub(crate) fn is_hook(&self) -> bool {
         matches!(self, Self::Node(_, Turn::PowerOff | Turn::PowerOn))
     }

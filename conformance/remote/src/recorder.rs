@@ -1,4 +1,5 @@
-//! Reads the calls that the recording resources have written down on the nodes.
+//! Reads the calls that the recording resources have written down on the nodes. A recording
+//! resource is a script of the suite that logs each call of its entry points.
 //!
 //! A reply is the node's clock and then the calls, each ended by a semicolon:
 //! `9000; 8000 LooksAlive ok; 8500 IsAlive fail;`. Times are milliseconds.
@@ -29,8 +30,8 @@ const ENTRIES: [EntryName; 7] = [
 pub(crate) struct Recordings(BTreeMap<(String, String), Recording>);
 
 impl Recordings {
-    /// Returns the new calls. It also lists online recording resources among the programs of their
-    /// nodes, since they have no process of their own.
+    /// Returns the calls that were logged since the last read. Also adds each online recording
+    /// resource to its node's programs in `looks`, since such a resource has no process of its own.
     pub(crate) fn read(
         &mut self,
         cluster: &mut Cluster,

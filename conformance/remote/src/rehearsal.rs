@@ -24,7 +24,8 @@ const INSIDE: &str = "it needs to see what happens inside the cluster service";
 
 /// The estimated time of a batch of commands on a real cluster.
 const COMMAND: Duration = Duration::from_secs(1);
-/// The estimated time of commands that only touch the files of the recording resource.
+/// The estimated time of commands that only touch the files of the recording resource, the suite's
+/// script that logs the calls of its entry points.
 const FILE_COMMAND: Duration = Duration::from_millis(100);
 
 const FORMING_MAX: Duration = Duration::from_secs(300);
@@ -109,7 +110,8 @@ impl Survey {
         })
     }
 
-    /// Returns why a case failed its rehearsal: hidden internal state, or the cluster's shape.
+    /// Returns why a case failed its rehearsal: it needs internal state that a real cluster hides,
+    /// or it does not hold for this cluster's shape (its nodes, witness, networks and settings).
     fn why_it_fails(&self, case: &Case) -> &'static str {
         match run_case(case, self.generation, &Shaped(self.shape())).verdict {
             Verdict::Passed => INSIDE,
@@ -245,7 +247,8 @@ impl Subject for Rehearsal {
         self.simulator.property(through, of, name)
     }
 
-    /// Reads a setting. On Pacemaker it comes from the shape, so no command is sent.
+    /// Reads a setting. On Pacemaker the value comes from the surveyed shape of the cluster, so no
+    /// command is sent.
     fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
         match self.script.survey.file.kind {
             ClusterKind::Windows => self.property(None, of, name),

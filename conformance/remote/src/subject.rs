@@ -32,7 +32,7 @@ const MEMBER_MAX: Duration = Duration::from_secs(60);
 const HEALTH_MAX: Duration = Duration::from_secs(60);
 /// How long a cluster may take to be as healthy as before a case: the default PendingTimeout.
 const RECOVERY_MAX: Duration = Duration::from_secs(180);
-/// A poll that takes longer is blocked in the cluster service.
+/// A poll that takes longer than this is taken to be blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
 /// The timeout with which cases wait for something that has no documented bound. The clock of such
 /// a wait pauses while a node boots.
@@ -140,7 +140,8 @@ impl Real {
         }
     }
 
-    /// Runs a batch and verifies its faults. Returns the answer, and when it took effect.
+    /// Runs a batch and verifies that its faults are in effect. Returns the answer, and the time
+    /// span within which the batch took effect.
     fn change(
         &mut self,
         batch: &[RemoteOperation],
@@ -218,8 +219,9 @@ impl Real {
         self.observer.seen.at = self.looked.1;
     }
 
-    /// Returns the pause between polls: at least as long as the last poll took, and longer as the
-    /// last change recedes, since late events need less precise times.
+    /// Returns the pause between polls, from `REST` to ten times `REST`. Within those limits it is
+    /// at least as long as the last poll took, and grows with the time since the last change, since
+    /// late events need less precise times.
     fn rest(&self) -> Duration {
         if self.is_timed {
             return REST;
@@ -229,8 +231,9 @@ impl Real {
         (took.max(calm / 10) / self.script.survey.file.speed).clamp(REST, REST * 10)
     }
 
-    /// Polls all nodes, and returns whether one was blocked. Meanwhile their processes are
-    /// watched, since a split brain may be over before the cluster service answers again.
+    /// Polls all nodes, and returns whether the poll was blocked on any of them. While it is
+    /// blocked, the nodes' processes are watched, since a split brain may be over before the
+    /// cluster service answers again.
     fn look_once(&mut self) -> bool {
         let (shared, mut was_blocked) = (Arc::clone(&self.shared), false);
         loop {
@@ -244,8 +247,8 @@ impl Real {
             was_blocked = true;
             if let Some(looks) = split_brain(cluster, &self.looks) {
                 self.observer.take(&looks, cluster.speaker.as_deref());
-                // Skip the check if there are recording scripts: they also run on standby nodes,
-                // which is not a violation.
+                // Skip the check if the case has script resources that record their calls: those
+                // scripts also run on standby nodes, which is not a violation.
                 if self.script.recorders.is_empty() {
                     self.check_invariants();
                 }

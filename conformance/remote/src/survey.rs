@@ -238,8 +238,8 @@ impl Survey {
         findings
     }
 
-    /// Checks the prerequisite of one kind of fault. If it is missing, only the cases with that
-    /// fault are inconclusive.
+    /// Checks the prerequisite of one kind of fault. If the prerequisite is missing, only the cases
+    /// with that fault are inconclusive.
     pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
         let (needs, missing, remedy) = match fault {
             May::Partition => (
@@ -323,8 +323,8 @@ fn listed<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<Str
     (!names.is_empty()).then(|| format!("{what} {}", names.join(", ")))
 }
 
-/// Returns the newest release that no node is older than. Newer builds, and clusters that are not
-/// Windows, get the last known release.
+/// Returns the newest release that all of these builds have reached. Builds newer than any known,
+/// and clusters that are not Windows, get the last known release.
 fn release(builds: &[u32]) -> Generation {
     let reached = |it: &Generation| builds.iter().all(|build| it.system_version().2 <= *build);
     Generation::ALL

@@ -1,5 +1,8 @@
-//! Makes changes through the ledger, and rolls them back: power first, then firewalls and services,
-//! and all other changes once all nodes are members again.
+//! Makes changes to a real cluster, and rolls them back. The *ledger* is a file that gets the undo
+//! operations of each change before the change is made.
+//!
+//! A rollback restores power first, then firewalls and services, and all else once all nodes are
+//! members again.
 
 use std::collections::BTreeMap;
 use std::thread::sleep;
@@ -27,7 +30,7 @@ pub(crate) struct Guarded {
 }
 
 impl Guarded {
-    /// Writes the rollback of a batch of operations to the ledger, and then does them.
+    /// Writes the rollback of a batch of operations to the ledger, and then runs the batch.
     pub(crate) fn change(
         &mut self,
         batch: &[RemoteOperation],
@@ -80,8 +83,8 @@ impl Guarded {
         Ok(owed.iter().filter_map(words).collect())
     }
 
-    /// Tries to end a partition before nodes are polled, because a poll may block until it has
-    /// ended.
+    /// Tries to end a partition before nodes are polled, because a poll may block for as long as
+    /// the partition lasts. Returns whether `operation` has removed a firewall rule.
     fn heals_at_once(&mut self, operation: &RemoteOperation) -> bool {
         let RemoteOperation::Reconnect { node, .. } = operation else {
             return false;
@@ -105,7 +108,8 @@ impl Guarded {
             Err(why) => format!("{alias}: {why}"),
         });
         left.retain(|operation| match operation.place() {
-            // Uninstall the script last: a resource needs it to go offline.
+            // Uninstall the recording script last: its resources need the script in order to go
+            // offline.
             Some(_) if is_last(operation) => why.is_some() || !self.succeeds(operation, &mut why),
             Some(node) => !self.on_node(operation, node, &looks, &mut why),
             None if why.is_some() && !late => true,
@@ -127,7 +131,7 @@ impl Guarded {
             return false;
         };
         match (operation, look) {
-            // A hook may refuse to power on a node that is already on.
+            // The user's power hook may refuse to power on a node that is already on.
             _ if operation.is_hook() => look.is_ok() || self.succeeds(operation, why),
             (_, Err(_)) => false,
             (RemoteOperation::Reconnect { .. } | RemoteOperation::Recorder(..), _) => {

@@ -1,10 +1,9 @@
 //! Checks that the faults of a case are in effect, without asking the cluster: a case whose fault
-//! had no effect proves nothing, whether its assertions held or not.
+//! had no effect proves nothing, whether its assertions held or not. A stopped service is not
+//! checked here: the command that stops it checks that on the node.
 //!
 //! The *subject file* is the user's description of a real cluster: its nodes, and the changes
-//! allowed on it.
-//!
-//! Commands that stop a service check that themselves, on the node.
+//! allowed on it. Its *hooks* are commands that switch the power of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::thread::sleep;
@@ -21,8 +20,8 @@ const POWER_OFF_MAX: Duration = Duration::from_secs(20);
 /// The delay until a partition is first checked: after its immediate effects, and before nodes are
 /// detected as lost.
 const FIRST_CHECK: Duration = Duration::from_secs(1);
-/// The time within which cases expect Windows to restart a cluster service. They assume a delay of
-/// a minute, for which there is no source.
+/// The time within which cases expect Windows to restart a cluster service. The cases assume a
+/// restart delay of a minute, for which there is no source.
 const RESTART_MAX: Duration = Duration::from_secs(75);
 
 /// An active firewall rule.
@@ -49,7 +48,8 @@ pub(crate) struct Faults {
     booting: Option<String>,
     /// Nodes whose service the case has stopped.
     stopped: BTreeSet<String>,
-    /// The time since which each other node's service has been stopped.
+    /// The nodes whose service is down although the case has not stopped it, each with the time
+    /// since when.
     down: BTreeMap<String, Instant>,
     /// A node whose service Windows has not restarted in time.
     not_restarted: Option<String>,
@@ -106,8 +106,9 @@ impl Faults {
         await_silence(cluster, off)
     }
 
-    /// Checks the rules that a batch will remove. A timed rule that was checked recently is
-    /// skipped, so that another check does not prolong it.
+    /// Checks that the firewall rules which a batch will remove are still in effect. If the batch
+    /// ends a timed fault, a young rule that was already checked is skipped, so that another check
+    /// does not prolong the fault.
     pub(crate) fn before_healing(
         &mut self,
         cluster: &mut Cluster,
@@ -247,7 +248,7 @@ impl Rule {
 }
 
 /// Waits until these nodes stop answering: a management controller may confirm a power-off before
-/// it has acted. Returns when one last answered.
+/// it has acted. Returns the last time at which any of the nodes answered.
 fn await_silence(cluster: &mut Cluster, mut nodes: Vec<Member>) -> Result<Option<Instant>, String> {
     let (began, mut answered) = (Instant::now(), None);
     loop {

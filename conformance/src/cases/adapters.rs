@@ -15,8 +15,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// The only generation that these cases run on. One is enough, because the machines are the same
-/// for all.
+/// The only generation of Windows Server that these cases run on. One is enough, because the nodes'
+/// machines are the same in all generations.
 const LAST: &[Generation] = &[Generation::V2022];
 
 fn members_hear_each_other_on_port_3343() -> Case {

@@ -38,7 +38,8 @@ const PAIRS: [Pair; 4] = [
            is_behind: false, automatic: true, planned: true },
 ];
 
-/// Each component, and the lowest FailureConditionLevel at which its error counts.
+/// The components of SQL Server's health check, each with the lowest FailureConditionLevel at which
+/// an error in that component fails the resource.
 const COMPONENTS: [(&str, u32); 3] = [("system", 3), ("resource", 4), ("query-processing", 5)];
 
 pub(super) fn cases() -> Vec<Case> {

@@ -205,8 +205,8 @@ const TABLE: &[Looked] = &[
         misses: Check::Process,
         ..BASE
     },
-    // Clauses NAME-2 to ADDR-5 of `clauses.toml` describe the checks of names and addresses the
-    // other way round. They hold only with the property in `SWAP` set.
+    // Clauses NAME-2 to ADDR-5 of `clauses.toml` give a network name the checks of an address, and
+    // the reverse. Those clauses hold only while the cluster property named by `SWAP` is set.
     Looked {
         id: "a-name-with-the-checks-of-an-address",
         title: "With swapped checks IsAlive of a network name asks the stack for its address",

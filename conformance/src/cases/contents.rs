@@ -40,8 +40,8 @@ fn is_up(seen: &Observation) -> bool {
     seen.online("fs")
 }
 
-/// Waits for the next IsAlive. It polls, because a successful check changes no state and so would
-/// not end a wait.
+/// Waits for the next IsAlive of a resource. The events are read once a second, because a
+/// successful check changes no state and so would not end an ordinary wait.
 fn await_is_alive(trial: &mut Trial<'_>, of: ResourceId) -> Result<(), Stop> {
     let mark = trial.mark();
     let asked =
@@ -119,7 +119,8 @@ fn a_corrupt_first_file_is_found_by_is_alive_alone() -> Case {
     }
 }
 
-/// Asserts that two IsAlive calls miss a damaged file, but that removing the share fails it.
+/// Asserts that a share stays online through two IsAlive calls although its first file is damaged,
+/// and that its resource fails once the share is removed.
 fn file_is_not_opened(trial: &mut Trial<'_>, share: &str) -> Result<(), Stop> {
     trial.form(&lab(share))?;
     trial.fault(CORRUPT_FILE)?;

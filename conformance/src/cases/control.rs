@@ -132,7 +132,7 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
         run: Box::new(|trial| {
             trial.form(&foes().witness(crate::lab::Witness::Disk))?;
             let enforced = trial.setting(&Of::Cluster, "ClusterEnforcedAntiAffinity")?;
-            // Set it even if it is 0 already, so that a dry run shows the command.
+            // Set the property even if it is 0 already, so that a dry run shows the command.
             if enforced.is_some() {
                 trial.answer("{ do: set, property: ClusterEnforcedAntiAffinity, value: 0 }")?;
             }

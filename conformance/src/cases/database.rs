@@ -28,7 +28,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// A property that nothing in these labs depends on; 2008 R2 and later have it.
+/// A cluster property that the cases can change without side effects. 2008 R2 and later have it.
 const DELAY: &str = "property: ClusterGroupWaitDelay";
 
 fn change(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
@@ -78,7 +78,7 @@ fn an_answered_change_is_on_every_member() -> Case {
     }
 }
 
-/// Forms four nodes, fails the local disk of one that does not hold the global update lock, and
+/// Forms four nodes, fails the local disk of a node that does not hold the global update lock, and
 /// changes a property. Returns that node and the mark before the fault.
 fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     trial.form(&Lab::of(4))?;
@@ -95,7 +95,7 @@ fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     let broken = other.map_or_else(|| "n2".to_owned(), |(name, _)| name.clone());
     let mark = trial.mark();
     trial.own_disk(&broken, true)?;
-    // During a view change the request may be refused with 5925, so retry.
+    // While the membership changes, the request may be refused with 5925 (no quorum), so retry.
     for _ in 0..5 {
         let told = trial.answer(format!("{{ do: set, {DELAY}, value: 21 }}"))?;
         if told == Told::Done {

@@ -7,8 +7,9 @@ use super::{SAMPLE, secs};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::trial::Trial;
 
-/// The source of these cases. Microsoft's event texts say that computer objects are deleted or
-/// disabled; which of the two happens is inferred from the name of the property.
+/// The source in the reference for what becomes of a deleted name's computer object. Microsoft's
+/// event texts say that computer objects are deleted or disabled; which of the two happens is
+/// inferred from the name of the property `DeleteVcoOnResCleanup`.
 const OBJECT: &[Source] = &[("8", Mark::Inferred)];
 
 pub(super) fn cases() -> Vec<Case> {

@@ -39,10 +39,11 @@ pub(super) const WITH_NETBIOS: &[Generation] = &[
 pub(super) const WITHOUT_NETBIOS: &[Generation] = super::SINCE_2016;
 const BEFORE_2012: &[Generation] = &[Generation::V2008, Generation::V2008R2];
 pub(super) const NAME: &str = "fs/name";
-/// The status of a registration that was never tried.
+/// The value of a status property, such as StatusKerberos, whose registration was never tried.
 const NEVER: &str = "4294967295";
 
-/// Returns a lab with a domain and a group `fs` with an address and a name of these properties.
+/// Returns a lab with a domain and a group `fs`, which has an IP address and a network name.
+/// `properties` are the name's private properties.
 pub(super) fn in_domain(properties: &str) -> Lab {
     let resources = format!(
         "ip: {{ type: ip-address, address: 10.10.1.101 }}, \
@@ -86,7 +87,8 @@ pub(super) fn go_offline(trial: &mut Trial<'_>) -> Result<(), Stop> {
     })
 }
 
-/// Takes the name offline, injects a fault and brings it online. Returns the mark before Online.
+/// Takes the name offline, injects a fault and brings the name online. Returns the position in the
+/// list of the cluster's events just before Online.
 fn come_online_during(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop> {
     go_offline(trial)?;
     trial.fault(fault)?;
@@ -100,7 +102,8 @@ pub(super) fn name() -> Of {
     Of::Resource("fs".into(), "name".into())
 }
 
-/// The wait for a report of the name's resource host to become visible through a global update.
+/// How long to wait until a value that the name's resource host has reported is visible on all
+/// nodes, which takes a global update.
 const UPDATE: std::time::Duration = secs(5);
 
 /// Asserts the value of a private property of the name.

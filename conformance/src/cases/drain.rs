@@ -37,7 +37,7 @@ fn a_paused_node_takes_no_groups() -> Case {
             trial.needs(secs(30), "n2 is paused", |seen| {
                 node(seen, "n2") == Some(NodeState::Paused)
             })?;
-            // The error number is only inferred: for the API, MS-CMRP specifies 70 instead.
+            // The error number 5070 is only inferred: for the API, MS-CMRP specifies 70 instead.
             trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5070))?;
             super::fails_over(trial, super::PROGRAM, "app")?;
             let owner = trial.owner("app")?;

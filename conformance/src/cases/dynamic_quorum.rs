@@ -22,7 +22,8 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// The rows of Microsoft's survival table that have the same losses and the same outcome.
+/// The rows of Microsoft's table of which node losses a cluster survives, combined where they have
+/// the same losses and the same outcome.
 struct Survival {
     /// The number of nodes that fail together, for each successive loss.
     losses: &'static [usize],
@@ -39,7 +40,7 @@ const fn row(losses: &'static [usize], survives: bool, sizes: [&'static [u8]; 2]
     }
 }
 
-/// The rows with a certain outcome. Other cases cover those where the table gives a 50% chance.
+/// The rows whose outcome is definite. Other cases cover those where the table gives a 50% chance.
 const SURVIVALS: &[Survival] = &[
     row(&[1], true, [&[3, 4, 5], &[2, 3, 4]]),
     row(&[1, 1], true, [&[4, 5], &[3, 4, 5]]),

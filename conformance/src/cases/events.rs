@@ -221,8 +221,8 @@ fn the_cluster_log_of_2003_has_short_tags_and_no_levels() -> Case {
     }
 }
 
-/// The node and the text after the level, for log lines about a lost peer, a program and lost
-/// quorum.
+/// Pairs of a node and a text that its cluster log must contain, mostly a component's tag. The
+/// lines are about a lost peer, a program and lost quorum.
 const SPEAKERS: &[(&str, &str)] = &[
     ("n1", "[NETFTAPI] "),
     ("n1", "[IM] "),

@@ -24,8 +24,9 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Returns the documented SameSubnetDelay and SameSubnetThreshold (reference 6.1). They are kept
-/// apart from the emulator's own table, which they check.
+/// Returns the documented SameSubnetDelay and SameSubnetThreshold (reference 6.1). The values are
+/// repeated here, not taken from the emulator's table of defaults, so that the cases check that
+/// table.
 fn documented(generation: Generation) -> (Duration, u32) {
     let threshold = match generation {
         it if it >= Generation::V2019 => 20,
@@ -258,7 +259,8 @@ fn a_split_is_decided_in_time() -> Case {
             trial.measure_start(&mut watch, ("that side runs the group", start), |seen| {
                 is_decided(seen) && seen.runs_on_owner("app")
             })?;
-            // Windows does not wait for the other side, which may still be arbitrating.
+            // Windows starts the group without waiting for the losing side, which may still be
+            // arbitrating and running the group.
             let stopped = timers.moved(&decided).plus(start.0, start.1);
             trial.measure(
                 &mut watch,

@@ -25,7 +25,7 @@ pub(super) fn of_some_changes(trial: &mut Trial<'_>) -> Result<Vec<Frame>, Stop>
     trial.frames(mark)
 }
 
-/// Returns the frames that carry this message.
+/// Returns the frames that carry the message named `word`, such as `gum prepare`.
 pub(super) fn frames_with<'a>(
     frames: &'a [Frame],
     word: &'a str,

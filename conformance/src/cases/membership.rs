@@ -22,7 +22,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Returns whether all nodes with quorum have the same view, which consists of exactly those nodes.
+/// Returns whether all nodes with quorum have the same membership view, and that view consists of
+/// exactly those nodes.
 fn one_view(seen: &Observation) -> bool {
     let up = seen.nodes.iter().filter(|(_, node)| node.holds_quorum());
     let (names, views): (BTreeSet<_>, BTreeSet<_>) = up

@@ -1,7 +1,8 @@
 //! The former ids of cases that were renamed, or merged because they differed only in their labs.
 //! Filters and stored results from earlier releases keep working with these ids.
 
-/// Returns the former ids of a case, one for each of its labs.
+/// Returns the former ids of a case: its old name if it was renamed, or else an id for each cluster
+/// size and witness that it may have been merged from.
 pub(crate) fn former_ids(id: &str) -> Vec<String> {
     let Some((component, name)) = id.split_once('/') else {
         return Vec::new();

@@ -26,7 +26,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Returns the recipients of each round of prepare requests, by sender and request id.
+/// Returns the recipients of each round of prepare requests, which begin a global update. A round
+/// is identified by its sender and request id.
 fn rounds(frames: &[Frame]) -> BTreeMap<(String, u64), BTreeSet<String>> {
     let mut rounds: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
     for frame in frames_with(frames, "gum prepare").filter(|it| it.service == "request") {

@@ -1,9 +1,10 @@
 //! The cases, one file per component.
 //!
-//! A *subject* is the cluster under test: simulated, emulated or real.
+//! Each case asserts only what is stated by a clause of `clauses.toml`, the list of required
+//! behaviours, or by a sourced row of `reference.toml`, the list of documented facts. Undocumented
+//! bounds, such as the total time of a failover, are wide on purpose.
 //!
-//! Each asserts only what a clause of the register or a sourced row of the reference states.
-//! Undocumented bounds, such as the total time of a failover, are wide on purpose.
+//! A *subject* is the cluster under test: simulated, emulated or real.
 
 mod adapters;
 mod administered;
@@ -82,16 +83,18 @@ use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V202
 use base::{Generation, Notice, ResourceId, ResourceState};
 use std::time::Duration;
 
-/// Every generation.
+/// Every generation (release of Windows Server).
 const ALL: &[Generation] = &Generation::ALL;
 const SINCE_2008: &[Generation] = &[V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025];
 const SINCE_2012: &[Generation] = &[V2012, V2012R2, V2016, V2019, V2022, V2025];
 const SINCE_2012R2: &[Generation] = &[V2012R2, V2016, V2019, V2022, V2025];
 const SINCE_2016: &[Generation] = &[V2016, V2019, V2022, V2025];
 
-/// For behaviour that all generations have: one of each older era, and all that are still in use.
+/// The generations on which to test behaviour that all of them have: one of each older era, and all
+/// that are still in use.
 const SAMPLE: &[Generation] = &[V2008, V2012R2, V2016, V2019, V2022, V2025];
-/// The sample for behaviour that came with 2008 R2.
+/// The generations on which to test behaviour that came with 2008 R2: `SAMPLE`, with 2008 R2 for
+/// 2008.
 const SINCE_2008R2: &[Generation] = &[V2008R2, V2012R2, V2016, V2019, V2022, V2025];
 
 /// Longest wait for something that must happen but has no documented duration.

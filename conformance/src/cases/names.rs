@@ -39,7 +39,7 @@ fn not_registered(notice: &Notice) -> bool {
     matches!(notice, Notice::NetworkName { .. })
 }
 
-/// Takes the name offline, injects a DNS fault and brings it online. Returns the mark before
+/// Takes the name offline, injects a DNS fault and brings the name online. Returns the mark before
 /// Online.
 fn come_online_while(trial: &mut Trial<'_>, fault: &str) -> Result<usize, Stop> {
     trial.act("{ do: offline, group: fs }")?;

@@ -1,5 +1,5 @@
-//! Cases for the placement of groups, one per row of the reference. The decision table
-//! `fixtures/placement.txt` covers combinations of the rules.
+//! Cases for the placement of groups, one per rule that `reference.toml` documents. The decision
+//! table `fixtures/placement.txt` covers combinations of the rules.
 
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008R2, fails_over, secs, starts_on, stop_all};
 use crate::case::{Case, Mark, Stop};
@@ -154,7 +154,7 @@ fn a_move_to_a_node_that_is_down_is_refused() -> Case {
                 seen.up("n1") && seen.nodes.values().all(|it| !it.view.contains("n2"))
             })?;
             trial.run(secs(10));
-            // The error number is only inferred: for the API, MS-CMRP specifies 5005 instead.
+            // The error number 5050 is only inferred: for the API, MS-CMRP specifies 5005 instead.
             trial.refuses("{ do: move, group: app, to: n2 }", Inferred.of(5050))?;
             let online = trial.seen().online("app");
             trial.check("the group stays online", online)

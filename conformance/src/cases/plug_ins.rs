@@ -20,7 +20,8 @@ const ANSWERS: &str = concat!(
     r#"s/.*\"call\":([0-9]+).*/{\"say\":\"answer\",\"call\":\1,\"result\":\"ok\"}/""#,
 );
 
-/// The registry key in which a plug-in records the `virtual-server` lines that it reads.
+/// The registry key in which a plug-in records the `virtual-server` lines that it reads. With such
+/// a line the cluster announces that a virtual server (a network name) has come, gone or changed.
 const KEY: &str = "Heard";
 
 fn a_plug_in_has_a_monitor_of_its_own() -> Case {
@@ -87,7 +88,7 @@ fn recording() -> Lab {
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// Returns the lines about FS1 that the plug-in of a node has recorded.
+/// Returns the lines about the file server FS1 that the plug-in of a node has recorded.
 fn recorded<'a>(seen: &'a Observation, node: &str) -> Vec<&'a str> {
     let text = seen.nodes.get(node).and_then(|it| it.registry.get(KEY));
     let lines = text.into_iter().flat_map(|it| it.lines());

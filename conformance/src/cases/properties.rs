@@ -21,7 +21,7 @@ pub(super) fn cases() -> Vec<Case> {
     TABLE.iter().map(case).collect()
 }
 
-/// The value 0xFFFFFFFF.
+/// The value 0xFFFFFFFF, which means that a property is not set.
 const NONE: &str = "4294967295";
 const GROUPS: &[Source] = &[("3", Mark::Stated)];
 const RESOURCES: &[Source] = &[("1.1", Mark::Stated)];
@@ -72,7 +72,7 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     }
     for value in row.refused.iter().filter(is_tried) {
         trial.mark_value(format!("the range of {}", row.name), Some(Documented));
-        // The error number is only inferred: Microsoft lists both 13 and 87.
+        // The error number 87 is only inferred: Microsoft lists both 13 and 87.
         trial.refuses(row.set(value), Inferred.of(87))?;
     }
     for value in row.taken.iter().filter(is_tried) {
@@ -83,8 +83,9 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Asserts a property's default. Objects that the case created must have it; existing objects may
-/// have been tuned, and so may the type from which a resource inherits its timeouts.
+/// Asserts a property's default. Groups and resources, which the case created, must have the
+/// default. On a real cluster, other objects may have been tuned, including the type from which a
+/// resource inherits its timeouts; a tuned value is only noted.
 fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
     let name = row.name;
     let Exact {
@@ -114,8 +115,9 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
     trial.equal_to(name, told, evidence.of(Told::Value(expected)))
 }
 
-/// Returns the expected default: from 2022 on, the value captured on a real cluster, if any. No
-/// source settles it for 2016 and 2019, so these may have the documented or the captured value.
+/// Returns the expected default: from 2022 on, the value captured on a real 2022 cluster, if any.
+/// No source settles the default for 2016 and 2019, so these releases may have the documented or
+/// the captured value.
 fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
@@ -205,7 +207,8 @@ const TABLE: &[Row] = &[
     .takes(&["1", "2"])
     .refuses(&["3"])
     .safe(&[]),
-    // This case's lab sets 0; the cases for dynamic quorum test the default.
+    // The value is 0 because this case's lab sets it so; the cases for dynamic quorum test the real
+    // default.
     documented(Cluster, "DynamicQuorum", SINCE_2012, |_| "0", VOTES)
         .takes(&["1", "0"])
         .refuses(&["2"])

@@ -16,7 +16,8 @@ pub(super) fn cases() -> Vec<Case> {
     vec![it_migrates(), it_has_no_target(), it_is_not_protected()]
 }
 
-/// Disconnects these nodes from the network of a guest on n1. Returns the mark before that.
+/// Forms a cluster with a guest on n1, and disconnects `nodes` from the guest's network. Returns
+/// the mark before the fault.
 fn disconnect(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<usize, Stop> {
     let group = "{ owners: { preferred: [n1, n2, n3] }, \
                  resources: { vm: { type: virtual-machine, network: aside } } }";
@@ -29,7 +30,8 @@ fn disconnect(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<usize, Stop> {
     Ok(mark)
 }
 
-/// Asserts that the guest stays on n1, and that the hosts have detected their lost links.
+/// Disconnects `nodes` from the guest's network. Asserts that the guest stays on n1, and that those
+/// nodes have detected their lost links.
 fn stays(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<(), Stop> {
     let mark = disconnect(trial, nodes)?;
     trial.stays(EVENTUALLY, "it is online on n1", |seen| {

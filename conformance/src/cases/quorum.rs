@@ -202,7 +202,8 @@ fn a_failed_witness_does_not_end_the_cluster() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).witness(Witness::Disk).program(""))?;
             trial.fault("{ lun: san/witness, do: offline }")?;
-            // Cause a write: the cluster detects a failed witness only when it uses it.
+            // Cause a database write: the cluster detects that the witness has failed only when it
+            // uses the witness.
             trial.act("{ do: offline, group: app }")?;
             trial.within(EVENTUALLY, "the witness is failed", |seen| {
                 let witness = seen.witness.as_ref();

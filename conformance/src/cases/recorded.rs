@@ -20,10 +20,10 @@ use crate::trial::Trial;
 
 /// The resource of these cases.
 const SCRIPT: &str = "app/script";
-/// Intervals of a few seconds. IsAlive's is a multiple of LooksAlive's, in case a cluster counts
-/// one in units of the other.
+/// A policy with check intervals of a few seconds. IsAlive's is a multiple of LooksAlive's, in case
+/// a cluster counts one in units of the other.
 const OFTEN: &str = "poll: { looks-alive: 3s, is-alive: 6s }";
-/// Long enough for two of each check at those intervals.
+/// A time that is long enough for two of each check at the intervals of `OFTEN`.
 const WATCH: Duration = secs(16);
 
 pub(super) fn cases() -> Vec<Case> {

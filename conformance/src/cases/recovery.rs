@@ -11,12 +11,12 @@ use crate::subject::Of;
 use crate::trial::Trial;
 use crate::words::Worded;
 
-/// The time for which a group must be online again on its node to count as restarted. Before that,
-/// its state may only lag behind the failure.
+/// The time for which a group must be online on its old node to count as restarted. Before that,
+/// "online" may be a stale state that does not show the failure yet.
 const RESTARTED_AFTER: Duration = secs(3);
 
-/// Returns a policy with a PendingTimeout that is short enough to bound restarts and moves.
-/// Programs on Pacemaker take no policy.
+/// Returns `policy` with a PendingTimeout that is short enough to bound restarts and moves. On
+/// Pacemaker, where programs accept no policy settings, nothing is added.
 pub(super) fn prompt(trial: &Trial<'_>, policy: &str) -> String {
     match trial.shape().is_some_and(|it| it.is_pacemaker()) {
         true => policy.to_owned(),

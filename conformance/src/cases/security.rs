@@ -23,7 +23,8 @@ fn numbers(seen: &Observation) -> BTreeMap<NodeId, String> {
     nodes.map(|(name, node)| (node.id, name.clone())).collect()
 }
 
-/// Returns the positions of the four connection steps to `other` among the events of `node`.
+/// Returns the positions, among the events of `node`, of the four steps by which it connects to
+/// `other`: accepted, secured, route up, and peer found.
 fn steps(events: &[Event], node: &str, other: NodeId) -> [Option<usize>; 4] {
     let own = || events.iter().filter(|event| event.node == node);
     let place = |is: &dyn Fn(&Notice) -> bool| own().position(|event| is(&event.notice));
@@ -35,8 +36,9 @@ fn steps(events: &[Event], node: &str, other: NodeId) -> [Option<usize>; 4] {
     ]
 }
 
-/// Asserts the order of frames per sender: in real time, different senders' frames are not recorded
-/// in order.
+/// Asserts that each node sends another the frames of the host, security and membership services in
+/// that order. Only one sender's frames are compared: in a real-time run, different senders' frames
+/// are not recorded in order.
 fn frames_come_in_order(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let frames = trial.frames(0)?;
     let first = |from: &str, to: &str, service: &str| {

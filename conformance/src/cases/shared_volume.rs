@@ -1,4 +1,4 @@
-//! Partition manager and the file system of cluster shared volumes.
+//! Cases for the partition manager, and for the file system of cluster shared volumes.
 //!
 //! A *mark* is a position in the list of the cluster's events; what comes after it is new.
 

@@ -11,14 +11,16 @@ use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::trial::Trial;
 
-/// The columns of the table: the sizes of the groups in which nodes fail.
+/// The columns of Microsoft's table. Each has a name, and the number of nodes that fail together in
+/// each successive loss.
 const LOSSES: [(&str, &[usize]); 3] = [
     ("one", &[1]),
     ("one-and-then-another", &[1, 1]),
     ("two-at-once", &[2]),
 ];
 
-/// Nodes, witness, and whether the pool survives each of [`LOSSES`].
+/// The rows of Microsoft's table: the number of nodes, the witness, and whether the pool survives
+/// each of [`LOSSES`].
 const TABLE: [(u8, Witness, [bool; 3]); 7] = [
     (2, Witness::None, [false, false, false]),
     (2, Witness::Share, [true, false, false]),

@@ -119,7 +119,8 @@ fn a_node_leaves_the_quorum_log_alone() -> Case {
                 let what = format!("that the group was taken offline is known: {knows}");
                 trial.check(&what, offline == knows)?;
             }
-            // Losing a committed change is what the switch is documented to do.
+            // Losing a committed change is the documented effect of NoQuorumLogging, so declare
+            // that this invariant is violated on purpose.
             trial.violates("durability")
         }),
     }

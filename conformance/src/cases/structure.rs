@@ -59,7 +59,7 @@ fn offline(trial: &mut Trial<'_>) -> Result<(), Stop> {
     })
 }
 
-/// Returns the keys of groups and resources in a node's database.
+/// Returns the keys of groups and resources in a node's database, each with its values as text.
 fn kept(trial: &mut Trial<'_>, node: &str) -> Result<BTreeMap<String, String>, Stop> {
     let all = trial.database(node)?;
     let is_theirs = |key: &String| key.starts_with("Groups\\") || key.starts_with("Resources\\");

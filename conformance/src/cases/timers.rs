@@ -10,8 +10,8 @@ use crate::subject::Of;
 use crate::timed::Bound;
 use crate::trial::Trial;
 
-/// The time allowed for Pacemaker to show a membership that corosync has formed; no setting limits
-/// it.
+/// The time allowed for Pacemaker to show a membership that corosync has formed. No setting limits
+/// this time.
 const PUBLISHING: Duration = secs(10);
 /// Pacemaker's default timeout of a start.
 const OPERATION: Duration = secs(20);
@@ -116,9 +116,10 @@ fn pending(trial: &mut Trial<'_>, of: &Of) -> Result<Step, Stop> {
     Ok(("PendingTimeout", Duration::from_millis(millis.into())))
 }
 
-/// Returns the detection time: delay times threshold, give or take two heartbeats, because the
-/// fault falls anywhere between two of them and the last request may still be unanswered. Across
-/// subnets, the bound spans the settings of all kinds of path.
+/// Returns the detection time: heartbeat delay times threshold, give or take two heartbeats,
+/// because the fault falls anywhere between two heartbeats and the last one may still be
+/// unanswered. If the nodes are in several subnets, the bound spans the same-subnet, cross-subnet
+/// and cross-site settings.
 fn detection(trial: &mut Trial<'_>) -> Result<Bound, Stop> {
     let is_routed = trial.shape().is_some_and(|it| it.is_routed);
     let paths = ["SameSubnet", "CrossSubnet", "CrossSite"].into_iter();

@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Returns the Paxos tag of the nodes, if all have the same one.
+/// Returns the nodes' Paxos tag (the version of the cluster database), if all have the same one.
 pub(super) fn common_tag(seen: &Observation) -> Option<PaxosTag> {
     let mut tags = seen.nodes.values().map(|node| node.tag);
     let first = tags.next()??;

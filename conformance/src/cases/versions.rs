@@ -8,9 +8,9 @@ use crate::subject::Of;
 use crate::trial::Trial;
 use base::{ConnectionRefusal, Generation, Notice, ServiceEvent, code};
 
-/// Clusters that take nodes of the next release.
+/// The releases whose clusters accept nodes of the next release.
 const ROLLING: &[Generation] = &[Generation::V2012R2, Generation::V2016, Generation::V2019];
-/// Clusters that take their own release only.
+/// The releases whose clusters accept only nodes of the same release.
 const CLOSED: &[Generation] = &[Generation::V2008, Generation::V2008R2, Generation::V2012];
 const JOINING: &[Source] = &[("14", Mark::Stated)];
 const LEVEL: &[Source] = &[("14", Mark::Stated), ("9", Mark::Stated)];
@@ -36,7 +36,7 @@ fn after(release: Generation) -> Result<Generation, Stop> {
     next.ok_or_else(|| Stop::Inconclusive(format!("no release after {release} is known")))
 }
 
-/// Installs a release on a node and gives it time to restart.
+/// Starts upgrading a node to a release, and waits until the node has gone down for it.
 fn upgrade(trial: &mut Trial<'_>, node: &str, to: Generation) -> Result<(), Stop> {
     trial.act(format!("{{ do: upgrade, node: {node}, to: {to} }}"))?;
     trial.needs(secs(60), "its machine shuts down", |seen| !seen.up(node))
@@ -118,8 +118,8 @@ fn no_other_release_joins_before_2012_r2() -> Case {
     }
 }
 
-/// Returns the functional level of the nodes' release. Releases after 2025 run its cases, but their
-/// level is unknown.
+/// Returns the functional level of the nodes' release. Clusters newer than 2025 run the cases of
+/// 2025, but their level is unknown, so the case does not apply to them.
 fn level_of_nodes(trial: &mut Trial<'_>) -> Result<u32, Stop> {
     let is_windows = trial.shape().is_none_or(|it| !it.is_pacemaker());
     trial.requires("Windows", is_windows)?;
@@ -153,7 +153,8 @@ fn a_node_reaches_back_by_one_release() -> Case {
                 trial.has(&node, "NodeHighestVersion", &highest.to_string())?;
                 return trial.has(&node, "NodeLowestVersion", &lowest.to_string());
             }
-            // The lower 16 bits on a real node are not sourced for every release, so ignore them.
+            // No source gives the lower 16 bits of a real node's version for every release, so
+            // ignore them.
             let level = level_of_nodes(trial)?;
             let highest = trial.number(&node, "NodeHighestVersion")? >> 16;
             trial.equal_to(
@@ -161,8 +162,8 @@ fn a_node_reaches_back_by_one_release() -> Case {
                 highest,
                 Documented.of(level),
             )?;
-            // The documentation says the previous release; the only real transcript shows the
-            // node's own.
+            // By the documentation, NodeLowestVersion is the previous release; the only transcript
+            // of a real cluster shows the node's own release. So accept both.
             let lowest = trial.number(&node, "NodeLowestVersion")? >> 16;
             let what =
                 format!("the major version {lowest} in NodeLowestVersion is at most one back");

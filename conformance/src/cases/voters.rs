@@ -71,7 +71,8 @@ impl Configured {
 /// The current votes of a cluster.
 #[derive(Debug)]
 pub(super) struct Voters {
-    /// The members and their votes, most critical first: the witness's owner, then voters.
+    /// The members and their votes, most critical first: the witness's owner, then nodes with a
+    /// vote, then the rest.
     nodes: Vec<(String, u32)>,
     pub(super) witness: u32,
     pub(super) witness_owner: Option<String>,
@@ -175,14 +176,16 @@ impl Voters {
         Ok(owner)
     }
 
-    /// Returns the fault that cuts these nodes off from the others, on all networks or on some.
+    /// Returns the fault that cuts the nodes `side` off from the others. `networks` is empty for
+    /// all networks, or else a `, networks: [...]` entry to append to the partition.
     pub(super) fn cut(&self, side: &[String], networks: &str) -> String {
         let (rest, side) = (self.without(side).join(", "), side.join(", "));
         format!("{{ partition: {{ between: [[{rest}], [{side}]]{networks} }} }}")
     }
 
-    /// Returns the fault that silences these nodes: a power-off or, without power hooks, a
-    /// partition that they are sure to lose. The owner of a witness defends it (reference 5.2).
+    /// Returns the fault that silences the nodes `lost`: a power-off or, if the cluster's power
+    /// cannot be switched, a partition that those nodes are sure to lose. They also lose if the
+    /// witness's owner is on the other side, because an owner defends the witness (reference 5.2).
     pub(super) fn silence(&self, trial: &Trial<'_>, lost: &[String]) -> Result<String, Stop> {
         if trial.shape().is_none_or(|it| it.can_power_off) {
             return Ok(format!("{{ node: [{}], do: power-off }}", lost.join(", ")));
@@ -209,7 +212,7 @@ impl Voters {
     }
 }
 
-/// Returns whether these nodes have quorum in a view of just themselves.
+/// Returns whether these nodes have quorum, and each sees exactly these nodes as members.
 pub(super) fn is_cluster(seen: &Observation, members: &[String]) -> bool {
     members.iter().all(|name| {
         let view = seen.nodes.get(name).filter(|it| it.holds_quorum());
@@ -243,8 +246,8 @@ fn has_settled(seen: &Observation, is_odd: bool) -> bool {
     has_working_witness(seen) && all.first().is_some_and(agree)
 }
 
-/// Returns the weight property `name` of every node. Pacemaker has only configured votes, and on
-/// 2008, which has no weights, each is 1.
+/// Returns the weight property `name` of every node. Pacemaker has only configured votes. On 2008,
+/// which has no weight properties, each node's weight is 1.
 fn weights(trial: &mut Trial<'_>, name: &str) -> Result<Vec<(String, u32)>, Stop> {
     let nodes = trial.nodes().into_iter();
     if let Some(shape) = trial.shape().filter(|it| it.corosync.is_some()) {

@@ -25,8 +25,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Returns the default labs, with and without dynamic quorum. A real cluster needs only `nodes`
-/// nodes.
+/// Returns the default labs of four nodes, with and without dynamic quorum. A real cluster can
+/// stand in for them if it has at least `nodes` nodes.
 fn usual(nodes: usize) -> [Lab; 2] {
     let lab = Lab::of(4).or_nodes(nodes..);
     [lab.clone().witness(Witness::Share).dynamic(), lab]
@@ -95,7 +95,7 @@ fn the_spare_votes_can_be_lost_at_once() -> Case {
     }
 }
 
-/// Silences these nodes; the others must go on.
+/// Powers or cuts the nodes `lost` off, and asserts that the others keep quorum.
 pub(super) fn survives(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> Result<(), Stop> {
     let rest = of.without(lost);
     trial.fault(of.silence(trial, lost)?)?;

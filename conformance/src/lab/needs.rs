@@ -8,7 +8,9 @@ use std::ops::{Bound, RangeBounds};
 use super::{Lab, Witness};
 use crate::shape::Shape;
 
-/// The requirements of an adaptable lab on a cluster, besides witness, networks and dynamic quorum.
+/// What a lab that adapts to a real cluster requires of it: a range for the number of nodes, and
+/// whether it must survive the loss of any node. The requirements on witness, networks and dynamic
+/// quorum come from the [`Lab`] itself.
 #[derive(Debug, Clone)]
 pub(super) struct Needs {
     nodes: (Bound<usize>, Bound<usize>),

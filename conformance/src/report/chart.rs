@@ -1,4 +1,5 @@
-//! Measured times in a chart, each beside its bound and the simulator's prediction.
+//! A chart of the times that cases have measured. Each is drawn beside its *bound*, the range that
+//! the cluster's settings allow, and beside the simulator's prediction.
 
 use std::fmt::{self, Formatter};
 

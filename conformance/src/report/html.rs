@@ -195,7 +195,8 @@ fn unmet(verdict: Verdict) -> &'static str {
     }
 }
 
-/// Splits a reason from the state of the cluster that may follow it.
+/// Splits a run's reason into the reason itself and the description of the cluster's state that may
+/// follow it.
 fn split_reason(why: &str) -> (&str, Option<&str>) {
     let parts = why.split_once("; seen: ");
     parts.map_or((why, None), |(why, state)| (why, Some(state)))

@@ -13,7 +13,8 @@ use crate::sources::API;
 /// The maximum number of rows per topic, and of listed runs that did not pass.
 const ROWS_MAX: usize = 6;
 
-/// The topics, each with the components of its cases; rows are taken from these in turn.
+/// The topics, each with the components (id prefixes) of its cases. A topic's rows are taken from
+/// its components in turn.
 const TOPICS: [(&str, &[&str]); 3] = [
     ("Health checks", &["looks-alive", "is-alive", "checks"]),
     (
@@ -52,7 +53,8 @@ const LEADING: [&str; 17] = [
 
 const DOCS: &str = "https://learn.microsoft.com/en-us/";
 
-/// Returns the URL of the main document of a section of the reference (docs/sources.md).
+/// Returns the URL of the main document behind a section of the reference, the suite's list of
+/// documented facts. docs/sources.md lists these documents.
 fn link(section: &str) -> Option<String> {
     let (site, page) = match section {
         "1.1" => (API, "resources-looksalivepollinterval"),
@@ -127,8 +129,8 @@ fn counts(rows: &[&Row]) -> String {
     }
 }
 
-/// Returns a topic's top lines. Each case contributes its worst run, and of equal ones the newest
-/// release.
+/// Returns the lines to show for a topic, at most `ROWS_MAX`. Each case contributes its worst run,
+/// and among runs with that verdict the one on the newest release.
 fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
     let mut cases: BTreeMap<&str, &Row> = BTreeMap::new();
     for row in rows

@@ -33,9 +33,9 @@ pub struct BackendSubject<W: Backend> {
     read: usize,
     /// The time taken by earlier labs of this subject.
     elapsed: Duration,
-    /// Invariants that did not hold in those labs.
+    /// The invariant violations in those earlier labs.
     violations: Vec<Violation>,
-    /// The shape of the real cluster that it models, if any.
+    /// The shape of the real cluster that this subject models, if any.
     pub(super) shape: Option<crate::Shape>,
 }
 
@@ -258,7 +258,8 @@ fn refusal(why: Unfit) -> Refusal {
     }
 }
 
-/// Brings `seen` up to date with the world; `read` counts the log entries taken over.
+/// Brings `seen` up to date with the backend. `read` is the number of log entries that are already
+/// in `seen`.
 fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
     let plan = &world.plan;
     seen.at = since_start(world.now());
@@ -349,8 +350,8 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
     };
     let snapshot = world.snapshot(id).filter(|_| service != Service::Stopped);
     let model = world.plan.settings.model;
-    // Query only the simulator: live labs do not know this state, and would scan their process
-    // tables for nothing.
+    // Ask only the simulator for GetNodeClusterState: live labs do not know it, and would scan
+    // their process tables for nothing.
     let machine = world.info.is_simulated.then(|| world.inspect(id.into()));
     let cluster_state = machine.and_then(|it| it.cluster_state);
     NodeSeen {
@@ -363,8 +364,8 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
             .unwrap_or_default(),
         votes: snapshot.and_then(|snapshot| {
             let tally = snapshot.tally?;
-            // Until quorum is decided for a new view, an active member keeps its previous state:
-            // its service stops if the decision goes against it.
+            // Until quorum is decided for a new view, an active member keeps its previous `held`:
+            // if the decision goes against the member, its service stops anyway.
             let held = match snapshot.quorum {
                 QuorumState::Held => true,
                 QuorumState::Arbitrating => false,

@@ -1,4 +1,5 @@
-//! The calls of Generic Script resources in a lab, taken from the notices of their nodes.
+//! The entry point calls of Generic Script resources in a lab, taken from the notices (internal
+//! events) that their nodes log.
 
 use std::time::Duration;
 
@@ -7,7 +8,8 @@ use plan::Plan;
 
 use crate::observation::Call;
 
-/// Adds the call that a notice reports, or the failure of the last one.
+/// Adds the call that a notice reports. If the notice reports a failed health check instead, marks
+/// the last call of that check as failed.
 pub(super) fn record(
     calls: &mut Vec<Call>,
     plan: &Plan,

@@ -27,7 +27,8 @@ pub use surroundings::Check;
 /// Labs, faults and actions use the lab file's syntax, so a subject needs no second vocabulary.
 /// Time is the subject's own: virtual in the simulator, and wall-clock time elsewhere.
 pub trait Subject {
-    /// Builds the lab of this text and starts it; returns before it is quorate.
+    /// Builds the lab that the lab file text `lab` describes, and starts it; returns before the
+    /// cluster has quorum.
     ///
     /// # Errors
     /// A [`Refusal`] when the subject cannot have such a lab, or failed to build it.
@@ -42,8 +43,9 @@ pub trait Subject {
         self.form(lab)
     }
 
-    /// Returns the shape of an existing cluster, to which labs are fitted before they are adopted.
-    /// Returns `None` if every lab is formed as written.
+    /// Returns the shape (nodes, witness, networks and settings) of an existing cluster. A case's
+    /// lab is fitted to that shape before [`Subject::adopt`]. Returns `None` if every lab is formed
+    /// as written.
     fn shape(&self) -> Option<Shape> {
         None
     }
@@ -56,20 +58,21 @@ pub trait Subject {
         Ok(())
     }
 
-    /// Describes anything that has not recovered after [`Subject::finish`], such as the witness. It
-    /// makes a passed case inconclusive, and leaves a failed one failed.
+    /// Describes anything that has not recovered after [`Subject::finish`], such as the witness.
+    /// Such damage makes a passed case inconclusive, and leaves a failed one failed.
     fn damage(&mut self) -> Option<String> {
         None
     }
 
     /// Returns a reason why a failure would prove nothing about the cluster, such as a node that
-    /// was still booting. It makes a failed case inconclusive, and leaves a passed one passed.
+    /// was still booting. Such a reason makes a failed case inconclusive, and leaves a passed one
+    /// passed.
     fn caveat(&self) -> Option<String> {
         None
     }
 
     /// Returns the invariant violations in all labs formed on this subject, oldest first. One is
-    /// enough to fail the case. It is also called after [`Subject::finish`].
+    /// enough to fail the case. This method is also called after [`Subject::finish`].
     fn violations(&self) -> Vec<Violation> {
         Vec::new()
     }
@@ -87,7 +90,7 @@ pub trait Subject {
     }
 
     /// Returns the minimum and maximum time from the last fault or command until the last wait's
-    /// condition came true. Only subjects whose polls take time return it.
+    /// condition came true. Returns `None` unless the subject is observed by polls that take time.
     fn stopwatch(&self) -> Option<(Duration, Duration)> {
         None
     }
@@ -341,13 +344,13 @@ pub trait Factory: Send + Sync {
     }
 
     /// Returns whether a case that was inconclusive for this reason is retried, because the attempt
-    /// proves nothing about the cluster. The report names the void attempts.
+    /// proves nothing about the cluster. The report lists such attempts as void.
     fn tries_again(&self, _why: &str) -> bool {
         false
     }
 
     /// Returns the release of the one cluster that all cases run on in sequence, or `None` if each
-    /// case gets its own.
+    /// case gets its own cluster.
     fn shared(&self) -> Option<Generation> {
         None
     }

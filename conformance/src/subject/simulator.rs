@@ -29,7 +29,8 @@ impl Factory for Simulator {
     }
 }
 
-/// Makes simulator subjects that stand for a real cluster: every lab gets its shape and settings.
+/// Makes simulator subjects that stand for a real cluster: every lab gets that cluster's nodes,
+/// witness, networks and settings.
 #[derive(Debug, Clone)]
 pub struct Shaped(pub Shape);
 

@@ -15,12 +15,12 @@ pub(crate) struct NodeResult {
     pub(crate) node: String,
     /// The value with its unit, or what happened instead.
     pub(crate) measured: String,
-    /// The problem, as a clause that follows "on NODE,".
+    /// The problem, as a phrase that can follow "On NODE,".
     pub(crate) problem: Option<String>,
 }
 
 impl Trial<'_> {
-    /// Records one measurement of all nodes. [`Self::all_nodes_are_right`] asserts them.
+    /// Records one measurement for each node. [`Self::all_nodes_are_right`] asserts the results.
     pub(crate) fn on_nodes(
         &mut self,
         (what, expected): (&str, &str),

@@ -12,8 +12,9 @@ use crate::subject::{Of, Told};
 use crate::words::Worded;
 
 impl Trial<'_> {
-    /// Asserts that the cluster refuses an action. On a real cluster, another error number is a
-    /// difference whatever its evidence: a cmdlet may check first, and answer with its own number.
+    /// Asserts that the cluster refuses an action with the error number `code`. On a real cluster,
+    /// another number is only a difference, however well `code` is evidenced: a cmdlet may check
+    /// the request first, and answer with its own number.
     ///
     /// # Errors
     /// Failed when the action is carried out, or when a lab answers with another number.
@@ -22,7 +23,7 @@ impl Trial<'_> {
         self.refused(action, code.value)
     }
 
-    /// Asserts a refusal like [`Self::refuses`], in a case that runs only on labs.
+    /// Asserts a refusal like [`Self::refuses`], in a case that runs only on emulated labs.
     ///
     /// # Errors
     /// As [`Self::refuses`].
@@ -48,7 +49,7 @@ impl Trial<'_> {
         self.equal_to(name, told, expected.evidence.of(value))
     }
 
-    /// Asserts a property like [`Self::shows`], in a case that runs only on labs.
+    /// Asserts a property like [`Self::shows`], in a case that runs only on emulated labs.
     ///
     /// # Errors
     /// Failed when it has another value, or none.
@@ -77,7 +78,8 @@ impl Trial<'_> {
         self.check_exact(event.evidence.of(name), &text, is_logged)
     }
 
-    /// Asserts like [`Self::logs`] that an event was logged, and only once. The count is inferred.
+    /// Asserts like [`Self::logs`] that an event was logged, and only once. The count of one is
+    /// always treated as inferred.
     ///
     /// # Errors
     /// As [`Self::logs`], and when a lab logs it several times.
@@ -136,7 +138,8 @@ impl Trial<'_> {
         *known = evidence.or(*known);
     }
 
-    /// Asserts a condition on a lab. On a real cluster, records a difference instead of failing.
+    /// Asserts a condition on an emulated lab. On a real cluster, records a difference instead of
+    /// failing.
     fn check_or_differ(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
         let differs = !holds && self.shape.is_some();
         if differs {

@@ -103,7 +103,8 @@ impl Trial<'_> {
         self.nodes.clone()
     }
 
-    /// Returns the shape of an existing cluster, or `None` if the case forms its own.
+    /// Returns the shape (nodes, witness, networks and settings) of an existing cluster, or `None`
+    /// if the case forms its own cluster.
     #[must_use]
     pub fn shape(&self) -> Option<&Shape> {
         self.shape.as_ref()
@@ -122,7 +123,7 @@ impl Trial<'_> {
         }
     }
 
-    /// Reads a property like [`Self::setting`], which the case cannot do without.
+    /// Reads a property like [`Self::setting`], for a case that cannot do without the value.
     ///
     /// # Errors
     /// Inconclusive when the cluster shows no number for it.

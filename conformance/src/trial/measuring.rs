@@ -36,8 +36,8 @@ impl Trial<'_> {
     ) -> Result<(), Stop> {
         let (least, most, took) = (bounds.0.words(), bounds.1.words(), time.words());
         let text = format!("{what} takes {least} to {most}, and it took {took}");
-        // Allow for lateness on both sides: the start and the end of the time may each be observed
-        // late.
+        // Allow for lateness on both sides: the start and the end of the measured time may each be
+        // observed late.
         let late = self.subject.lateness();
         let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
         self.offer(
@@ -66,7 +66,8 @@ impl Trial<'_> {
         self.check(&text, holds)
     }
 
-    /// Offers a comparison as the headline of the run.
+    /// Offers a comparison as the run's headline: the one comparison that reports show for the run.
+    /// The comparison with the highest weight is kept.
     pub(super) fn offer(
         &mut self,
         (weight, holds): (Weight, bool),

@@ -14,13 +14,14 @@ use crate::words::Worded;
 /// How long a measurement goes on after its bound, so that the report can say how late it was.
 const OVERTIME: Duration = Duration::from_secs(120);
 
-/// The wait before a fault, so that updates finish: an unacknowledged one can remove a node before
-/// its missing heartbeats do.
+/// The wait before a fault, so that global updates finish: an unacknowledged update can get a node
+/// removed before its missing heartbeats do.
 const QUIET: Duration = Duration::from_secs(5);
 
 type Span = (Duration, Duration);
 
-/// A stopwatch that starts at a fault. Its conditions must come true in the order of measuring.
+/// A stopwatch that starts at a fault. The conditions that it times must come true in the order in
+/// which they are measured.
 #[derive(Debug)]
 pub struct Stopwatch {
     /// The subject's time before and after the fault was injected.
@@ -58,8 +59,9 @@ impl Trial<'_> {
         self.compare((what, bound), Duration::ZERO, took)
     }
 
-    /// Asserts that a resource starts within the time that a `setting` allows, counted from the
-    /// previous measurement, so that time left unused by an earlier phase does not extend it.
+    /// Asserts that a resource starts within `limit`, the time that the named `setting` allows. The
+    /// time counts from the previous measurement, so that time left unused by an earlier phase does
+    /// not extend the limit.
     ///
     /// # Errors
     /// As [`Self::measure`].

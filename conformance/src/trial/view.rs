@@ -1,5 +1,6 @@
-//! Filters the observations that a case's assertions see: everything, or only the timeline when the
-//! case is audited.
+//! Filters the observations that a case's assertions see. Normally they see everything. Tests that
+//! audit what a case relies on show it only the *timeline*: the list of events, without the
+//! cluster's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,7 @@ use crate::words::Worded;
 /// The part of an observation that assertions see.
 #[derive(Debug, Default)]
 pub(super) struct View {
-    /// The timeline so far, where all else is hidden.
+    /// The timeline so far, if all else is hidden; `None` if nothing is hidden.
     timeline: Option<Observation>,
 }
 

@@ -1,4 +1,6 @@
-//! The reservation actions that the matrix cases have an initiator perform.
+//! The reservation actions that the cases of the matrix have an initiator perform. The matrix tries
+//! each action under each reservation type in three roles: the *holder* of the reservation, another
+//! *registrant*, and an unregistered *outsider*.
 
 use crate::bench::{Bench, NOBODY, Role, is_all};
 use crate::command::action_name;
@@ -119,7 +121,8 @@ pub(super) const fn named_type(action: Action, held: Option<u8>) -> u8 {
 }
 
 impl Action {
-    /// Returns the PERSISTENT RESERVE OUT that a role sends, if it has a basic parameter list.
+    /// Returns the PERSISTENT RESERVE OUT that a role sends for this action; `None` for reads and
+    /// for REGISTER AND MOVE, which have no basic parameter list.
     fn out(self, role: Role, held: Option<u8>) -> Option<Out> {
         let own = match role {
             Role::Outsider => 0,
@@ -179,7 +182,8 @@ impl Action {
         }
     }
 
-    /// Returns whether a target may lack the action, which its response then shows.
+    /// Returns whether the action is optional for targets. The response shows whether a target
+    /// lacks it.
     pub(super) const fn is_optional(self) -> bool {
         matches!(self, Self::Read(READ_FULL_STATUS) | Self::Move { .. })
     }

@@ -44,7 +44,8 @@ pub struct Accounts {
 
 /// The prefix of the default initiator names.
 const NAME: &str = "iqn.2024-01.looksalive:conformance-";
-/// The suffixes of the default names. Arrays with ACLs may have been set up for them.
+/// The suffixes of the default initiator names. Users may have entered these names in the ACLs of
+/// their arrays.
 pub(super) const DEFAULT_NAMES: [&str; 4] = ["holder", "registrant", "outsider", "observer"];
 
 impl Accounts {
@@ -56,7 +57,8 @@ impl Accounts {
         }
     }
 
-    /// Returns the name of an initiator; indexes beyond the last get its name.
+    /// Returns the name of an initiator. An index beyond the last initiator gets the last one's
+    /// name.
     pub(super) fn name(&self, index: usize) -> String {
         let index = index.min(self.count() - 1);
         let given = self.initiators.get(index).cloned();

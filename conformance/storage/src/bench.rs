@@ -78,7 +78,7 @@ impl Role {
 /// A key that nobody registers.
 pub(super) const NOBODY: u64 = 0x0d0d_0d0d_0000_0004;
 
-/// The registrations and the reservation, as the observer reads them.
+/// The registrations and the reservation, as read by the observer, the initiator that has no role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct State {
     pub generation: u32,
@@ -122,7 +122,8 @@ impl<'a> Bench<'a> {
         })
     }
 
-    /// Returns the bench for reuse by another case, unless this one may have changed its sessions.
+    /// Returns the bench for reuse by another case, unless this case may have changed the
+    /// initiators' sessions.
     pub(super) fn reused(mut self) -> Option<Self> {
         self.assertions = 0;
         let is_ready = |it: &mut Initiator| it.is_reusable && it.attentions().is_ok();
@@ -138,7 +139,7 @@ impl<'a> Bench<'a> {
         self.array.accounts.count() > OBSERVER
     }
 
-    /// Returns new, unique contents for the scratch block.
+    /// Returns new, unique contents for the scratch block, the one block that cases write to.
     pub(super) fn mark(&self) -> Vec<u8> {
         let scratch = self.array.scratch.as_ref();
         scratch.map(Scratch::mark).unwrap_or_default()

@@ -79,7 +79,7 @@ fn take(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     )
 }
 
-/// Preempts the holder's key, as PRPreempt does.
+/// Has `role` preempt the key of `holder`, as MS-CSVP's CprepDiskPRPreempt does.
 fn challenge(bench: &mut Bench<'_>, role: Role, holder: Role) -> Result<(), Stop> {
     let key = role.key();
     bench.out(role, &Out::new(REGISTER_AND_IGNORE, 0, key), Want::Good)?;

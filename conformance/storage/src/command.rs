@@ -1,4 +1,5 @@
-//! The SCSI commands of the Windows profile and the safety checks, and their names in reports.
+//! The SCSI commands of the Windows profile (the tests of whether a LUN is fit for a Windows
+//! cluster) and of the checks that a LUN is safe to test, and their names in reports.
 
 use crate::conflicts;
 use crate::initiator::{Out, READ_KEYS, READ_RESERVATION, out_cdb};

@@ -1,4 +1,5 @@
-//! The conflict table: each command under each type, and under a reservation of SPC-2.
+//! Cases from the conflict table, `conflicts.txt`: whether each command conflicts with each type of
+//! persistent reservation, and with a RESERVE of SPC-2.
 
 use crate::Case;
 use crate::answer::{RESERVATION_CONFLICT, Want, is_unknown};
@@ -25,7 +26,9 @@ enum Data {
 #[derive(Debug, Clone)]
 pub(super) struct Line {
     pub name: String,
-    /// The expected result under write exclusive types, exclusive access types, and SPC-2.
+    /// The expected result for an outsider under write exclusive types, exclusive access types, and
+    /// SPC-2: `A` allowed, `C` conflict, `-` not tested, and otherwise as ALLOW COMMANDS
+    /// advertises.
     pub cells: [char; 3],
     is_safe: bool,
     data: Data,
@@ -38,8 +41,8 @@ pub(super) fn table() -> Vec<Line> {
     lines.filter_map(line).collect()
 }
 
-/// Returns the name of the first line with this command, or else with its operation code and
-/// action.
+/// Returns the name of the table's first line with this CDB, or else of the first with the same
+/// operation code and service action.
 pub(super) fn name(cdb: &[u8]) -> Option<String> {
     let lines = table()
         .into_iter()
@@ -77,7 +80,8 @@ fn data(text: &str) -> Option<Data> {
     })
 }
 
-/// Returns whether a command is missing from all annexes that were consulted.
+/// Returns whether a command is missing from the conflict annexes of all standards that were
+/// consulted, so that its expected results are inferred.
 fn is_inferred(name: &str) -> bool {
     let newer = [
         "sanitize",
@@ -157,7 +161,8 @@ fn at_block(cdb: &[u8], block: u32) -> Vec<u8> {
     cdb
 }
 
-/// Sends a line's command. A write repeats the scratch block's contents, so nothing changes.
+/// Sends a line's command. A write goes to the block reserved for tests and repeats `block`, its
+/// current contents, so nothing changes.
 fn send(one: &mut Initiator, line: &Line, block: &[u8]) -> Result<Answer, Stop> {
     match line.data {
         Data::None if line.name.starts_with("start-stop-unit") && !line.is_safe => {

@@ -1,4 +1,8 @@
-//! The result of the SPC cases, with its findings grouped by cause.
+//! The result of the SPC cases, which test a LUN against the SCSI standard, with the findings
+//! grouped by cause.
+//!
+//! The *Windows profile* is a separate set of tests, which decides whether the LUN is fit for a
+//! Windows cluster.
 
 use std::fmt;
 
@@ -175,7 +179,8 @@ impl fmt::Display for Cause {
     }
 }
 
-/// Formats the findings without the Windows verdict, which is printed before the cases run.
+/// Formats the findings without the Windows profile's verdict, which is printed earlier, before the
+/// SPC cases run.
 impl fmt::Display for Findings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = &self.report;

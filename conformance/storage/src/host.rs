@@ -1,4 +1,5 @@
-//! A host that sends commands through a port: retries, the transcript, and assertions on replies.
+//! A host that sends SCSI commands through its port to a LUN. It retries commands, writes them to
+//! the transcript, and asserts their replies.
 
 use std::sync::atomic::Ordering;
 use std::thread;
@@ -79,7 +80,8 @@ pub(super) const IN_TIME: &str = "replies must be fast enough for an owner to de
 
 /// The maximum number of consecutive unit attentions that are retried.
 const ATTENTIONS_MAX: u32 = 32;
-/// How many replies of one host may exceed the time limit. One or two may be this machine's fault.
+/// How many replies of one host may exceed the time limit. One or two slow replies may be the fault
+/// of the machine that runs the tests.
 const SLOW_MAX: u32 = 2;
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
@@ -88,7 +90,7 @@ const BUSY_PAUSE: Duration = Duration::from_millis(50);
 pub(super) struct Host {
     pub name: String,
     pub port: Box<dyn Port>,
-    /// Its single paths, if it has several.
+    /// A host for each single path of a multipath port; empty otherwise.
     pub paths: Vec<Self>,
     /// Whether interrupts and slow replies are ignored, as while the LUN is identified or restored.
     pub ignores_limits: bool,

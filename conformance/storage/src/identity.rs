@@ -121,7 +121,8 @@ impl Identity {
         ]
     }
 
-    /// Returns whether a multipath driver could take the two for one disk.
+    /// Returns whether a multipath driver could take the two identities for one disk, because they
+    /// share a name.
     pub(super) fn overlaps(&self, other: &Self) -> bool {
         self.names.iter().any(|name| other.names.contains(name))
     }
@@ -139,7 +140,7 @@ impl Capacity {
         Self::read_for(RULE, host)
     }
 
-    /// Reads the capacity like [`Self::read`], but reports a failure under `rule`.
+    /// Reads the capacity like [`Self::read`], but a failure is reported as breaking `rule`.
     pub(super) fn read_for(rule: &str, host: &mut Host) -> Result<Self, Problem> {
         let short = host.fetch(rule, &Command::read_capacity_10(), |it| Self::parse(it, 4))?;
         if !short.needs_long_commands() {

@@ -36,7 +36,8 @@ pub(super) const APTPL: u8 = 1;
 pub(super) const ALL_TG_PT: u8 = 4;
 pub(super) const SPEC_I_PT: u8 = 8;
 
-/// The usual allocation length. Some targets do not answer the largest one, which one case tries.
+/// The usual allocation length, with room for all data. It is not the largest possible one, because
+/// some targets do not answer that; one case tries it.
 pub(super) const ALL: u16 = KEYS_BYTES;
 
 /// A PERSISTENT RESERVE OUT command with a basic parameter list.
@@ -117,7 +118,7 @@ pub(super) fn out_cdb(action: u8, scope_and_type: u8, length: usize) -> [u8; 10]
     [0x5f, action, scope_and_type, 0, 0, a, b, c, d, 0]
 }
 
-/// The random part of every initiator session identifier here.
+/// The random part of the session identifier (ISID) of the initiators that cases use.
 const ISID: u32 = 0x00a1_1ce5;
 /// How long a target may take to accept logins after a cold reset.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
@@ -271,7 +272,7 @@ impl Initiator {
         self.run(&Command::read(block, 1, length))
     }
 
-    /// Reads the scratch block.
+    /// Reads the scratch block, the one block that cases write to.
     pub(super) fn read_block(&mut self) -> Result<Answer, Stop> {
         self.read(self.scratch_block)
     }
@@ -299,7 +300,8 @@ impl Initiator {
         (self.session, self.is_reusable) = (None, false);
     }
 
-    /// Logs in again: the same nexus, if the target port is the same.
+    /// Logs in again with the same ISID, which gives the same I_T nexus if the target port is the
+    /// same.
     pub(super) fn log_in(&mut self) -> Result<(), Stop> {
         self.is_reusable = false;
         let session = InitiatorSession::open(&self.library, &self.login);
@@ -319,7 +321,8 @@ impl Initiator {
         }
     }
 
-    /// Logs in with another session identifier: another nexus. An older session ends.
+    /// Logs in with another ISID qualifier, and so as another I_T nexus. This initiator's previous
+    /// session ends.
     pub(super) fn log_in_as(&mut self, qualifier: u16) -> Result<(), Stop> {
         self.login.qualifier = qualifier;
         self.log_in()
@@ -362,7 +365,8 @@ impl Initiator {
         transport_id(0x45, &self.port_name())
     }
 
-    /// Returns the TransportID with only the name (format 00b), which covers all its sessions.
+    /// Returns the TransportID with only the initiator's name (format 00b), which covers all
+    /// sessions of that name.
     pub(super) fn device_transport_id(&self) -> Vec<u8> {
         transport_id(0x05, &self.login.initiator)
     }

@@ -38,7 +38,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often an idle session answers the target's pings.
 const KEEPALIVE: Duration = Duration::from_secs(1);
 
-/// Connects once, because libiscsi's message for a closed port is hard to understand.
+/// Checks with a plain TCP connection that the portal is open, because libiscsi's message for a
+/// closed port is hard to understand.
 pub(super) fn probe(address: &Address) -> Result<(), Unreachable> {
     let portals = address.portal.to_socket_addrs();
     let connected = portals.and_then(|mut portals| {
@@ -49,8 +50,8 @@ pub(super) fn probe(address: &Address) -> Result<(), Unreachable> {
     connected.map(drop).map_err(refused)
 }
 
-/// Logs every initiator in at every address. Addresses lead to one LUN if they have the same target
-/// and number, or report the same identity.
+/// Logs every initiator in at every address, and groups the addresses into LUNs. Addresses lead to
+/// one LUN if they have the same target and LUN number, or report the same identity.
 pub(super) fn connect(
     library: &Library,
     (addresses, accounts): (&[Address], &Accounts),
@@ -112,7 +113,8 @@ impl Session {
         accounts: &Accounts,
         (host, index): (usize, u16),
     ) -> Result<Self, String> {
-        // A login ends any session with the same ISID, so each process and address has its own.
+        // A login ends any session with the same ISID, so each process and address has its own
+        // ISID.
         let isid = (0x00b0_0000 | std::process::id() & 0xffff, index << 4);
         let login = accounts.login(address, host, isid);
         let name = format!("node {} at {}", host + 1, address.portal);

@@ -94,8 +94,8 @@ pub(super) fn release(one: &mut Initiator) -> Result<(), Stop> {
     one.send(&RELEASE_6, &[], 0).map(drop)
 }
 
-/// Releases any SPC-2 reservation of a case. Some targets keep it for a while after the session's
-/// end, and it would block every command that restores the LUN.
+/// Releases any SPC-2 reservation that a case has left. Some targets keep such a reservation for a
+/// while after the session's end, and it would block every command that restores the LUN.
 pub(super) fn release_all(bench: &mut Bench<'_>) {
     for role in ROLES {
         let one = bench.actor(role);
@@ -104,7 +104,8 @@ pub(super) fn release_all(bench: &mut Bench<'_>) {
             .and_then(|()| one.attentions())
             .and_then(|_| release(one));
     }
-    // istgt registers a key for the sender of a RESERVE(6), and keeps it after a conflict.
+    // Unregister too: the target istgt registers a key for the sender of a RESERVE(6), and keeps
+    // the key even after a conflict.
     let unregister = Out::new(REGISTER_AND_IGNORE, 0, 0);
     for role in ROLES {
         let _restoring_reports_what_is_left = bench.actor(role).reserve_out(&unregister);

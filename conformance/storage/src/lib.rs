@@ -71,7 +71,7 @@ use safety::Scratch;
 enum Harm {
     /// Reads only.
     None,
-    /// Registers keys, and may write the scratch block.
+    /// Registers keys, and may write the scratch block, the one block that tests write to.
     Destructive,
     /// Also resets the target, with all its LUNs.
     TargetReset,
@@ -213,13 +213,14 @@ const UNPREPARED_MAX: usize = 3;
 /// The state that one case passes on to the next.
 #[derive(Default)]
 struct Earlier<'a> {
-    /// The sessions for reuse. A login takes a second on some targets, or hours over all cases.
+    /// The sessions for reuse. A login takes a second on some targets, which would add up to hours
+    /// over all cases.
     bench: Option<Bench<'a>>,
     /// The reasons why the last consecutive cases could not be prepared.
     unprepared: Vec<String>,
 }
 
-/// Runs one case and checks it.
+/// Runs one case, and returns its row of the report.
 fn run_case<'a>(case: &Case, array: &'a Array, earlier: &mut Earlier<'a>) -> Row {
     let start = Instant::now();
     let (verdict, why) = match attempt(case, array, earlier) {

@@ -9,7 +9,7 @@ use crate::port::Port;
 /// A LUN and its hosts, of which there is at least one.
 #[derive(Debug)]
 pub(super) struct Lun {
-    /// The addresses or devices that it was given as.
+    /// The addresses or devices by which the user named the LUN.
     pub names: Vec<String>,
     pub hosts: Vec<Host>,
     /// Further sessions of the hosts. They stay open until the LUN is restored.
@@ -39,7 +39,8 @@ impl Lun {
     }
 
     /// Groups ports into LUNs by their identities. If some identity has only one port, all ports
-    /// are taken as one LUN, and the profile reports that its identity differs between hosts.
+    /// are taken as one LUN; the tests for Windows then report that its identity differs between
+    /// hosts.
     pub(super) fn of_ports(
         ports: Vec<Box<dyn Port>>,
         options: &Options,

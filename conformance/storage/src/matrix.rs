@@ -1,4 +1,5 @@
-//! The matrix of cases: every action, by each role, under each reservation type and without one.
+//! The matrix of cases: every reservation action, by each role (holder, registrant and outsider),
+//! under each reservation type and without a reservation.
 
 use crate::action::{self, Action};
 use crate::answer::{INVALID_FIELD_IN_CDB, Want};

@@ -10,7 +10,7 @@ use crate::transcript::Transcript;
 /// The settings of a run on a disk array. The default only reads.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
-    /// Whether it may register keys and write a scratch block.
+    /// Whether the run may register keys and write one scratch block, which it restores afterwards.
     pub may_write: bool,
     /// Whether SPC cases may reset the whole target, which disturbs its other LUNs.
     pub may_reset_target: bool,
@@ -26,17 +26,19 @@ pub struct Options {
     pub interrupt: Arc<AtomicBool>,
 }
 
-/// The timing of disk arbitration. Only tests of the profile itself change it.
+/// The timing of disk arbitration. Only looksalive's own tests change it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
     /// How long an owner waits between checks of its disk; a challenger waits twice as long.
     pub interval: Duration,
-    /// The time limit of a reply or a defence: the rest of the challenger's wait.
+    /// The time limit for a reply, and for an owner's defence of its disk: what is left of the
+    /// challenger's wait after one `interval`.
     pub limit: Duration,
 }
 
 impl Default for Timing {
-    /// DiskArbInterval is 3 s (MS-CSVP); Server 2022 is reported to wait 6 s as a challenger.
+    /// Returns the timing of Windows: DiskArbInterval is 3 s (MS-CSVP), and Server 2022 is reported
+    /// to wait 6 s as a challenger.
     fn default() -> Self {
         Self {
             interval: Duration::from_secs(3),

@@ -34,9 +34,9 @@ pub trait Port: Send {
         Bus::Unknown
     }
 
-    /// Returns the single paths of a multipath port, each the same I_T nexus that this port uses
-    /// for it. They are used beside this port, for reading state and for reading and writing
-    /// blocks.
+    /// Returns a port for each single path of a multipath port. Each is the same I_T nexus that
+    /// this port uses on that path. They are used beside this port, for reading state and for
+    /// reading and writing blocks.
     ///
     /// # Errors
     /// When a path cannot be opened.
@@ -53,8 +53,8 @@ pub trait Port: Send {
         Ok(None)
     }
 
-    /// Returns the host's own tool for reservations on these paths, if it needs one. [`Port::send`]
-    /// must not use it, because the tool gets a verdict apart from the array's.
+    /// Returns the host's own tool for reservations on these paths, if the host needs one.
+    /// [`Port::send`] must not use the tool, because the tool is tested separately from the array.
     fn tool(&mut self) -> Option<Tool> {
         None
     }

@@ -320,8 +320,8 @@ fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
     out.more = list_of(&ids);
     bench.out(Role::Holder, &out, Want::Good)?;
     let keys = bench.state()?.keys;
-    // There may be more than three: the outsider's initiator name also covers its other sessions,
-    // such as those of the Windows profile.
+    // There may be more than three keys: the outsider was named by its initiator name alone, which
+    // also covers its other sessions, such as those of the tests for Windows.
     let shared = keys.len() >= 3 && keys.iter().all(|one| *one == key);
     bench.check("fewer than three nexuses have the key", shared)?;
     let same_key = Out::new(REGISTER, key, key);

@@ -54,7 +54,8 @@ fn good(bench: &mut Bench<'_>, to: Role) -> Result<Move, Stop> {
         port: bench.actor(to).relative_port()?,
         transport_id: bench.actor(to).transport_id(),
     };
-    // Probe with a non-holder, whose move must fail; an invalid field means no support.
+    // Probe with a move by a non-holder, which must fail anyway. INVALID FIELD IN CDB means that
+    // the unit does not support moves.
     let answer = bench.actor(Role::Registrant).register_and_move(5, &it)?;
     if Want::Illegal(INVALID_FIELD_IN_CDB).takes(&answer) {
         return Err(Stop::NotApplicable(

@@ -308,7 +308,7 @@ fn full_status(bench: &mut Bench<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// A number of registrations whose status exceeds one page on most targets.
+/// A number of registrations whose READ FULL STATUS data exceeds one page on most targets.
 const MANY: u16 = 70;
 
 fn seventy(bench: &mut Bench<'_>) -> Result<(), Stop> {

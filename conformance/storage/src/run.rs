@@ -1,4 +1,7 @@
 //! Runs on a disk array: the Windows profile alone, or the SPC cases with the profile before them.
+//!
+//! The *Windows profile* tests whether a LUN is fit for a Windows cluster. The *SPC cases* test it
+//! against the SCSI standard.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -138,8 +141,9 @@ pub struct Planned {
     pub sends: String,
 }
 
-/// Returns the steps of a run: the profile if `with_profile` is set, and the SPC cases that `cases`
-/// selects as a filter. It connects to nothing.
+/// Returns the steps of a run, without connecting to anything: the Windows profile if
+/// `with_profile` is set, and then the SPC cases. `cases` is `None` for no SPC cases, and otherwise
+/// holds their optional filter.
 #[must_use]
 pub fn plan(with_profile: bool, cases: Option<Option<&str>>, options: &Options) -> Vec<Planned> {
     let survey = format!(

@@ -162,7 +162,7 @@ pub(super) fn reset(bench: &mut Bench<'_>, function: Function) -> Result<(), Sto
         }
     }
     if function == Function::TargetColdReset {
-        // Whether sessions end is the target's choice; both are right.
+        // The target may or may not end sessions at a cold reset, so log all in again.
         for role in ROLES {
             bench.actor(role).log_in_after_reset()?;
         }
@@ -177,7 +177,7 @@ pub(super) fn reset(bench: &mut Bench<'_>, function: Function) -> Result<(), Sto
 fn generation(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(Some(5))?;
     let key = Role::Holder.key();
-    // Persistence may be absent: then this registration is refused and changes nothing.
+    // The unit may not support APTPL: then this registration is refused and changes nothing.
     let persistent = Out::new(REGISTER, key, key).flagged(APTPL);
     bench.actor(Role::Holder).reserve_out(&persistent)?;
     let before = bench.state()?.generation;

@@ -159,7 +159,7 @@ fn small_buffer(it: &mut Monitor<'_>) -> Outcome {
     check(error == MORE_DATA && detail >= size, why)
 }
 
-/// Sends a code that the DLL has to support. The case does not apply if it does not.
+/// Sends a code that the DLL has to support. If the DLL does not, the case ends as not applicable.
 fn send(it: &mut Monitor<'_>, code: u32, input: &[u8]) -> Result<Returned, Stop> {
     let returned = it.call(control(code, input, DATA_MAX))?;
     let is_supported = returned.error != code::INVALID_FUNCTION;
@@ -269,7 +269,8 @@ fn refuses(it: &mut Monitor<'_>, object: u32, operation: u32) -> Result<Vec<Prop
     Ok(properties)
 }
 
-/// Asserts that SET stores a valid value. Limits are unknown, so it tries the current number ± 1.
+/// Asserts that SET refuses a value of the wrong type and stores a valid one. A property's limits
+/// are unknown, so the valid values tried are its current number ± 1.
 fn sets(it: &mut Monitor<'_>, object: u32) -> Outcome {
     let properties = refuses(it, object, SET)?;
     let numbers = properties

@@ -57,7 +57,8 @@ pub(super) const CASES: &[Case] = &[
 
 /// How long a process may take to end after the call that stops it.
 const ENDING_MAX: Duration = Duration::from_secs(2);
-/// The default IsAlivePollInterval: IsAlive may return the result of a thread that polls at it.
+/// How long IsAlive may take to notice a crash. This is the default IsAlivePollInterval, because
+/// IsAlive may return the last result of a thread that polls at that interval.
 const NOTICING_MAX: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(250);
 /// The services that Wine starts by itself when they are first needed.
@@ -155,7 +156,8 @@ fn service_start_type(it: &mut Monitor<'_>) -> Outcome {
     })
 }
 
-/// Opens two resources and brings the first online.
+/// Checks that two resources get different identifiers, and that the first reports its status with
+/// its own handle.
 fn own_identifiers(it: &mut Monitor<'_>) -> Outcome {
     it.open()?;
     let second = it.open_second()?;

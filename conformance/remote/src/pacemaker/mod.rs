@@ -92,9 +92,10 @@ impl Dialect for Pacemaker {
     }
 }
 
-/// Returns the command that adds a recording resource. LooksAlive and IsAlive become monitors of
-/// depth 0 and 10. Both intervals must be set and differ: Pacemaker has no intervals by type, and
-/// identifies monitors by their intervals.
+/// Returns the command that adds a recording resource, which logs each call that it gets.
+/// LooksAlive and IsAlive become monitors of depth 0 and 10. Both intervals must be set and differ:
+/// Pacemaker has no default intervals per resource type, and identifies monitors by their
+/// intervals.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<String> {
     let (mut quick, mut thorough, mut timeout) = (None, None, 180_000);
     let (mut on_fail, mut threshold) = ("restart", 2);

@@ -1,4 +1,5 @@
-//! Parses the XML of `crm_mon`, and the elements that the agent puts around it.
+//! Parses the XML of `crm_mon`, and the elements that our script on the node, `agent.sh`, puts
+//! around it.
 
 use std::collections::BTreeMap;
 

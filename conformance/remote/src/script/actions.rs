@@ -110,8 +110,8 @@ impl Script {
         Ok(nodes.map(|it| RemoteOperation::Node(it, turn)).collect())
     }
 
-    /// Stops nodes. A whole cluster is stopped at once, because one by one the last node would get
-    /// all groups and the newest database.
+    /// Returns the operations that stop nodes. A whole cluster is stopped at once: if its nodes
+    /// stopped one by one, the last would get all groups and the newest database.
     fn stop(&self, nodes: &Selector, seen: &Observation) -> Operations {
         let picked = self.picked(nodes, seen)?;
         let is_whole = seen.nodes.keys().all(|node| seen.up(node));

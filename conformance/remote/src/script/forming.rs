@@ -1,4 +1,5 @@
-//! The operations that set up a case's lab on a cluster, once the lab is fitted to its shape.
+//! The operations that set up a case's lab (the groups and settings that the case needs) on a real
+//! cluster. The lab has already been fitted to that cluster's nodes, witness and networks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +28,7 @@ impl Script {
     }
 
     /// Returns the operations for the lab's cluster settings. Dynamic quorum and heartbeats are
-    /// never changed: the lab has those of the cluster.
+    /// never changed, because the lab has taken these settings from the real cluster.
     fn cluster_settings(&self, lab: &Lab) -> Operations {
         let cluster = &lab.cluster;
         let lower = cluster.quorum.lower_priority_node.as_deref();
@@ -69,8 +70,9 @@ impl Script {
     }
 }
 
-/// Orders the operations of several groups step by step, so that equal steps can be done at once.
-/// The installation of the recording script comes first.
+/// Orders the operations of several groups step by step, so that the same step of all groups can
+/// run at once. Operations on a fixed node come first: they install the script that records a
+/// resource's calls.
 fn interleaved(groups: Vec<Vec<RemoteOperation>>) -> Vec<RemoteOperation> {
     let mut numbered = Vec::new();
     for operations in groups {

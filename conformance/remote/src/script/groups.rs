@@ -82,7 +82,8 @@ pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<RemoteOpe
         .then(|| RemoteOperation::Dependencies(Own::resource(group, &resource.name), all))
 }
 
-/// Returns the operations for a group's policy. Defaults are not set, because they are tested too.
+/// Returns the operations for a group's policy. Default values are not set, so that the cluster's
+/// own defaults are tested too.
 fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
     let priority = match group.priority {
         Priority::High => Some(3000),

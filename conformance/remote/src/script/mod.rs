@@ -1,5 +1,6 @@
 //! Translates the steps of a case into operations on one real cluster, or refuses them with a
-//! reason. Nothing is executed here, so a rehearsal and a run use the same script.
+//! reason. Nothing is executed here, so the case's rehearsal in the simulator and its real run use
+//! the same translation.
 //!
 //! The *subject file* is the user's description of a real cluster: its nodes, and the changes
 //! allowed on it.
@@ -34,7 +35,8 @@ pub(crate) struct Script {
     /// The operations that end the active faults, each with its due time if the fault is timed.
     standing: Vec<(Option<Duration>, RemoteOperation)>,
     rules: u32,
-    /// The recording resources that were made, as `group/resource`.
+    /// The resources that were created to record their calls, each with its `group/resource` path
+    /// in the case.
     pub(crate) recorders: Vec<(String, Own)>,
 }
 

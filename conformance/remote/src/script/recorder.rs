@@ -9,7 +9,8 @@ use crate::operation::{Files, Flag, Own, RemoteOperation};
 use crate::unfit;
 
 impl Script {
-    /// Creates a recording resource; before the first one, installs its script on all nodes.
+    /// Returns the operations that create a recording resource. For the first such resource, they
+    /// also install the recording script on all nodes.
     pub(super) fn recorder(
         &mut self,
         group: &str,
@@ -39,7 +40,8 @@ impl Script {
         self.recorders.iter().any(|(_, it)| it == resource)
     }
 
-    /// Sets the health check results of the resource `group/resource`, on all nodes.
+    /// Returns the operations that set, on all nodes, the health check results of the resource at
+    /// `path` (`group/resource`).
     pub(crate) fn health(&self, path: &str, health: Health) -> Operations {
         let found = self.recorders.iter().find(|(it, _)| it == path);
         let other = || unfit("only the health checks of a Generic Script can be scripted here");
@@ -55,7 +57,7 @@ impl Script {
         self.allowed(self.on_all_nodes(&Files::Flags(resource.clone(), flags)))
     }
 
-    /// Makes a resource fail or hang where it runs.
+    /// Returns the operations that make a resource fail or hang on the node where it runs.
     pub(super) fn misbehave(
         &self,
         group: &str,

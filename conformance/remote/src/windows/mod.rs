@@ -17,7 +17,8 @@ const AGENT: &str = concat!(
     include_str!("faults.ps1"),
     include_str!("agent.ps1"),
 );
-/// The default program: it only sleeps, and has its resource's name in its command line.
+/// The default command line of a Generic Application: it only sleeps, and contains the name of its
+/// resource.
 const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # {resource}\"";
 
 pub(crate) struct Windows;
@@ -147,8 +148,8 @@ impl Dialect for Windows {
     }
 }
 
-/// Returns the firewall rules of a partition. Heartbeats use UDP port 3343, and joins TCP port 3343
-/// (reference section 6.1).
+/// Returns the command that adds the firewall rules of a partition. Heartbeats use UDP port 3343,
+/// and joins TCP port 3343 (reference section 6.1).
 fn cut(rule: &Own, from: &[String]) -> String {
     let block = format!(
         "New-NetFirewallRule -DisplayName {} -Action Block -RemoteAddress {} -Protocol $it",
@@ -182,8 +183,8 @@ fn files(what: &Files) -> String {
     }
 }
 
-/// Returns the command that adds a recording resource. It gets a separate resource host, so that a
-/// hang affects no other resource.
+/// Returns the command that adds a recording resource, a script that logs the calls of its entry
+/// points. The resource gets a separate resource host, so that a hang affects no other resource.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> String {
     let (group, resource) = (text(group), text(resource));
     let add = format!(

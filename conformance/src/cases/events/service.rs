@@ -76,7 +76,7 @@ fn left_alone(trial: &mut Trial<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Powers off all nodes but n1, and disconnects its only adapter once it is not a member.
+/// Powers off all nodes but n1, and disconnects n1's only adapter once n1 is no longer a member.
 fn unplugged_outside(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.fault("{ node: [n2, n3], do: power-off }")?;
     trial.needs(EVENTUALLY, "n1 is no member any more", |seen| {

@@ -32,16 +32,18 @@ pub(super) struct Row {
     pub(super) unset: fn(Generation) -> &'static str,
     /// The evidence for that value.
     pub(super) evidence: Evidence,
-    /// The default captured on a real 2022 cluster, if it differs. 2016 and 2019 may have it too.
+    /// The default captured on a real 2022 cluster, if it differs from the documented one. 2016 and
+    /// 2019 may have the captured default too.
     pub(super) captured: Option<&'static str>,
     /// Values that must be accepted and read back.
     pub(super) taken: &'static [&'static str],
     /// Values that are refused with 87, ERROR_INVALID_PARAMETER. A read-only property refuses all.
     pub(super) refused: &'static [&'static str],
-    /// The only values that are tried on a real cluster, where others could end a node's service
-    /// or cause a bug check.
+    /// The only values that are tried on a real cluster, because other values could end a node's
+    /// service or cause a bug check. `None` allows all.
     pub(super) safe: Option<&'static [&'static str]>,
-    /// Whether the module FailoverClusters shows it; the cluster's API has more.
+    /// Whether the PowerShell module FailoverClusters shows the property; the cluster's API has
+    /// more properties than the module.
     pub(super) is_in_module: bool,
     pub(super) source: &'static [Source],
 }

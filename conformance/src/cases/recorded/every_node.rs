@@ -1,8 +1,10 @@
-//! Cases that put a role with a recording script on every node, and test all nodes at once.
+//! Cases that put a role (a group) on every node, and test all nodes at once. Each role has a
+//! Generic Script resource that records the calls of its entry points.
 //!
 //! A *mark* is a position in the list of recorded calls; what comes after it is new.
 //!
-//! Times are compared within the record of one node, so they do not depend on the polls.
+//! Times are compared within the record of one node, so they do not depend on when the suite polls
+//! the cluster.
 
 mod intervals;
 mod restarts;
@@ -43,12 +45,13 @@ impl Script {
         }
     }
 
-    /// Returns its calls on all nodes after the mark.
+    /// Returns the script's calls on all nodes after the mark.
     fn calls<'a>(&self, seen: &'a Observation, mark: usize) -> impl Iterator<Item = &'a Call> {
         super::since(seen, mark).filter(|call| call.resource == self.path)
     }
 
-    /// Returns the times of the calls of an entry point on its node.
+    /// Returns the times at which an entry point of the script was called on the script's first
+    /// node.
     fn times(&self, seen: &Observation, entry: EntryName) -> Vec<Duration> {
         let calls = self.calls(seen, 0);
         let own = calls.filter(|call| call.node == self.node && call.entry == entry);

@@ -16,7 +16,7 @@ use crate::trial::Trial;
 
 /// A policy whose IsAlive interval is too long for a periodic call during a case.
 const QUICK_ONLY: &str = "poll: { looks-alive: 4s, is-alive: 600s }";
-/// A policy that leaves a resource failed, so that a poll cannot miss that state.
+/// A policy that leaves a resource failed, so that the suite's polling cannot miss that state.
 const NO_RESTART: &str = "restart: { on-failure: do-nothing }";
 /// The time allowed for a cluster to show the result of a check; no source gives a bound.
 const SHOWN: Duration = secs(20);
@@ -73,8 +73,8 @@ fn is_alive_follows() -> Case {
                 "LooksAlive fails twice, each time with IsAlive",
                 delays.len() >= 2,
             )?;
-            // "At once" means well before the next poll. Use the median, because a busy node may
-            // delay single calls.
+            // "At once" means well before the next periodic check. Use the median, because a busy
+            // node may delay single calls.
             delays.sort();
             let at_once = delays.get(delays.len().saturating_sub(1) / 2) < Some(&secs(2));
             trial.check("IsAlive follows within 2 s", at_once)
@@ -163,8 +163,9 @@ fn terminate_follows() -> Case {
     }
 }
 
-/// Makes IsAlive, polled at least every 12 s, fail a script permanently. Returns the mark before
-/// that.
+/// Forms a cluster with a script that is not restarted, makes its IsAlive fail, and waits until it
+/// is failed. The policy `poll` must call IsAlive at least every 12 s. Returns the mark before the
+/// fault.
 fn fail_is_alive(trial: &mut Trial<'_>, poll: &str) -> Result<usize, Stop> {
     form(trial, 1, &format!("{poll}, {NO_RESTART}"))?;
     let mark = mark(trial);
@@ -199,9 +200,9 @@ fn checks_resume_after_a_restart() -> Case {
     }
 }
 
-/// No source says whether PendingTimeout or DeadlockTimeout limits a call of a script, so the case
-/// allows the longer one. The case does not shorten DeadlockTimeout, because that arms a watchdog
-/// of the kernel.
+/// Returns the case for a health check that hangs. No source says whether PendingTimeout or
+/// DeadlockTimeout limits a call of a script, so the case allows the longer one. The case does not
+/// shorten DeadlockTimeout, because its expiry arms a watchdog of the kernel.
 fn a_hang_is_given_up() -> Case {
     Case {
         id: "is-alive/a-script-that-hangs-is-failed".into(),

@@ -50,7 +50,8 @@ fn is_polled(trial: &mut Trial<'_>, entry: EntryName, every: Duration) -> Result
 
 fn own_interval(area: &str, entry: EntryName, every: Duration) -> Case {
     let name = entry.label();
-    // If IsAlive replaces a LooksAlive, that gap doubles; keep IsAlive rare so most do not.
+    // A cluster may skip LooksAlive when IsAlive is due, which doubles that gap. Keep IsAlive rare,
+    // so that most gaps are regular.
     let policy = match entry {
         LooksAlive => "poll: { looks-alive: 3s, is-alive: 60s }",
         _ => OFTEN,

@@ -67,12 +67,14 @@ impl Port for Multipath {
     }
 }
 
-/// The map itself: reservations change through the tool, and other commands take its current path.
+/// The map itself as a port. Reservations change through `mpathpersist`, and other commands take
+/// the map's current path.
 #[derive(Debug)]
 struct Mpathpersist {
     map: Scsi,
     /// The multipathd command that restores multipathd's previous key for the map. multipathd
-    /// registers its key on every path that comes back, so it must not keep one of ours.
+    /// registers its key on every path that comes back, so it must not keep a key that the tests
+    /// have used.
     restore: Vec<String>,
 }
 

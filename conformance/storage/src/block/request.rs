@@ -2,9 +2,9 @@
 
 use super::super::port::Answer;
 
-/// How long a device may take for one command. Windows gives a disk 60 seconds by default, but
-/// after half of that an owner's reservation command would long be too late to defend its disk
-/// against a challenger.
+/// How long a device may take for one command. Windows gives a disk 60 seconds by default, but half
+/// of that is enough here: by then, an owner's reservation command is far too late to defend its
+/// disk against a challenger.
 pub(super) const TIMEOUT_SECONDS: u64 = 30;
 
 pub(super) const RESERVE_OUT: u8 = 0x5f;

@@ -54,8 +54,8 @@ impl Port for Scsi {
     }
 }
 
-/// Parses the output of `sg_raw`. It prints the status Good after a transport error too, so its
-/// exit code must agree.
+/// Parses the output of `sg_raw`. The tool prints the status Good even after a transport error, so
+/// Good counts only with exit code 0.
 pub(super) fn answer(output: Output) -> Result<Answer, String> {
     let messages = output.messages.to_lowercase();
     let mut lines = messages.lines();

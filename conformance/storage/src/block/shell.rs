@@ -14,7 +14,8 @@ const EXIT_MARK: &str = "#looksalive exit ";
 const END_MARK: &str = "#looksalive end";
 /// The maximum size of a reply. The hexadecimal dump of the largest read is about 200 KiB.
 const REPLY_BYTES_MAX: u64 = 4 << 20;
-/// Longer than the timeout that the tools are given, so that they can report theirs.
+/// How long to wait for a reply: longer than the timeout that the tools are given, so that they can
+/// report their own timeout.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(super::request::TIMEOUT_SECONDS + 15);
 /// How long a shell may take to remove its temporary files.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -135,7 +136,8 @@ fn request_line(argv: &[impl AsRef<str>], input: &[u8]) -> String {
 #[derive(Debug)]
 struct Process {
     child: Child,
-    /// Written by a thread, because a stalled connection would block the caller for ever.
+    /// The requests for the shell's input. A thread writes them, because a stalled connection would
+    /// block the caller for ever.
     requests: Option<Sender<String>>,
     replies: Receiver<Result<Output, String>>,
 }

@@ -25,9 +25,9 @@ pub(crate) const fn own_key(number: u16) -> u64 {
 
 /// Returns the distinct keys that were not left by a run of looksalive.
 ///
-/// Earlier releases also used small keys, which people choose too. Such keys count as ours only in
-/// the combinations that those releases left: 0xe together with the holder role's key, and a long
-/// sequence of consecutive keys from 0x100.
+/// Earlier releases of looksalive also used small keys, which people choose too. Such keys count as
+/// ours only in the combinations that those releases left: 0xe together with the holder role's key,
+/// and a long sequence of consecutive keys from 0x100.
 pub(super) fn foreign(keys: &[u64]) -> Vec<u64> {
     let run = (0x100..0x146).take_while(|key| keys.contains(key)).count() as u64;
     let is_ours = |key: u64| {
@@ -70,7 +70,7 @@ pub(super) fn remove(lun: &mut Lun, which: Which) -> Result<(), Problem> {
         Ok(()) | Err(Problem::Failed(_)) => {}
         Err(problem) => return Err(problem),
     }
-    // This also removes keys of ours that the array has garbled.
+    // Also unregister every session, which removes keys of ours that the array has garbled.
     let unregister = Out::new(REGISTER_AND_IGNORE, 0, 0);
     for session in &mut lun.extra {
         attempt(session, &unregister)?;
@@ -128,8 +128,8 @@ pub(super) struct Borrowed {
 }
 
 impl Borrowed {
-    /// Finds the host of each foreign key by replacing the key with itself, which changes nothing
-    /// and succeeds only for its owner.
+    /// Finds which of our hosts, if any, owns each foreign key. Each host tries to replace the key
+    /// with itself, which changes nothing and succeeds only for the key's owner.
     pub(super) fn find(lun: &mut Lun, found: &Registrations) -> Result<Self, Problem> {
         let mut keys = Vec::new();
         for (index, host) in lun.hosts.iter_mut().enumerate() {

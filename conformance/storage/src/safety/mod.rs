@@ -1,7 +1,8 @@
 //! Keeps tests away from LUNs that are in use, and leaves a tested LUN as it was found.
 //!
-//! `Survey` only reads. `Guard` is the permission to write: it exists only for a LUN that is
-//! free or was named by its serial number, and it restores the scratch block and the keys.
+//! `Survey` only reads. `Guard` is the permission to write: it exists only for a LUN that is free
+//! or was named by its serial number. It restores the keys and the *scratch block*, the one block
+//! that tests write to.
 
 mod keys;
 mod protect;
@@ -50,7 +51,7 @@ struct Survey {
 }
 
 impl Survey {
-    /// Surveys the LUN through every host, since they may not see the same disk.
+    /// Surveys the LUN through every host, since the hosts may not all see the same disk.
     fn take(lun: &mut Lun) -> Result<Self, Problem> {
         lun.capacity = Capacity::read(&mut lun.hosts[0])?;
         let (mut survey, size) = (Self::default(), lun.capacity);
@@ -275,7 +276,8 @@ struct Restored {
     errors: Vec<String>,
     /// A message that lists the removed keys of other hosts.
     lost: Option<String>,
-    /// The saved block. LUNs with equal contents share it, so the caller deletes it at the end.
+    /// The file with the saved copy of the scratch block. LUNs whose blocks have equal contents
+    /// share the file, so the caller deletes it after all are restored.
     copy: Option<PathBuf>,
 }
 
@@ -309,7 +311,8 @@ fn same_size(host: &mut Host, size: Capacity) -> Result<(), Problem> {
     }
 }
 
-/// Reads the scratch block. One copy restores it only if all ports see the same contents.
+/// Reads the scratch block, and checks that all ports see the same contents: only then can one
+/// saved copy restore the block.
 fn read_scratch(lun: &mut Lun) -> Result<Scratch, Problem> {
     let scratch = Scratch::read(&mut lun.hosts[0], lun.capacity)?;
     let expected = format!("the data that {} reads", lun.hosts[0].name);

@@ -21,8 +21,8 @@ pub(crate) enum Unprepared {
 }
 
 impl Unprepared {
-    /// Classifies a survey's problem. A conflict means that the LUN is in use: reading keys
-    /// conflicts only with a reservation of SPC-2.
+    /// Classifies a problem that arose while surveying a LUN. A RESERVATION CONFLICT means that the
+    /// LUN is in use: reading keys conflicts only with a reservation of SPC-2.
     pub(super) fn of(at: usize, problem: Problem) -> Self {
         match problem.failure() {
             Some(it) if it.actual == Want::Conflict.to_string() => Self::Refused(format!(
@@ -40,14 +40,16 @@ pub(crate) struct Protection {
     /// The usage of each LUN that was surveyed.
     pub usages: Vec<Usage>,
     pub unprepared: Option<Unprepared>,
-    /// Keys of other hosts that are gone, as was announced.
+    /// Messages about the removed keys of other hosts. The user was told before that these cannot
+    /// be restored.
     pub lost: Vec<String>,
     /// The changes that could not be restored.
     pub errors: Vec<String>,
 }
 
-/// Runs `tests` on LUNs without keys, each with its scratch block, and restores the LUNs. If one
-/// LUN is refused, none is touched.
+/// Removes the keys from the LUNs, runs `tests` on them, and restores the LUNs. `tests` also gets
+/// each LUN's scratch block, the one block that it may write. If one LUN is refused, none is
+/// touched.
 pub(crate) fn protect(
     luns: &mut [Lun],
     context: (&Options, Announce<'_>),

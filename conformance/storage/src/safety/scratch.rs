@@ -1,8 +1,8 @@
 //! The one block that tests write, and the recovery of its contents, even after `kill -9`.
 //!
-//! Every test write is a mark that contains the SHA-256 of the block's original contents. Unless
-//! those are zeros, a copy is saved under that name first, so a later run that finds a mark can
-//! restore them.
+//! Every test write is a *mark*: data that contains the SHA-256 of the block's original contents.
+//! Unless those contents are zeros, they are first saved in a file named after that hash, so a
+//! later run that finds a mark can restore them.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -89,7 +89,7 @@ impl Scratch {
         self.original.starts_with(MAGIC)
     }
 
-    /// Replaces a killed run's mark in `original` by the contents that it names.
+    /// Replaces a killed run's mark in `original` by the contents whose hash the mark holds.
     ///
     /// # Errors
     /// The path of the copy, if it is missing or does not match.

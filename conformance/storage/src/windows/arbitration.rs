@@ -16,8 +16,8 @@ use crate::initiator::Out;
 use crate::options::Options;
 use crate::safety::own_key;
 
-/// Checks that a live owner keeps its disk, and a silent one loses it. Then every node defends once
-/// more, without the waits.
+/// Checks that a live owner keeps its disk, and a silent owner loses it. Then every node defends
+/// the disk once more, without the waits.
 pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
     let (options, scratch) = (disk.options, &disk.scratch);
     let interval = options.timing.interval;
@@ -45,8 +45,9 @@ pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
     Ok(Remark::Note(text))
 }
 
-/// Runs the worst case: the challenger registers just after the owner's check, so the owner sees it
-/// a whole interval later. Returns how long its defence took.
+/// Runs the worst case of a defence: the challenger registers just after the owner's check, so the
+/// owner sees the challenger's key a whole interval later. Returns how long the owner's defence
+/// took.
 fn defend(
     owner: &mut Host,
     challenger: &mut Host,

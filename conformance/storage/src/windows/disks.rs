@@ -88,8 +88,8 @@ fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
 /// ours.
 const LATENCY_WARNING: Duration = Duration::from_millis(500);
 
-/// Times single blocks, and a pair of reservation commands. Single replies that are too slow for
-/// arbitration fail this test wherever they occur.
+/// Times reads and writes of single blocks, and a pair of reservation commands. Replies that are
+/// too slow for arbitration are reported under this test even if they occur during another test.
 pub(super) fn latency(disk: &mut Disk<'_>) -> Outcome {
     quick_enough_to_defend(&mut disk.lun.hosts[0], disk.options.timing.limit)?;
     let mut worst = Duration::ZERO;
@@ -109,8 +109,9 @@ fn median(mut measure: impl FnMut() -> Result<Duration, Problem>) -> Result<Dura
     Ok(times[1])
 }
 
-/// Checks that the two commands of a defence fit the time limit; otherwise the other tests would
-/// take many minutes to reach the same result. Those tests check the replies.
+/// Checks that the two commands of an owner's defence of its disk fit the time limit; otherwise the
+/// other tests would take many minutes to reach the same result. Only the time is checked here,
+/// since those tests check the replies.
 fn quick_enough_to_defend(host: &mut Host, limit: Duration) -> Result<(), Problem> {
     let out = Command::reserve_out(&register(0));
     let took = median(|| {

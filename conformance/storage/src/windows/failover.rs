@@ -5,7 +5,8 @@ use std::sync::Barrier;
 use super::node::{A, B, each_pair};
 use super::{Disk, Outcome, Remark, in_parallel};
 
-/// Each node in turn writes as the owner and is preempted. The next node reads what it wrote.
+/// Checks that data survives a change of owner. Each node in turn writes as the owner and is
+/// preempted, and the next node must read that data.
 pub(super) fn data_survives(disk: &mut Disk<'_>) -> Outcome {
     let scratch = &disk.scratch;
     each_pair(&mut disk.lun.hosts, |old, new| {

@@ -29,7 +29,7 @@ pub use report::{Fitness, LunFailure, LunSummary, Status, TestResult, ToolResult
 /// A LUN under test.
 struct Disk<'a> {
     lun: &'a mut Lun,
-    /// The scratch block; only valid in tests that write.
+    /// The scratch block, the one block that tests may write; only valid in tests that write.
     scratch: Scratch,
     options: &'a Options,
 }
@@ -52,7 +52,8 @@ const LIST: &str = "List Disks To Be Validated";
 const VPD: &str = "Validate SCSI device Vital Product Data (VPD)";
 const LATENCY: &str = "Validate Disk Access Latency";
 const RESERVATION: &str = "Validate SCSI-3 Persistent Reservation";
-/// The test of features that only Storage Spaces need, so Microsoft's validation only warns.
+/// The test of features that only Storage Spaces need. Microsoft's validation only warns if it
+/// fails.
 const SPACES: &str = "Validate Storage Spaces Persistent Reservation";
 
 /// One test, under its name in Microsoft's validation.
@@ -264,7 +265,9 @@ fn record(name: &str, lun: &mut Lun, problem: Problem, report: &mut Validation) 
         Problem::NoReply(ref failure) if was_swallowed(lun, failure) => failure.clone(),
         Problem::NoReply(_) | Problem::Interrupted => return report.stop(problem.summary()),
     };
-    // A LUN that hangs, or keeps keys that nothing removes, is of no use to a cluster either.
+    // Report some failures under another test. A LUN that hangs, or keeps keys that nothing
+    // removes, is of no use to any cluster, so that must not count as a mere Storage Spaces
+    // warning.
     let name = match name {
         _ if failure.rule == IN_TIME => LATENCY,
         SPACES => RESERVATION,

@@ -62,7 +62,8 @@ fn each_active(host: &mut Host, mut steps: impl FnMut(&mut Host) -> Step) -> Ste
         })
 }
 
-/// Adds and removes a second session as a multipath driver would, and checks that both are fenced.
+/// Adds and removes a second session of node `a` as a multipath driver would. Then checks that both
+/// sessions are fenced once `b` has preempted `a`.
 fn second_session((a, second): (&mut Host, &mut Host), b: &mut Host, scratch: &Scratch) -> Step {
     a.acquire(A)?;
     second.register(A)?;

@@ -111,7 +111,8 @@ impl Host {
         Err(self.wrong(rule, &command, keys_text(&expected), keys_text(&actual)))
     }
 
-    /// Writes new, unique contents to the scratch block, and returns them.
+    /// Writes new, unique contents to the scratch block (the one block that tests may write), and
+    /// returns them.
     pub(super) fn writes(&mut self, rule: &str, scratch: &Scratch) -> Result<Vec<u8>, Problem> {
         let mark = scratch.mark();
         self.expect(rule, &scratch.write_command(&mark), Want::Good)?;

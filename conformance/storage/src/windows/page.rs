@@ -1,4 +1,5 @@
-//! The result of the Windows profile as an HTML page.
+//! The result of the Windows profile (the tests of whether a LUN is fit for a Windows cluster) as
+//! an HTML page.
 
 use layout::{Cell, Page, Text, Tone};
 

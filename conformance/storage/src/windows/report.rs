@@ -1,4 +1,5 @@
-//! The result of the Windows profile, as one screen of text and as JSON.
+//! The result of the Windows profile (the tests of whether a LUN is fit for a Windows cluster), as
+//! one screen of text and as JSON.
 
 use std::fmt;
 
@@ -48,7 +49,8 @@ impl fmt::Display for Fitness {
     }
 }
 
-/// The result of one test. With several LUNs, the status that is declared last here wins.
+/// The result of one test. If several LUNs have different results, the test gets the status that
+/// comes latest in this enum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
@@ -125,7 +127,7 @@ pub struct ToolResult {
 /// The result of the Windows profile.
 #[derive(Debug, Clone, Serialize)]
 pub struct Validation {
-    /// Version of this document.
+    /// The version of the JSON format.
     pub version: u32,
     /// Always `windows`.
     pub profile: &'static str,
@@ -268,7 +270,8 @@ impl Validation {
         self.tests.iter().filter(|it| it.status == status).count()
     }
 
-    /// Prints one of `tests` with its failure, unless an earlier one has shown the same.
+    /// Prints one of `tests` with its first failure. If an earlier test had the same failure,
+    /// prints only a reference to that test.
     fn write_test(
         &self,
         f: &mut fmt::Formatter<'_>,

@@ -9,7 +9,8 @@ use crate::identity::Capacity;
 use crate::initiator::{Out, REGISTER};
 use crate::safety::{Scratch, own_key};
 
-/// Each node in turn owns the disk, and loses it to the next.
+/// Tests the reservation commands that cluster disks need. Each node in turn owns the disk, and
+/// loses it to the next.
 pub(super) fn ownership(disk: &mut Disk<'_>) -> Outcome {
     let scratch = &disk.scratch;
     each_pair(&mut disk.lun.hosts, |a, b| {
@@ -50,7 +51,8 @@ fn as_stranger(b: &mut Host, scratch: &Scratch) -> Step {
     b.is_fenced("a node that is not registered must not write", scratch)?;
     let rule = "a node that is not registered must not take or free the disk";
     b.out(rule, &preempt(B, A), Want::Failure)?;
-    // Windows sends this RELEASE and ignores the reply; LIO answers NOT READY.
+    // Windows sends this RELEASE and ignores the reply, so any reply is accepted; Linux's LIO
+    // target answers NOT READY.
     b.ask(rule, &Command::reserve_out(&release(B)), Want::Failure)?;
     b.sees_owner(rule, Some(A))
 }

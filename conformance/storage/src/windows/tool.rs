@@ -1,7 +1,7 @@
 //! Repeats the tests that write, sending reservation commands through the hosts' multipath tools.
 //!
-//! The array has passed them over its single paths, so a failure here is the tool's defect. Safety
-//! checks and the restoration never go through a tool.
+//! The array has already passed these tests over its single paths, so a failure here is the tool's
+//! defect. The safety checks and the restoring of the LUN never go through a tool.
 
 use std::mem::swap;
 
@@ -36,7 +36,8 @@ fn hosts<'a>(disks: &'a mut [Disk<'_>]) -> impl Iterator<Item = &'a mut Host> {
     disks.iter_mut().flat_map(|disk| &mut disk.lun.hosts)
 }
 
-/// Swaps each host with its counterpart in `others`, which takes over the single paths.
+/// Swaps each host with its counterpart in `others`, if it has one. The host that is swapped in
+/// takes over the single paths. A second call undoes the swap.
 fn exchange(disks: &mut [Disk<'_>], others: &mut [Option<Host>]) {
     for (host, other) in hosts(disks).zip(others) {
         if let Some(other) = other {

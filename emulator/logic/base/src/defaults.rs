@@ -1,7 +1,8 @@
-//! The default settings of a release. `generation` has the values of each release.
+//! The default settings of a release of Windows Server. The module `generation` has the values of
+//! each release.
 //!
 //! Sources: reference sections 1.1, 1.5, 2.1, 3, 4.3, 6.1, 6.2 and 13, of which 13 takes
-//! precedence. A value marked as unsourced is a setting, and no conformance case asserts it.
+//! precedence. A value marked as unsourced is our own choice, and no conformance case asserts it.
 
 use std::time::Duration;
 
@@ -59,8 +60,8 @@ pub struct Defaults {
     pub route_history_length: u32,
     /// AutoAssignNodeSite: on from 2022.
     pub auto_assign_node_site: bool,
-    /// RestartThreshold: restarts on one node within the period (live default: 1 from 2008, 3 in
-    /// 2003; section 13).
+    /// RestartThreshold: restarts on one node within RestartPeriod. Real clusters default to 3 in
+    /// 2003, and to 1 from 2008 (section 13).
     pub restart_threshold: u32,
     /// RestartPeriod: 15 min, and 10 min from 2022.
     pub restart_period: Duration,
@@ -75,7 +76,7 @@ pub struct Defaults {
     pub failover_period: Duration,
     /// DynamicQuorum (2012 and later).
     pub dynamic_quorum: bool,
-    /// WitnessDynamicWeight is adjusted (2012 R2 and later).
+    /// Whether the cluster adjusts the witness's vote, WitnessDynamicWeight (2012 R2 and later).
     pub dynamic_witness: bool,
     /// QuorumArbitrationTimeMax: 60 s up to 2008, then 20 s.
     pub quorum_arbitration_time_max: Duration,
@@ -89,8 +90,9 @@ pub struct Defaults {
     pub disk_challenge_wait: Duration,
     /// How nodes fence clustered disks: by SPC-2 reservations in 2003, by persistent ones since.
     pub disk_fence: DiskFence,
-    /// How long a new reservation must last after a reset before the disk is used: 3 s, so that the
-    /// disk is online ten seconds after the reset (2003).
+    /// How long a new reservation must last after a reset before the disk is used: 3 s, so that
+    /// Windows has the disk online ten seconds after the reset (2003). The emulator's disk driver
+    /// adds a safety margin.
     pub disk_settle_wait: Duration,
     /// ClusSvcRegroupTickInMilliseconds: 300 ms.
     pub regroup_tick: Duration,
@@ -106,8 +108,9 @@ pub struct Defaults {
     /// How long the service control manager waits before it starts a halted cluster service
     /// again. Unsourced: a setting (`service-restart`), never asserted.
     pub service_restart: Duration,
-    /// ResiliencyLevel: 2 (always isolate) from 2016; 0 stands for older releases, which lack it.
-    /// Microsoft documents 1, but a field report contradicts that, so it is never asserted.
+    /// ResiliencyLevel: 2 (always isolate) from 2016; 0 stands for older releases, which lack the
+    /// property. Microsoft documents 1, but a field report contradicts that, so no conformance case
+    /// asserts the default.
     pub resiliency_level: u32,
     /// ResiliencyDefaultPeriod: 240 s.
     pub resiliency_period: Duration,
@@ -130,9 +133,9 @@ pub struct Defaults {
 }
 
 impl Defaults {
-    /// Returns these defaults with Microsoft's documented values in place of those captured on
-    /// 2022. The documentation was last updated for older releases. Lab files before version 3 use
-    /// it.
+    /// Returns these defaults with Microsoft's documented values in place of those captured on a
+    /// real 2022 cluster. The documentation was last updated for older releases. Lab files before
+    /// version 3 use the documented values.
     #[must_use]
     pub fn as_documented(self) -> Self {
         let documented = Self::OLDEST;

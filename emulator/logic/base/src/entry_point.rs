@@ -119,7 +119,7 @@ pub struct EntryScript {
     pub hung: bool,
     /// The call hangs in a driver, so that its resource host cannot be killed either.
     pub stuck: bool,
-    /// Online or Offline fails with this Windows error number.
+    /// The Windows error number with which Online or Offline fails, if any.
     pub refusal: Option<u32>,
     /// The resource host crashes when the resource comes online.
     pub crashing: bool,

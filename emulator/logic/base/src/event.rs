@@ -1,9 +1,9 @@
 //! Events that a resource or the cluster service logs in addition to state changes (reference
 //! section 9).
 //!
-//! Each event's id and text are declared once here, and `Notice` carries it to the logs. If the
-//! sources do not say when an event is logged, the node logs it as soon as it can detect the
-//! condition. The top tier's event log adds levels and resource names.
+//! Each event's id and text are declared once here, and a `Notice` carries the event to the logs.
+//! If the sources do not say when an event is logged, the node logs it as soon as it can detect the
+//! condition. The event log, `top::eventlog`, adds levels and resource names.
 
 use std::fmt;
 
@@ -105,7 +105,7 @@ events! {
         ConnectivityIncomplete = 1006, "not every member is reached, the service ends";
         /// The log on the quorum disk of 2003 cannot be read.
         QuorumLogCorrupt = 1019, "the quorum log is corrupt, and is reset";
-        /// Another node refused this one, which was about to join.
+        /// Another node refused this node's attempt to join.
         JoinFailed = 1070, "a member refuses this node, which wants to join";
         /// The local replica of the cluster database could not be written.
         DatabaseNotWritten = 1080, "the cluster database could not be written";

@@ -52,14 +52,15 @@ features! {
     ScriptTimeout: V2008..,
     /// The cluster log has levels, padded ids and long component tags.
     LogLevels: V2008..,
-    /// The cluster log has a head and sections before its rows.
+    /// The cluster log has a header and sections before its log lines.
     LogSections: V2016..,
-    /// The cluster log warns when missed heartbeats reach two fifths of the threshold, instead of
-    /// two.
+    /// The cluster log warns when missed heartbeats reach two fifths of the threshold. Earlier
+    /// releases warn after two missed heartbeats.
     ProportionalHeartbeatWarning: V2016..,
-    /// The cluster log names a silent node in rows with the tag NETWORK.
+    /// The cluster log names a silent node in lines with the tag NETWORK.
     NetworkRows: V2022..,
-    /// The cluster has a computer object, and so has each network name; no service account.
+    /// The cluster has a computer object instead of a service account, and each network name has a
+    /// computer object too.
     ClusterNameObject: V2008..,
     /// A network name checks its DNS records.
     DnsHealthCheck: V2008..,

@@ -82,7 +82,8 @@ releases! {
         defaults.same_subnet_threshold = 20;
         defaults.hang_recovery_action = 6;
     }
-    // Captured on a real 2022 cluster (docs/sources.md); unknown for 2016 and 2019.
+    // The defaults below were captured on a real 2022 cluster (docs/sources.md). Whether 2016 and
+    // 2019 already have them is unknown.
     V2022 "2022" {
         major = 11; build = 20_348; upgrade = Some(4);
         defaults.hang_timeout = Duration::from_secs(135);

@@ -43,7 +43,8 @@ impl<T> HeldCalls<T> {
         }
     }
 
-    /// Records that a call of `entry` ran while the held calls were blocked.
+    /// Records that a call of `entry` ran while the held calls were blocked. Only Terminate has an
+    /// effect: it marks them as overtaken.
     pub fn pass(&mut self, entry: EntryName) {
         for held in &mut self.0 {
             held.is_overtaken |= entry == EntryName::Terminate;

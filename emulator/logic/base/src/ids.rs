@@ -215,7 +215,7 @@ number!(/// Which life of a node this is: grows with every start of the service.
     Incarnation(u64));
 
 /// The id of a membership view. It is unique because the epoch exceeds every epoch that the members
-/// had seen, and one incarnation of a coordinator uses each epoch once.
+/// had seen, and a coordinator uses each epoch only once between two starts of its service.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ViewId {
     /// The epoch, which increases with every regroup.
@@ -236,8 +236,9 @@ impl fmt::Debug for ViewId {
     }
 }
 
-/// The Paxos tag of a replica of the cluster database: NextEpoch:LastUpdateEpoch:Sequence
-/// (reference section 4.3). Ordered by last update epoch, then sequence, then next epoch.
+/// The Paxos tag, or version, of a replica of the cluster database:
+/// NextEpoch:LastUpdateEpoch:Sequence (reference section 4.3). Tags are ordered by last update
+/// epoch, then sequence, then next epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct PaxosTag {
     /// Epoch that the next update will carry.

@@ -1,5 +1,6 @@
-//! The types that all tiers of the cluster service share: ids, time, limits, random numbers, the
-//! release table and notices.
+//! The types that all tiers (layers) of the emulated cluster service share: ids, time, limits,
+//! random numbers, the table of Windows Server releases, and notices (typed records of what happens
+//! on a node).
 //!
 //! Start reading at [`Manager`], the trait of every state machine in a node. Nothing here performs
 //! I/O or reads a clock; time and entropy are arguments.

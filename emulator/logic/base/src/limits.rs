@@ -4,9 +4,11 @@
 pub const NODES_MAX: usize = 64;
 /// The largest number of networks in a lab.
 pub const NETWORKS_MAX: usize = 32;
-/// The largest number of outputs of one manager call, which may concern every group and resource.
+/// The largest number of outputs of one call of a manager (a state machine of the cluster service).
+/// One call may concern every group and resource.
 pub const OUTBOX_MAX: usize = 8 * (GROUPS_MAX + RESOURCES_MAX);
-/// The largest number of outputs that the router delivers for one event. More indicate a cycle.
+/// The largest number of outputs that the router passes between managers for one event. More
+/// indicate a cycle.
 pub const HOPS_MAX: usize = 4 * OUTBOX_MAX;
 /// The largest number of groups: the 8,000 roles of Windows, plus the groups of shared volumes.
 pub const GROUPS_MAX: usize = 8_192;
@@ -17,8 +19,8 @@ pub const CHANGES_MAX: usize = 4_096;
 /// The largest number of unacknowledged messages per peer, and the default of MessageBufferLength
 /// (reference section 6.2).
 pub const MESSAGES_UNACKNOWLEDGED_MAX: usize = 50;
-/// The largest MessageBufferLength, which bounds a node's good-enough multicasts that some member
-/// has not received.
+/// The largest value of MessageBufferLength. That property limits how many of its multicasts a node
+/// keeps for members that have not received them yet.
 pub const MULTICASTS_KEPT_MAX: usize = 1_000;
 /// The largest number of messages per peer that wait behind the unacknowledged ones.
 pub const MESSAGES_BACKLOG_MAX: usize = 16_384;

@@ -4,11 +4,11 @@ use crate::{Outbox, Timestamp};
 
 /// One state machine of the cluster service.
 ///
-/// A manager handles each input to completion and emits requests and facts, which the router
-/// delivers. Managers never call each other.
+/// A manager handles each input to completion and emits requests and facts. The node's router
+/// delivers those to other managers: managers never call each other.
 pub trait Manager {
-    /// The state that the manager may read: the time, the facts of its tier and lower tiers, and
-    /// the random number generator.
+    /// The state that the manager may read: the time, the facts published by managers of its own
+    /// and lower tiers (layers) of the service, and the random number generator.
     type Context<'a>;
     /// The messages that the manager receives.
     type Input;

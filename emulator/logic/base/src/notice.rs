@@ -1,7 +1,8 @@
-//! Typed records of what happens on a node, for the event log, the timeline and the checkers.
+//! Notices: typed records of what happens on a node, for the event log, the lab's timeline and the
+//! invariant checkers.
 //!
-//! `event_id` maps a notice to its Windows event id. `top::eventlog` has its component, level and
-//! text in the cluster log.
+//! `event_id` maps a notice to its Windows event id. `top::eventlog` gives each notice its
+//! component, level and text in the cluster log.
 
 mod diagnostic;
 mod event_id;
@@ -131,8 +132,8 @@ pub enum Notice {
     GroupMonitored { group: GroupId },
     /// A node is no longer configured (event 1011).
     NodeEvicted { node: NodeId },
-    /// The view has only forced quorum: `have` of `total` votes, `needed` for
-    /// quorum (ForceQuorum).
+    /// The view has quorum only because of ForceQuorum: it has `have` of `total` votes, and would
+    /// need `needed`.
     QuorumForced { have: u32, needed: u32, total: u32 },
     /// Votes were counted: `have` of `total`, `needed` for quorum.
     QuorumCounted {
@@ -227,8 +228,8 @@ pub enum Notice {
     },
     /// LooksAlive was called. Conformance cases that measure timing use this notice.
     LooksAliveAsked { resource: ResourceId },
-    /// A failed resource is started again on the same node: attempt `attempt` in the window (event
-    /// 1635).
+    /// A failed resource is started again on the same node after `delay`. `attempt` counts the
+    /// restarts within RestartPeriod (event 1635).
     RestartScheduled {
         resource: ResourceId,
         attempt: u32,
@@ -256,8 +257,8 @@ pub enum Notice {
     AntiAffinityConflict { group: GroupId, with: GroupId },
     /// The group starts only after the group `on` has started.
     GroupWaits { group: GroupId, on: GroupId },
-    /// The lost `node` may still run the group. Resources that no disk fences start after `span`,
-    /// when that node has certainly stopped.
+    /// The lost `node` may still run the group. Resources that are not fenced by a disk's
+    /// reservation start after `span`, when that node has certainly stopped.
     LostOwnerAwaited {
         group: GroupId,
         node: NodeId,
@@ -277,8 +278,8 @@ pub enum Notice {
         crypto: bool,
         name: String,
     },
-    /// A virtual server came online, went offline or changed. Every member emits this. `node` is
-    /// its current or last host.
+    /// A virtual server (a network name with its group) came online, went offline or changed. Every
+    /// member emits this notice. `node` is the server's current or last host.
     VirtualServer {
         name: String,
         node: NodeId,
@@ -331,7 +332,7 @@ pub enum Notice {
     },
     /// A group is not fully online, and the cluster takes no further action now (event 1205).
     GroupIncomplete { group: GroupId },
-    /// Communication with a member was lost and is back, and it stayed a member (event 1592).
+    /// Communication with `peer` was lost and is back, and `peer` stayed a member (event 1592).
     ConnectionRestored { peer: NodeId },
     /// A resource host process runs.
     HostStarted { host: HostId },

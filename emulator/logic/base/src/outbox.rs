@@ -1,8 +1,9 @@
-//! The bounded output queue of a manager.
+//! The bounded output queue of a manager, one of the state machines of the cluster service.
 
 use crate::limits::OUTBOX_MAX;
 
-/// Outputs of one call, drained by the router before anything else happens.
+/// The outputs of one call of a manager. The node's router delivers them before anything else
+/// happens.
 #[derive(Clone, Debug)]
 pub struct Outbox<T> {
     items: Vec<T>,

@@ -68,7 +68,8 @@ pub struct Property {
     pub writable: bool,
     /// Whether the cluster shows it to administrators.
     pub listed: bool,
-    /// Whether the resource host receives the value at start. Such a property cannot be deleted.
+    /// Whether the resource host receives the value when it starts the resource. Such a property
+    /// cannot be deleted.
     pub starts: bool,
     /// Whether a private property is only stored and has no effect.
     pub is_only_stored: bool,
@@ -167,7 +168,7 @@ impl Property {
         self.read_only()
     }
 
-    /// Passes the property to the resource host at start.
+    /// Makes the resource host receive the property when it starts the resource.
     #[must_use]
     pub const fn starts(mut self) -> Self {
         self.starts = true;

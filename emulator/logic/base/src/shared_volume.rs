@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-/// How a node reaches a cluster shared volume (reference section 9, events 5120 to 5157). Which
-/// state follows from which cause is unsourced beyond what those events say.
+/// How a node reaches a cluster shared volume (reference section 9, events 5120 to 5157). The
+/// *coordinator* is the node that owns the volume. Which state follows from which cause is
+/// unsourced beyond what those events say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum VolumeState {
     /// The volume is not online on any node.

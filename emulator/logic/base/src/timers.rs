@@ -1,5 +1,5 @@
-//! Named deadlines: one small table per manager instead of timer messages, so that a cancelled
-//! timer can never fire.
+//! Named deadlines. Each manager (a state machine of the cluster service) keeps a small table of
+//! them instead of sending itself timer messages, so that a cancelled timer can never fire.
 
 use std::marker::PhantomData;
 
@@ -103,8 +103,8 @@ impl<T: TimerKind, const N: usize> Timers<T, N> {
         Some(T::ALL[index])
     }
 
-    /// Returns the index and deadline of the earliest timer. This runs several times per health
-    /// check, and iterator adapters doubled the measured time of a check.
+    /// Returns the index and deadline of the earliest timer. It is a plain loop because it runs
+    /// several times per health check, and iterator adapters doubled the measured time of a check.
     fn earliest(&self) -> (usize, Timestamp) {
         let mut earliest = (0, Timestamp::NEVER);
         for (index, at) in self.due.iter().enumerate() {

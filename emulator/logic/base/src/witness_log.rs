@@ -11,7 +11,7 @@ pub struct UpdateKey {
     /// Identifies the view in which the update was last sent. Each view gets a higher number when
     /// it synchronises its members' databases.
     pub epoch: u64,
-    /// The lock owner that sent it.
+    /// The node that sent the update, which owned the global update lock then.
     pub sender: NodeId,
 }
 
@@ -30,8 +30,9 @@ pub struct WitnessLog {
 impl WitnessLog {
     /// Returns whether this log must replace the content of `file`.
     ///
-    /// Committing the file's update is no reason to replace it: other nodes may have prepared that
-    /// update without seeing the commit, and they recognise it by its key.
+    /// That the file's update has since been committed is no reason to replace the file: other
+    /// nodes may have prepared that update without seeing the commit, and they recognise the update
+    /// by the key in the file.
     #[must_use]
     pub fn is_news_to(&self, file: &Self) -> bool {
         let other = self.update.is_some() && self.update != file.update;

@@ -12,17 +12,19 @@ use crate::observation::Observation;
 use crate::subject::Of;
 use crate::trial::{NodeResult, Trial};
 
-/// The script with intervals of its own. It is not restarted.
+/// The name and policy of the script resource that has check intervals of its own. It is not
+/// restarted.
 const OWN: (&str, &str) = (
     "own",
     "poll: { looks-alive: 3s, is-alive: 12s }, restart: { on-failure: do-nothing }",
 );
-/// The script that inherits the intervals of its type. Pacemaker has no intervals by type.
+/// The name and policy of the script resource that inherits the intervals of its type. Pacemaker
+/// has no intervals by type.
 const INHERITS: (&str, &str) = ("inherits", "");
 /// A check within this time after Online is not one of the periodic ones.
 const WITH_ONLINE: Duration = secs(2);
-/// The longest interval of the type that is measured; a longer one would not fit into the time
-/// limit of the safe profile.
+/// The longest interval of the resource type that is measured; a longer one would not fit into the
+/// time limit of the `safe` profile, the short selection of cases for real clusters.
 const INTERVAL_MAX: Duration = secs(100);
 /// From this interval on, one gap between calls is enough; shorter ones use the median of three.
 const LONG: Duration = secs(20);
@@ -81,7 +83,7 @@ fn intervals_of_the_type(trial: &mut Trial<'_>) -> Result<Vec<(EntryName, Durati
     Ok(intervals)
 }
 
-/// Waits until each interval is known on every node, and records them.
+/// Waits until each interval has been measured on every node, and records the results.
 fn measure(
     trial: &mut Trial<'_>,
     scripts: &[Script],
@@ -130,8 +132,8 @@ impl Check {
         self.every * (self.gaps_needed() + 1) * 3 / 2
     }
 
-    /// Returns whether a measured interval is within tolerance. A cluster may count it from the
-    /// return of a call, which can take a second on a busy node.
+    /// Returns whether a measured interval is within tolerance. A cluster may count the interval
+    /// from the return of a call, and a call can take a second on a busy node.
     fn is_right(self, interval: Duration) -> bool {
         let margin = self.every / 5;
         (self.every - margin..=self.every + margin.max(secs(1))).contains(&interval)

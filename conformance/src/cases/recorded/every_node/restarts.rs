@@ -17,7 +17,7 @@ use crate::trial::{NodeResult, Trial};
 /// ten seconds.
 const CHECKS: &str = "poll: { looks-alive: 2s, is-alive: 600s }, pending: 10s";
 const PENDING: Duration = secs(10);
-/// How long LooksAlive and the polls may take to show a failure.
+/// How long a failure may take to be found by LooksAlive and then seen by the suite's polling.
 const NOTICED: Duration = secs(10);
 /// The RestartDelay that cases set. It is so long that a doubled delay would exceed the time
 /// allowed for a restart.
@@ -79,8 +79,8 @@ pub(super) fn retries() -> Case {
     }
 }
 
-/// Sets RestartDelay, and returns the value in effect. Microsoft's pages disagree on whether it
-/// can be set.
+/// Sets RestartDelay, and returns the value in effect. Microsoft's pages disagree on whether the
+/// property can be set.
 fn set_delay(trial: &mut Trial<'_>, scripts: &[Script]) -> Result<Duration, Stop> {
     for Script { role, path, .. } in scripts {
         let value = format!("property: RestartDelay, value: {}", DELAY.as_millis());
@@ -113,7 +113,8 @@ enum Outcome {
     Moved(String, Duration),
 }
 
-/// Breaks all scripts, waits until each has an outcome or its time is over, and asserts them.
+/// Breaks all scripts, waits until the cluster has reacted to each or the time is over, and asserts
+/// that each reaction is the expected one.
 fn round(
     trial: &mut Trial<'_>,
     scripts: &[Script],

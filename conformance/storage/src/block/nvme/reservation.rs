@@ -44,10 +44,10 @@ pub(in super::super) fn reserve_out(
     controller.execute(&command(operation, 0, out))
 }
 
-/// Emulates REGISTER AND IGNORE EXISTING KEY, which NVMe lacks. It tries to add the key first, and
-/// replaces it if that conflicts because the host has another key. The other order would not work,
-/// since a replacement may succeed without registering a host that has no key. Removing the key of
-/// a host that has none conflicts in NVMe, but succeeds in SCSI.
+/// Emulates REGISTER AND IGNORE EXISTING KEY, which NVMe lacks. It first tries to add the key. If
+/// that conflicts because the host has another key, it replaces that key. The other order would not
+/// work, since a replacement may succeed without registering a host that has no key. Removing the
+/// key of a host that has none conflicts in NVMe, but succeeds in SCSI.
 fn register_ignoring(controller: &mut impl Controller, out: &ReserveOut) -> Result<Answer, String> {
     let first = match out.other {
         0 => command(REMOVE_KEY, IGNORE_EXISTING_KEY, out),

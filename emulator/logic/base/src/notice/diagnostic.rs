@@ -1,4 +1,4 @@
-//! Steps inside the managers that only the cluster log shows.
+//! Internal steps of the cluster service that only the cluster log shows.
 
 use crate::{NetworkId, NodeId, NodeSet, PaxosTag};
 
@@ -11,7 +11,8 @@ pub enum Diagnostic {
     CheckpointWritten,
     /// The copy on the quorum disk was read; `adopted` if it was newer than the node's own.
     QuorumLogRead { tag: PaxosTag, adopted: bool },
-    /// The opening stage of a regroup has ended with the gossip of these nodes.
+    /// The opening stage of a regroup has ended. The nodes in `from` have sent their gossip, which
+    /// tells whom they can reach.
     GossipHeard { epoch: u64, from: NodeSet },
     /// The nodes in `to` did not reply to a request in time, so it is sent to them again.
     RequestRepaired { request: u64, to: NodeSet },

@@ -51,7 +51,7 @@ impl Notice {
             Self::WitnessFailed => Some(1558),
             Self::CloudWitnessUnreachable => Some(1658),
             Self::ConnectionRestored { .. } => Some(1592),
-            // When the informational variant of 1069 is logged is unsourced.
+            // Event 1635 is the informational variant of 1069. No source says when Windows logs it.
             Self::RestartScheduled { .. } => Some(1635),
             Self::NodeQuarantined { .. } => Some(1672),
             Self::NodeIsolated { .. } => Some(1673),

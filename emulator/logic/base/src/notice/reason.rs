@@ -86,7 +86,7 @@ pub enum WitnessVerdict {
     Unreachable,
 }
 
-/// A change of a virtual server.
+/// A change of a virtual server: a network name with its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ServerChange {
     /// The server came online.
@@ -118,7 +118,7 @@ pub enum ConnectionRefusal {
     FormingVersion,
     /// The peer belongs to another cluster.
     ClusterName,
-    /// No node of that number has that name in this cluster (event 1571).
+    /// The peer's node number and name do not match a node of this cluster (event 1571).
     NodeName,
     /// The peer failed authentication (event 1570).
     Unproven,

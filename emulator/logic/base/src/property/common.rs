@@ -1,8 +1,8 @@
 //! The common properties that the cluster acts on, with their types, bounds and defaults.
 //!
 //! Facts: reference sections 1.1, 1.5, 3, 4.2, 6.1 and 7 (names), by generation where they say so.
-//! Names compare without case, as in the registry. Private properties are in [`crate::restype`],
-//! those without effect in `kept`.
+//! Names compare without case, as in the registry. Private properties are in [`crate::restype`].
+//! Common properties that have no effect are in the module `kept`.
 
 use super::{Form, NONE, Property, Unset, kept};
 use crate::Generation;
@@ -56,7 +56,7 @@ impl Owner {
     }
 }
 
-/// Declares HangRecoveryAction up to the last action that a generation knows.
+/// Declares HangRecoveryAction with the actions 0 to `max`, the highest that a release knows.
 const fn hang_recovery(max: u32) -> Property {
     let form = Form::Dword {
         min: 0,
@@ -90,7 +90,7 @@ const CLUSTER: &[Property] = &[
     Property::dword("SecurityLevel", 0, 2, 1)
         .until(Generation::V2008R2)
         .read_only(),
-    // 3 to 10 and, on 2008 R2, up to 20 (reference section 6.1).
+    // The range is 3 to 10 on 2008, and 3 to 20 on 2008 R2 (reference section 6.1).
     Property::table("CrossSubnetThreshold", 3, 10, |d| d.cross_subnet_threshold)
         .until(Generation::V2008),
     Property::table("CrossSubnetThreshold", 3, 20, |d| d.cross_subnet_threshold)
@@ -240,7 +240,7 @@ const TYPE: &[Property] = &[
 
 const NODE: &[Property] = &[
     Property::of("NodeName", Form::Text, Unset::Empty).read_only(),
-    // The node's site. Cmdlets set it through the tree of fault domains alone.
+    // The node's site. PowerShell cmdlets set it only through the tree of fault domains.
     Property::text("FaultDomain").since(Generation::V2016),
     Property::dword("NodeWeight", 0, 1, 1),
     // The node's release. The next four properties are derived from NodeHighestVersion.

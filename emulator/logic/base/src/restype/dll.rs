@@ -1,5 +1,6 @@
-//! Encodes a resource DLL as the program of its type. Resource control treats it as a plug-in; only
-//! the resource host knows the difference.
+//! Encodes a resource DLL as the `Program` value of its resource type, which otherwise holds a
+//! plug-in's command line. Resource control therefore treats a DLL as a plug-in; only the resource
+//! host knows the difference.
 
 /// The prefix that marks a DLL. No command line starts with it, and `|` is invalid in Windows file
 /// names.
@@ -10,7 +11,7 @@ const PREFIX: &str = "dll|";
 pub struct Dll<'a> {
     /// The path of the DLL.
     pub path: &'a str,
-    /// A batch file that runs before it is loaded.
+    /// A batch file that runs before the DLL is loaded.
     pub setup: Option<&'a str>,
 }
 

@@ -1,5 +1,5 @@
 //! The parameters of a resource that is opaque to the cluster service: a program, a service, a
-//! script or a model. The type's descriptor declares them.
+//! script, or a model (a simulated resource). The descriptor of the resource's type declares them.
 
 use std::time::Duration;
 
@@ -12,16 +12,17 @@ use crate::{DiskId, NetworkId};
 pub struct Hosted {
     /// The name of its type, built in or registered.
     pub type_name: String,
-    /// The declared private properties that the resource is started with, as names and values.
-    /// Numbers are decimal.
+    /// The *start properties*: the declared private properties that the resource is started with,
+    /// as names and values. Numbers are decimal.
     pub values: Vec<(String, String)>,
     /// Private properties that no descriptor declares. Only plug-ins get them.
     pub named: Vec<(String, String)>,
 }
 
 impl Hosted {
-    /// The name under which a plug-in's command line is stored: with the resource if its type is
-    /// Plug-in, with the type if that is a registered one.
+    /// The name of the property that holds a plug-in's command line. It is stored with the resource
+    /// if the resource's type is Plug-in, and with the type if an administrator has registered that
+    /// type.
     pub const PROGRAM: &'static str = "Program";
     /// The user account that runs a generic resource's program. This property and the next four are
     /// our own, and are empty unless a lab file sets them.
@@ -38,10 +39,12 @@ impl Hosted {
     pub const HEALTH_CHECK_TIMEOUT: &'static str = "HealthCheckTimeout";
     /// The classes of SQL Server errors that fail its resource.
     pub const FAILURE_CONDITION_LEVEL: &'static str = "FailureConditionLevel";
-    /// The lease timeout in milliseconds. A primary replica runs for half of it without a renewal.
+    /// The timeout of an availability group's lease, in milliseconds. A primary replica keeps
+    /// running for half of this time without a renewal.
     pub const LEASE_TIMEOUT: &'static str = "LeaseTimeout";
     /// The replicas of an availability group, as `NODE:COMMIT:FAILOVER` with spaces between them.
-    /// This property and those after it are ours; their times are milliseconds.
+    /// This property and those after it are our own, not Windows Server's; their times are
+    /// milliseconds.
     pub const REPLICAS: &'static str = "LabReplicas";
     /// How long a primary replica waits for a secondary.
     pub const SESSION_TIMEOUT: &'static str = "LabSessionTimeout";

@@ -28,8 +28,9 @@ pub struct Descriptor {
     pub noun: &'static str,
     /// The first release that has it.
     pub since: Generation,
-    /// The first release that lists it, where that is later than `since`: lab files of older
-    /// releases may use it as a model. `None`: it is installed with another product.
+    /// The first release whose clusters list the type among their resource types. Where that is
+    /// later than `since`, lab files of the releases between may still use the type. `None`: the
+    /// type is installed with another product.
     pub listed_since: Option<Generation>,
     /// The component that runs resources of this type.
     pub runner: Runner,
@@ -86,7 +87,8 @@ pub enum Runner {
     /// The lab's model of SQL Server: a failover cluster instance, or with `replicated` an
     /// availability group.
     SqlServer { replicated: bool },
-    /// No program: it is online from Online to Offline, and healthy unless a fault is injected.
+    /// No program: the resource is online from Online to Offline, and healthy unless a fault is
+    /// injected.
     Model,
 }
 

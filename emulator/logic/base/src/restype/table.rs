@@ -147,7 +147,7 @@ types! {
         online_ms: (400, 600),
         properties: &[
             P::text("Address").starts().key("address"),
-            // Network, and SubnetMask until it is set, are derived from the cluster's networks.
+            // Network is derived from the cluster's networks, and so is SubnetMask until it is set.
             P::text("SubnetMask").ignored(),
             P::text("Network").starts().optional_key("network"),
             P::dword("EnableNetBIOS", 0, 2, 1).applied(),
@@ -354,7 +354,7 @@ types! {
         properties: &[
             HEALTH_CHECK_TIMEOUT,
             P::dword(Hosted::FAILURE_CONDITION_LEVEL, 1, 5, 3).starts().applied(),
-            // The lower bound is ours.
+            // The lower bound is our own choice.
             P::dword(Hosted::LEASE_TIMEOUT, 1_000, NONE, 20_000).starts().applied(),
             P::text(Hosted::REPLICAS).unlisted().starts(),
             P::text(Hosted::SESSION_TIMEOUT).unlisted().starts(),

@@ -82,8 +82,9 @@ impl Disk {
                 let reserve = Out::reserve(self.key, KIND);
                 self.send(Purpose::Reserve, Command::PersistentReserveOut(reserve));
             }
-            // Preempt only the holder that we challenged, or an earlier incarnation of this node.
-            // Another challenger may have won meanwhile, and is challenged anew below.
+            // Preempt only the holder that we challenged, or a key from an earlier run of this
+            // node's service. Another challenger may have won meanwhile, and is challenged anew
+            // below.
             Some(holder)
                 if (purpose == Purpose::ContestHolder && self.challenged == Some(holder))
                     || is_own(holder, self.key) =>

@@ -13,9 +13,9 @@ use super::reserve::Spc2;
 /// The delay before a failed check is retried. The check, its retry and giving up the disk together
 /// take much less time than a challenger waits.
 const REPEAT: Duration = Duration::from_secs(1);
-/// A check is retried only until this long, plus two check intervals, after the last successful
-/// check. Slow replies must not delay giving up the disk: one command takes five seconds to time
-/// out.
+/// A failed check is retried only if the last successful check is at most this long, plus two check
+/// intervals, in the past. Slow replies must not delay giving up the disk: one command takes five
+/// seconds to time out.
 const UNPROVEN_MAX: Duration = Duration::from_millis(4_950);
 
 impl Disk {
@@ -119,9 +119,9 @@ impl Disk {
         }
     }
 
-    /// Returns how old the last successful check may be for a retry. The witness gets less time:
-    /// the array refuses the writes of a preempted owner, but nothing keeps that owner from
-    /// counting the witness's vote.
+    /// Returns how old the last successful check may be for a retry. The witness disk gets less
+    /// time than other disks: the array refuses the writes of a preempted owner, but nothing keeps
+    /// that owner from counting the witness's vote.
     fn unproven_max(&self) -> Duration {
         match self.is_witness {
             true => self.timing.challenge_wait,

@@ -13,7 +13,8 @@ use super::reserve::Renewal;
 use super::shared::Sharing;
 use super::{DiskFact, DiskReport, Output, Repair, Report, Request, Timing};
 
-/// The reservation type of the cluster disk driver; unsourced, though widely repeated.
+/// The reservation type of the cluster disk driver. No source of Microsoft's names it, though it is
+/// widely repeated.
 pub(super) const KIND: ReservationType = ReservationType::WriteExclusiveRegistrantsOnly;
 /// How often a command is retried after consecutive unit attentions.
 const ATTENTIONS_MAX: u32 = 8;
@@ -72,7 +73,8 @@ pub(super) struct Disk {
     pub(super) defend_at: Timestamp,
     /// When the reply to the current check is overdue.
     pub(super) proof_due: Timestamp,
-    /// When the first of the current failed checks ended. A further failure gives up the disk.
+    /// When the first of the current run of failed checks ended. If the retry fails too, this node
+    /// gives up the disk.
     pub(super) doubted: Option<Timestamp>,
     pub(super) renewal: Renewal,
     /// The block size, once READ CAPACITY has returned it.
@@ -316,7 +318,8 @@ impl Disk {
         if outcome.is_unit_attention() && flight.attentions < ATTENTIONS_MAX {
             self.generation = None;
             self.renewal.disturbed = true;
-            // The unit attention may report a lost reservation, and a retry would take too long.
+            // The unit attention may report a lost reservation, and the check is already overdue,
+            // so there is no time for a retry.
             if flight.purpose.is_proof() && self.proof_due <= now {
                 return self.lose();
             }

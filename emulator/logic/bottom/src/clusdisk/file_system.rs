@@ -1,9 +1,10 @@
 //! File systems that the machine mounts from clustered disks, such as ext4 on a real backend.
 //!
 //! A disk with a file system is online only once that is mounted. IsAlive checks the file system
-//! too, and it is unmounted before the reservation is released. Its I/O runs on a lease that each
-//! successful check of the reservation renews: a node that resumes after a pause writes nothing
-//! until it knows that it still has the disk, even if the reservation is free at that moment.
+//! too, and the file system is unmounted before the reservation is released. Its I/O runs on a
+//! lease that each successful check of the reservation renews: a node that resumes after a pause
+//! writes nothing until it knows that it still has the disk, even if the reservation is free at
+//! that moment.
 //!
 //! The mounting itself is done by the shell, the layer that performs all I/O for a node.
 

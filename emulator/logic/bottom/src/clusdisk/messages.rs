@@ -33,15 +33,15 @@ pub enum Repair {
     StaysOffline,
 }
 
-/// A request of rcm, csvfs, partmgr or witness for one disk.
+/// A request for one disk, from rcm, csvfs, partmgr or the manager of the witness.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Take the disk's reservation, by challenge if another node holds it, and defend it until
     /// `Release`. Ends in `Held` or `ArbitrationLost`.
     Arbitrate {
         /// Whether quorum depends on this disk. In 2003, such a disk is reset and left alone for a
-        /// while even if no node holds it. That gives an owner that has lost its path, and with it
-        /// the reservation, time to notice and stop.
+        /// while even if no node holds it. An owner that has lost its path to the disk has lost its
+        /// reservation too, and the wait gives it time to notice and stop.
         for_quorum: bool,
     },
     /// Stop defending the reservation and release it. Ends in `Released`.
@@ -88,7 +88,8 @@ pub enum Report {
     Fenced,
     /// The partition table; `None` if the first block cannot be read or has no table.
     Table { table: Option<Table> },
-    /// The location of the shared file on the volume that was just listed; comes before `Checked`.
+    /// The location of the file that nodes read and write on a cluster shared volume, found when
+    /// the volume was listed; comes before `Checked`.
     SharedFile(SharedFile),
 }
 
@@ -134,7 +135,8 @@ pub enum Input {
     Done { io: IoId, outcome: scsi::Outcome },
     /// From the shell: a [`FileSystemRequest`] ended.
     FileSystemDone { disk: DiskId, io: IoId, ok: bool },
-    /// From the router: the timing settings from the cluster database.
+    /// From the router, which connects the node's managers: the timing settings from the cluster
+    /// database.
     Configure {
         interval: Duration,
         challenge_wait: Duration,
@@ -159,7 +161,7 @@ pub enum Output {
         disk: DiskId,
         request: FileSystemRequest,
     },
-    /// To the manager that made the request, after the fact is published.
+    /// To the manager that made the request. It comes after any `Publish` of the same change.
     Report(DiskReport),
     /// To the facts.
     Publish { disk: DiskId, fact: DiskFact },

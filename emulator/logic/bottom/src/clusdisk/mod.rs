@@ -1,17 +1,17 @@
 //! The cluster disk driver: reserve, defend, challenge, release (reference section 5.2; DISK-1,
 //! DISK-2).
 //!
-//! It holds the persistent reservation (write exclusive, registrants only) of the disks that rcm
-//! asks for. The owner checks its reservation every DiskArbInterval and removes foreign
-//! registrations. A challenger registers, gives the owner time for that check, and preempts only if
-//! its registration is still there; `arbitrate` has an example. The length of that wait is
-//! unsourced and therefore a setting. In 2003 the reservation is that of SPC-2, and a challenger
-//! resets the unit (reference 5.1). For a cluster shared volume the other members register beside
-//! the owner; see `shared`.
+//! It holds the persistent reservation (write exclusive, registrants only) of the disks that rcm,
+//! the resource control manager, asks for. The owner checks its reservation every DiskArbInterval
+//! and removes foreign registrations. A challenger registers, gives the owner time for that check,
+//! and preempts only if its own registration is still there; `arbitrate` has an example. The length
+//! of that wait is unsourced and therefore a setting. In 2003 the reservation is that of SPC-2, and
+//! a challenger resets the unit (reference 5.1). For a cluster shared volume the other members
+//! register beside the owner; see `shared`.
 //!
-//! It publishes a [`DiskFact`] for each disk; `healthy` is the flag that LooksAlive reads. It does
-//! not decide which node should own a disk (rcm does), interpret the blocks of a volume (the crate
-//! `volume` does), or reset a target or bus when a unit refuses its own reset.
+//! The driver publishes a [`DiskFact`] for each disk; `healthy` is the flag that LooksAlive reads.
+//! It does not decide which node should own a disk (rcm does), interpret the blocks of a volume
+//! (the crate `volume` does), or reset a target or bus when a unit refuses its own reset.
 
 mod arbitrate;
 mod defend;
@@ -67,7 +67,8 @@ pub struct Clusdisk {
 }
 
 impl Clusdisk {
-    /// Creates the driver of node `me` in this `incarnation`.
+    /// Creates the driver of node `me`. `incarnation` counts the starts of the node's cluster
+    /// service.
     #[must_use]
     pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
         Self {
@@ -84,7 +85,8 @@ impl Clusdisk {
         }
     }
 
-    /// Makes the driver have the shell mount a file system from each of these disks.
+    /// Has the shell (the layer that performs the node's I/O) mount a file system from each of
+    /// these disks while this node owns the disk.
     #[must_use]
     pub fn with_file_systems(mut self, disks: &[DiskId]) -> Self {
         for &id in disks {

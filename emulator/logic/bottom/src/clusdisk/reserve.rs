@@ -14,9 +14,9 @@ use scsi::{Command, Outcome};
 use super::Request;
 use super::disk::{Disk, DiskRequest, Phase, Purpose};
 
-/// How long an owner may take to notice that a renewal was lost. An owner whose path broke right
-/// after a renewal tries again an interval later, and has to have stopped before a challenger uses
-/// the disk.
+/// How long an owner may take to notice that a renewal was lost. A challenger adds this to its
+/// second wait: an owner whose path broke right after a renewal tries again an interval later, and
+/// has to have stopped before the challenger uses the disk.
 const SILENCE: Duration = Duration::from_millis(1_500);
 
 /// The protocol step that a command in flight belongs to.
@@ -130,7 +130,7 @@ impl Disk {
             }
             Spc2::Renew if good && self.may_have_changed_hands(now) => self.lose(),
             Spc2::Renew if good => self.answered(now),
-            // The reservation ends with the path, so there is no time for a retry.
+            // An SPC-2 reservation ends when the path is lost, so there is no time for a retry.
             Spc2::Renew if *end == Outcome::PathLost => self.lose(),
             Spc2::Renew => self.unanswered(now, end),
             _ if !good => self.lose_arbitration(!conflict),

@@ -196,8 +196,8 @@ impl Disk {
     }
 
     /// Marks the volume as clean only if this node still holds the reservation. A target that lost
-    /// its reservations accepts any write, and another node may have mounted the volume since. The
-    /// volume then stays marked, and its next owner checks it.
+    /// its reservations accepts any write, and another node may have mounted the volume since.
+    /// Without the reservation, the volume stays marked as in use, and its next owner checks it.
     fn unmark_if_held(&mut self, reservation: Option<&[u8]>) {
         let holder = reservation.and_then(|data| Reservation::parse(data).ok()?.holder());
         let boot = self.sharing.as_mut().and_then(|it| it.boot.take());
