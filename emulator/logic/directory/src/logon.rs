@@ -15,7 +15,7 @@ use base::WallTime;
 pub trait Authority {
     /// Returns the server's names for an NTLM challenge.
     fn names(&self) -> &Names;
-    /// Returns whether it has keys, so that clients may use Kerberos.
+    /// Returns whether the server has Kerberos keys, so that clients may use Kerberos.
     fn takes_tickets(&self) -> bool;
     /// Verifies a token of the Kerberos mechanism.
     fn ticket(&mut self, token: &[u8], now: WallTime, entropy: &mut dyn Entropy) -> Step;
@@ -39,9 +39,9 @@ pub enum Progress {
 /// A client that has logged on.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Client {
-    /// Last token for the client; empty where it wants none.
+    /// The last token for the client; empty if the client wants none.
     pub token: Vec<u8>,
-    /// Its name without the domain; `None` for an anonymous client.
+    /// The user name without the domain; `None` for an anonymous client.
     pub user: Option<String>,
     /// The session key; zero for an anonymous client.
     pub key: [u8; 16],

@@ -2,8 +2,9 @@
 //! database.
 //!
 //! The managers run in this order when a node starts, which is also a good order for reading:
-//! [`host`] connects to peers, [`membership`] agrees on a view, [`quorum`] counts its votes, and
-//! [`gum`] synchronises the replicas in [`database`]. They share state only through [`Facts`].
+//! [`host`] connects to peers, [`membership`] agrees on the set of members (a view), [`quorum`]
+//! counts the view's votes, and [`gum`] synchronises the replicas in [`database`]. The view is then
+//! open for updates. The managers share state only through [`Facts`].
 
 pub mod database;
 pub mod gum;
@@ -37,7 +38,7 @@ use settings::votes::Configuration;
 pub struct Facts {
     /// This node.
     pub me: NodeId,
-    /// This incarnation of the node.
+    /// This incarnation of the node: the current run of its service.
     pub incarnation: Incarnation,
     /// How an administrator started this incarnation.
     pub start: StartMode,
@@ -161,8 +162,9 @@ impl Facts {
         self.view.is_some() && !self.configuration().has_quorum(self.members(), false)
     }
 
-    /// Returns a lower bound on the time since the opening view's cluster formed, if it formed with
-    /// the witness's vote and without ForceQuorum.
+    /// Returns a lower bound on the time since the cluster formed, according to the members of the
+    /// view that is opening. `None` unless the cluster formed with the witness's vote and without
+    /// ForceQuorum.
     #[must_use]
     pub fn formed_by_witness(&self) -> Option<Duration> {
         let reports = || self.reports().map(|(_, report)| report);

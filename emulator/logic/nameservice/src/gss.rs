@@ -29,7 +29,7 @@ pub enum GssStep {
         context: Box<dyn GssContext>,
         /// The client's principal, as `name@REALM`.
         principal: String,
-        /// Whether it may change every name, as controllers and administrators may.
+        /// Whether the client may change every DNS name, as controllers and administrators may.
         is_trusted: bool,
         /// The token to send to the client, which may be empty.
         token: Vec<u8>,

@@ -11,7 +11,7 @@ use top::rcm::model::Model;
 pub struct NodeConfig {
     /// This node's number in the cluster.
     pub me: NodeId,
-    /// The cluster networks on which this machine has an interface. All links start up.
+    /// The cluster networks on which this machine has an interface. Every link is up at the start.
     pub interfaces: Vec<NetworkId>,
     /// The clustered disks whose file system this machine mounts while they are online.
     pub file_systems: Vec<DiskId>,

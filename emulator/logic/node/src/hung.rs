@@ -1,8 +1,8 @@
 //! The kernel drivers of a node whose cluster service hangs.
 //!
 //! The network driver answers heartbeats (reference section 13), and the disk driver renews and
-//! defends its reservations (KB 914458). Other members therefore neither miss the node nor lose
-//! the vote of a witness disk that it holds. All else waits for the service.
+//! defends its reservations (KB 914458). Other members therefore neither miss the node nor lose the
+//! vote of a witness disk that it holds. All other work waits for the service.
 
 use base::{Manager, NetworkId, NodeId, Now, Timestamp};
 use bottom::clusdisk;
@@ -31,8 +31,8 @@ impl Node {
         }
     }
 
-    /// Gives the disk driver the completion of its command. Returns any other event, which has to
-    /// wait.
+    /// Passes the completion of a SCSI command to the disk driver. Any other event is returned, and
+    /// has to wait until the service resumes.
     pub fn handle_while_hung(&mut self, now: Now, event: Event) -> Option<Event> {
         let Event::Scsi { io, outcome } = event else {
             return Some(event);

@@ -86,7 +86,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts a new incarnation of the cluster service. `entropy` seeds its random numbers.
+    /// Starts a new run (incarnation) of the cluster service. `entropy` seeds its random numbers.
     #[must_use]
     pub fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         let me = config.me;
@@ -202,8 +202,8 @@ impl Node {
 
     /// Sets the clock and reports a missed deadline, which shows that the process was paused.
     ///
-    /// The managers must learn of the pause before they see queued events, because those could open
-    /// a view or start a resource.
+    /// The managers must learn of the pause before they see queued events, because those events
+    /// could activate an outdated membership or start a resource.
     fn set_time(&mut self, now: Now) {
         let before = std::mem::replace(&mut self.now, now).mono;
         if let Some(due) = self.deadline.filter(|due| *due < now.mono) {

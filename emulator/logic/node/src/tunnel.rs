@@ -1,7 +1,8 @@
 //! Tunnels the virtual adapter's packets over the cluster networks.
 //!
-//! The shell passes outgoing packets to `tunnel`, which chooses the network, and incoming datagrams
-//! to `untunnel`. Packets are not events because they never change the node's state. Serves TM-6.
+//! The I/O layer passes outgoing packets to `tunnel`, which chooses the network, and incoming
+//! datagrams to `untunnel`. Packets are not events because they never change the node's state.
+//! Serves TM-6.
 
 use base::{NetworkId, NodeId};
 use bottom::netft::tunnel::{self, VirtualAdapter};
@@ -21,7 +22,8 @@ impl Node {
         self.netft.manager.best_route(peer)
     }
 
-    /// Returns this node's role for a shared volume, which tells the shell where to redirect I/O.
+    /// Returns the cluster-wide state of a shared volume, such as its owner, which tells the I/O
+    /// layer where to redirect reads and writes.
     #[must_use]
     pub fn volume_role(&self, disk: base::DiskId) -> Option<bottom::csvfs::Role> {
         self.csvfs.manager.role(disk)

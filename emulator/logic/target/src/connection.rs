@@ -28,7 +28,7 @@ pub trait Vault {
     fn save(&mut self, lun: Lun, record: &[u8]) -> Result<(), SaveFailed>;
 }
 
-/// The record could not be saved; the unit fails closed.
+/// The error for a reservation record that could not be saved. The unit then fails closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the reservations could not be saved")]
 pub struct SaveFailed;

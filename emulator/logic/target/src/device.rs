@@ -1,7 +1,7 @@
 //! The device server, which executes a command descriptor block.
 //!
-//! The table in `commands` has each command's length, valid bits, row in the conflict table, and
-//! whether it needs the medium.
+//! The table in `commands` has each command's length and valid bits, which reservations it
+//! conflicts with, and whether it needs the medium.
 
 mod blocks;
 mod capacity;

@@ -344,7 +344,8 @@ impl<S: Store> Target<S> {
     }
 
     /// Runs a reservation action, applies its side effects, and returns the state to save before
-    /// GOOD.
+    /// GOOD. `save` says that APTPL was set before the action, so that a saved record must be
+    /// replaced.
     pub(crate) fn settle(
         &mut self,
         lun: Lun,

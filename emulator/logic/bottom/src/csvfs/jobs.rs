@@ -1,5 +1,6 @@
 //! The pending reads and writes (jobs) of a cluster shared volume: queued, at the disk, or
-//! redirected to the coordinator, which is the node that owns the volume.
+//! redirected to the coordinator, which is the node that owns the volume. All jobs go to the shared
+//! file, the one file on the volume that every node may write in place.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -25,7 +25,7 @@ pub struct Role {
     pub maintenance: bool,
     /// The present owner got the volume by a move, not by a failover.
     pub planned: bool,
-    /// The members of the view.
+    /// The nodes that are members of the cluster now.
     pub members: NodeSet,
 }
 
@@ -108,7 +108,7 @@ pub enum IoResult {
     Refused(IoRefusal),
 }
 
-/// A message between the CSVFS of two members of one view.
+/// A message between the CSVFS instances of two members of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// To the coordinator: a redirected read or write. Answered by `Reply`.
@@ -143,7 +143,7 @@ pub enum Input {
 pub enum Output {
     /// To clusdisk.
     Disk { disk: DiskId, request: Request },
-    /// To messaging.
+    /// To the manager that carries messages to other nodes.
     Send { to: NodeId, message: Message },
     /// To rcm: a read or write ended.
     Done { ticket: u64, result: IoResult },

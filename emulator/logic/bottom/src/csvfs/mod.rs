@@ -2,14 +2,14 @@
 //! coordinates.
 //!
 //! Clauses: BOT-4. Facts: reference section 9, events 5120, 5121, 5142, 5150 and 5157. The
-//! coordinator is the owner of the disk resource. It alone changes the file system's metadata, and
-//! clusdisk marks the volume as in use for it. The other members write the shared file in place:
-//! directly while they are registered and have a path to the disk, otherwise through the
-//! coordinator. Without a coordinator, reads and writes wait.
+//! coordinator is the owner of the disk resource, so resource control chooses it. It alone changes
+//! the file system's metadata, and clusdisk, the cluster disk driver, marks the volume as in use
+//! for it. A volume has only one file, the shared file, which setup made. The other members write
+//! that file in place: directly while they are registered with the disk and have a path to it,
+//! otherwise through the coordinator. Without a coordinator, reads and writes (jobs) wait.
 //!
-//! Two things are unsourced and therefore asserted nowhere: how long they wait ([`PAUSE_MAX`]), and
-//! that a lost path causes block redirection rather than file system redirection. Resource control
-//! chooses the coordinator. A volume has only the one file that setup made.
+//! Two things are unsourced and therefore asserted nowhere: how long jobs wait ([`PAUSE_MAX`]), and
+//! that a lost path causes block redirection rather than file system redirection.
 
 mod jobs;
 mod messages;
@@ -32,8 +32,8 @@ use state::Known;
 
 /// How long reads and writes wait for a coordinator.
 pub const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// The delay before a retry of a read or write that found no coordinator, or of a registration with
-/// the disk that another node removed.
+/// The delay before this node retries a job that failed or found no coordinator, or registers with
+/// the disk again after another node has removed the registration.
 const RETRY: Duration = Duration::from_millis(500);
 
 /// One volume.
@@ -118,7 +118,8 @@ impl Csvfs {
         }
     }
 
-    /// Registers beside the owner if needed, updates the volume's state, and runs its queued jobs.
+    /// Registers with the disk if another node owns it, updates the volume's state, and runs the
+    /// queued jobs.
     fn settle(&mut self, cx: &Context<'_>, disk: DiskId, out: &mut Outbox<Output>) {
         let Some(volume) = self.volumes.get_mut(&disk) else {
             return;

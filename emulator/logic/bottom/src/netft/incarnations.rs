@@ -15,7 +15,7 @@ pub(super) struct Incarnations {
     /// The incarnation that has shut down gracefully; its late datagrams are ignored.
     pub(super) left: Option<Incarnation>,
     /// How often this node has lost its last route to the peer. A loss that the peer reported
-    /// counts only if this node then formed a view without it.
+    /// counts only if this node then formed a view (a new membership) without the peer.
     pub(super) partings: u32,
     /// How often the peer had lost its last route to this node, by its own count, when it last
     /// became reachable.
@@ -101,9 +101,9 @@ impl Netft {
     /// proposed view leaves out.
     ///
     /// A peer's report of a loss may arrive after the peer has found this node again. If the next
-    /// view leaves the peer out, our heartbeat replies must tell it so through `partings`, or they
-    /// would keep it running. Counting every reported loss at once would make the two nodes lose
-    /// each other in turns for ever.
+    /// view leaves the peer out, this node's heartbeat replies must say so through `partings`, or
+    /// the peer would keep running. Counting every reported loss at once would make the two nodes
+    /// lose each other in turns for ever.
     pub(super) fn proposed(&mut self, members: NodeSet) {
         for peer in self.untold.difference(members).iter() {
             self.incarnations[peer.index()].partings += 1;

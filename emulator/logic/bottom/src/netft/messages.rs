@@ -68,7 +68,8 @@ pub struct Network {
 /// An input of netft.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the node, before any other input: its earliest timer is overdue by this long.
+    /// From the code that drives the node, before any other input: the node's earliest timer is
+    /// overdue by this long.
     Overdue { by: Duration },
     /// From the router: peers and networks, at boot and whenever settings change.
     Configure {
@@ -137,8 +138,8 @@ pub enum Output {
         peer: NodeId,
         up: bool,
     },
-    /// To topology: as `Communication`, if the network is at fault because the peer answers on
-    /// another one.
+    /// To topology: the same report as `Communication`. A loss is reported only if the peer answers
+    /// on another network, so that this network is at fault.
     Contact {
         network: NetworkId,
         peer: NodeId,

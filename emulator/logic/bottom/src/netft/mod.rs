@@ -14,8 +14,8 @@
 //! so the end that declares it down says so in its replies. How Windows Server does this is not
 //! documented.
 //!
-//! Only an admitted incarnation of a peer has routes. Any other is reported to host, which first
-//! secures a connection to it.
+//! An incarnation is one run of a peer's service. It has routes only after the host manager has
+//! secured a connection to it (admitted it). Any other incarnation is reported to that manager.
 //!
 //! The driver publishes `reachable`. Membership, not the driver, decides which nodes are members.
 

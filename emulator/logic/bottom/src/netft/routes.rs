@@ -1,4 +1,4 @@
-//! One route per peer and network.
+//! The heartbeat state of each route, which is the path to one peer over one network.
 
 use base::limits::NODES_MAX;
 use base::{NetworkId, NodeId, NodeSet, Timestamp};

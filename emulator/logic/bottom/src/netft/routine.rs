@@ -1,6 +1,6 @@
-//! The fast path for a heartbeat that changes no state: it arrives in time, over a route that is
-//! up, from the known incarnation. Such heartbeats are nearly all the work of an idle cluster, and
-//! their number grows with the square of its nodes.
+//! The fast path for a heartbeat that changes no route's state: it arrives in time, over a route
+//! that is up, from the known incarnation (run) of the peer's service. Such heartbeats are nearly
+//! all the work of an idle cluster, and their number grows with the square of its nodes.
 
 use base::{NetworkId, NodeId, Timestamp};
 
@@ -16,8 +16,9 @@ pub enum Routine {
 }
 
 impl Netft {
-    /// Handles a heartbeat as [`Input::Heartbeat`](super::Input::Heartbeat) would, if it changes no
-    /// state. Otherwise it does nothing and returns `None`, and the caller has to send that input.
+    /// Handles a heartbeat as [`Input::Heartbeat`](super::Input::Heartbeat) would, if the heartbeat
+    /// qualifies for the fast path. Otherwise does nothing and returns `None`, and the caller has
+    /// to send that input.
     #[inline]
     pub fn routine(
         &mut self,

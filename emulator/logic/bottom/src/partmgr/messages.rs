@@ -15,7 +15,7 @@ use crate::clusdisk::{DiskReport, Request};
 pub struct DiskLook {
     /// Its signature and partitions, once they could be read.
     pub table: Option<Table>,
-    /// Whether this node may use the disk: it owns it, or is registered beside the owner.
+    /// Whether this node may use the disk, as its owner or by a registration beside the owner's.
     pub online: bool,
 }
 

@@ -1,9 +1,10 @@
 //! The keys of one secured connection, and the signing and encryption of its frames.
 //!
-//! A protected frame is header, body and tag. The header names the level, the level that the
-//! sender itself is set to, and a number that no two frames of one direction share. Signed: the
-//! tag is HMAC-SHA-256 over header and body, cut to 16 bytes. Encrypted: the body is sealed with
-//! ChaCha20-Poly1305, the header as associated data, the number as nonce.
+//! A protected frame is header, body and tag. The header names the frame's security level, the
+//! level that the sender itself is set to, and a sequence number that no two frames of one
+//! direction share. Signed: the tag is HMAC-SHA-256 over header and body, cut to 16 bytes.
+//! Encrypted: the body is sealed with ChaCha20-Poly1305, the header as associated data, the number
+//! as nonce.
 
 use std::borrow::Cow;
 
@@ -114,7 +115,8 @@ impl Transcript {
 
 impl Secret {
     /// Returns an authentication code for a message that is sent without a connection. The message
-    /// must name the incarnation that it is for, or it could be replayed.
+    /// must name the incarnation (the run of a node's service) that it is for, or it could be
+    /// replayed.
     #[must_use]
     pub fn sign(&self, message: &impl wire::Codec) -> [u8; 32] {
         let mut facts = wire::Writer::default();

@@ -49,15 +49,15 @@ impl Link {
         });
     }
 
-    /// Counts an answer to a handshake challenge, from which the accepting end may make a
-    /// connection. Returns whether that end, which keeps only its last few connections, may have
-    /// dropped every connection that this end has.
+    /// Counts an answer to a handshake challenge. The accepting end may make a connection from each
+    /// answer, and keeps only its last few. Returns whether that end may by now have dropped every
+    /// connection that this end has.
     pub(super) fn is_displaced_by_answer(&mut self) -> bool {
         self.unfinished += 1;
         self.unfinished >= HEARD
     }
 
-    /// Returns the peer's incarnation in the newest connection.
+    /// Returns the peer's incarnation (the run of its service) in the newest connection.
     fn run_state(&self) -> Option<Incarnation> {
         self.connections.last().map(|it| it.incarnation)
     }

@@ -173,8 +173,8 @@ impl Security {
         out: &mut Outbox<Output>,
     ) {
         let ends = handshake.ends;
-        // Each challenge gets its own nonce, so that only the latest answer can be completed. Its
-        // keys are then the newest that the acceptor has.
+        // Each challenge gets its own nonce, so that only the latest answer can be completed. The
+        // keys from that answer are then the newest that the acceptor has.
         let known = handshake.nonce.filter(|_| handshake.theirs == Some(theirs));
         let nonce = known.unwrap_or_else(|| self.draw());
         if known.is_none()

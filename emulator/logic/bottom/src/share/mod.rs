@@ -25,9 +25,9 @@ enum State {
     /// Neither locked nor wanted.
     #[default]
     Idle,
-    /// Waiting for ArbitrationDelay, so that the owner of the core group can lock it first.
+    /// Waiting for ArbitrationDelay, so that the owner of the core group can lock the file first.
     Waiting,
-    /// Locking it.
+    /// Locking the file.
     ExpectLock,
     /// Reading the Paxos tag from the locked file.
     ExpectTag,

@@ -11,7 +11,7 @@ use super::{DiskOutcome, DiskRequest, FileName};
 pub struct DiskModel {
     /// The content of each file as a running node reads it.
     pub files: BTreeMap<FileName, Vec<u8>>,
-    /// The bytes of each file that survive a crash.
+    /// How many bytes of each file survive a crash.
     pub synced: BTreeMap<FileName, usize>,
     /// Whether every request fails.
     pub refuses: bool,

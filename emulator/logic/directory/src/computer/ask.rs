@@ -186,8 +186,8 @@ fn description(host: &str, services: &[String], control: Option<u32>) -> Vec<Cha
 }
 
 /// Renames an object. The logon name is changed first, since it may be taken. The common name stays
-/// if the cluster has no right to change it, as on an object that it created under the machine
-/// account quota.
+/// if the cluster has no right to change it, as on an object that the cluster created under the
+/// machine account quota.
 fn rename(
     directory: &mut dyn Operations,
     guid: Guid,

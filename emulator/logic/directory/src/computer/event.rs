@@ -30,8 +30,8 @@ impl Event {
         }
     }
 
-    /// Creates the event for a cluster account (CNO or service account) that cannot be used to
-    /// create or repair the object.
+    /// Creates the event for when the cluster's own account (its name object, the CNO, or its
+    /// service account) cannot be used to create or repair a computer object.
     #[must_use]
     pub fn of_cluster_name(status: u32, has_object: bool) -> Self {
         if has_object {
@@ -59,7 +59,7 @@ impl Event {
         }
     }
 
-    /// Creates the event for a name that could not log on.
+    /// Creates the event for a Network Name that could not log on as its computer object.
     pub(super) fn log_on(status: u32) -> Self {
         Self {
             number: 1_231,

@@ -30,9 +30,10 @@ pub const PASSWORD_AGE: Duration = Duration::from_secs(30 * 24 * 3_600);
 /// The kind of a cluster's computer object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// The object of the cluster's own name (CNO): its creator's credentials make it.
+    /// The cluster name object (CNO), for the cluster's own name. It is made with the credentials
+    /// of the user who creates the cluster.
     ClusterName,
-    /// The object of another Network Name (VCO): the CNO makes and repairs it.
+    /// A virtual computer object (VCO), for any other Network Name. The CNO makes and repairs it.
     VirtualServer,
 }
 
@@ -97,7 +98,7 @@ pub struct Kept {
     pub changed: WallTime,
 }
 
-/// The resource's next step.
+/// The next step for the Network Name resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
     /// Send this request, and pass the response to [`Computer::answered`].
@@ -194,7 +195,7 @@ impl Computer {
         self.ask(Stage::Rotating, Ask::ChangePassword { guid, old, new })
     }
 
-    /// Begins to delete the object, or to disable it where it is to be kept.
+    /// Begins to delete the object, or only to disable it if `keeps` is set.
     pub fn delete(&mut self, keeps: bool) -> Next {
         match self.kept.guid {
             None => Next::Done,
@@ -346,7 +347,8 @@ impl Computer {
         self.kept.changed = now;
     }
 
-    /// Requests to set the host name, the service names and, last, the bits that enable the object.
+    /// Asks the directory to set the host name, the service names and, last, the bits that enable
+    /// the object.
     fn describe(&mut self, guid: Guid) -> Next {
         let unset = control::DISABLED | control::PASSWORD_NOT_REQUIRED;
         let bits = self.control & !unset | control::WORKSTATION;

@@ -1,4 +1,5 @@
-//! Sends the lifecycle's requests to a domain controller over Kerberos and LDAP.
+//! Sends the requests about a cluster's computer object to a domain controller over Kerberos and
+//! LDAP.
 
 use base::WallTime;
 use rasn::types::{OctetString, SetOf};

@@ -77,8 +77,8 @@ impl Initiator {
         [&header[..], &cipher].concat()
     }
 
-    /// Decrypts the acceptor's next message. It must have neither filler nor rotation, as this
-    /// crate's acceptor sends it.
+    /// Decrypts the acceptor's next message. The token must have neither filler nor rotation; this
+    /// crate's acceptor uses neither.
     ///
     /// # Errors
     /// The token has another format, is out of sequence, or fails verification.

@@ -81,9 +81,9 @@ pub enum Step {
 pub struct Established {
     /// Last token for the client, if it wants one.
     pub token: Option<Vec<u8>>,
-    /// Its account, where the acceptor is a service of the directory's own store.
+    /// The client's account, if the acceptor is a service of the directory's own store.
     pub account: Option<Guid>,
-    /// Its principal, `VS1$@CORP.EXAMPLE`.
+    /// The client's principal, such as `VS1$@CORP.EXAMPLE`.
     pub principal: String,
     /// The context for signing and sealing.
     pub context: Context,

@@ -64,8 +64,8 @@ impl Offer {
             .map(|at| at == 0)
     }
 
-    /// Returns the first mechanism that a server supports: its index, its OID, and whether it is
-    /// NTLM. Kerberos counts only if `takes_tickets`.
+    /// Returns the first offered mechanism that a server supports: its index, its OID, and whether
+    /// it is NTLM. Kerberos counts only if `takes_tickets`.
     pub(crate) fn first_of(&self, takes_tickets: bool) -> Option<(usize, &[u8], bool)> {
         let listed = self.mechanisms.iter().enumerate();
         let mut known = listed.filter_map(|(at, mechanism)| {

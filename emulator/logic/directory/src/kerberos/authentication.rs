@@ -311,7 +311,7 @@ pub(super) fn reply_part(store: &Store, request: &Request<'_>, grant: &Grant<'_>
     }
 }
 
-/// Seals a reply part below its application tag, 25 or 26.
+/// Wraps a reply part in its ASN.1 application tag, 25 (AS) or 26 (TGS), and encrypts it.
 pub(super) fn seal_reply(
     part: &ReplyPart,
     tag: u8,

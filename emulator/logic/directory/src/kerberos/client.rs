@@ -49,7 +49,7 @@ pub struct Account {
 pub enum NoTicket {
     /// The KDC did not answer, or not with a message of Kerberos.
     NoAnswer,
-    /// It answered with this error code (RFC 4120 section 7.5.9).
+    /// The KDC answered with this error code (RFC 4120 section 7.5.9).
     Refused(i32),
 }
 

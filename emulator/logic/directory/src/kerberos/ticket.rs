@@ -174,7 +174,7 @@ fn is_before_2008(object: &Object) -> bool {
 /// mapped to HOST where that applies, or a logon name.
 ///
 /// Some clients (libldap) that reach a server over loopback request the service of their own host
-/// name, whatever name they were given. That name is treated as the controller's.
+/// name, whatever name they were given. That host name is treated as the domain controller's.
 pub(crate) fn find_service<'a>(store: &'a Store, name: &PrincipalName) -> Option<&'a Object> {
     let parts = components(name);
     let joined = parts.join("/");

@@ -50,7 +50,8 @@ pub(super) fn answer(store: &Store, root: &[RootAttribute], filter: &Filter) -> 
     })
 }
 
-/// Parses the filter's clauses. Any that is not a ping parameter must match the root DSE.
+/// Parses the filter's clauses into `ping`. A clause that is not a ping parameter must match the
+/// root DSE.
 fn read(filter: &Filter, root: &[RootAttribute], ping: &mut Ping) -> Option<()> {
     match filter {
         Filter::And(all) => all.iter().try_for_each(|one| read(one, root, ping)),

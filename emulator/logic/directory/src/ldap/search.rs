@@ -1,4 +1,4 @@
-//! Searching: base, scope, filter, pages.
+//! Answers LDAP searches: finds the base, applies scope and filter, and pages the results.
 
 use super::answer::Answer;
 use super::controls::{Controls, next_page};

@@ -97,7 +97,7 @@ pub struct Challenge {
 /// A client whose response was verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proven {
-    /// Its name as it sent it; `None` for an anonymous client.
+    /// The user name as the client sent it; `None` for an anonymous client.
     pub user: Option<String>,
     /// The session key; zero for an anonymous client.
     pub key: Digest16,

@@ -2,7 +2,7 @@
 
 use super::{Domain, Name, Object};
 
-/// A class.
+/// An object class of the directory's schema.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Class {
     /// Its display name in LDAP, as `objectClass` has it.

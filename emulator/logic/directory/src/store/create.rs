@@ -98,8 +98,8 @@ impl Store {
         Ok(guid)
     }
 
-    /// Checks the parent, the name and the caller's rights; returns true if only the quota allows
-    /// it.
+    /// Checks the parent, the name and the caller's rights. Returns true if the caller lacks the
+    /// rights, but may create the object under the machine account quota.
     fn admit(&self, new: &NewObject, kind: &str, call: &Call<'_>) -> Result<bool, Refusal> {
         let name = &new.name;
         let parent = name.parent().and_then(|parent| self.by_name(&parent));

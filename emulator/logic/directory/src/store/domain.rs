@@ -122,7 +122,8 @@ pub struct Policy {
     pub clock_skew_millis: u64,
     /// The forest's functional level, as the root DSE reports it: 7 is 2016.
     pub forest_level: u8,
-    /// A computer may write its own msDS-SupportedEncryptionTypes (unsourced: a setting).
+    /// A computer may write its own msDS-SupportedEncryptionTypes. No source says whether Windows
+    /// Server allows that, so it is a setting.
     pub own_encryption_types: bool,
 }
 

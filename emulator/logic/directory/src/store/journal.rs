@@ -25,7 +25,7 @@ pub enum Damage {
         /// The offset of the record.
         offset: usize,
     },
-    /// A later release has written it.
+    /// A later release has written the journal, in the format with this version.
     #[error("the journal has format {0}, and {FORMAT} is the latest known here: update LooksAlive")]
     Later(u32),
 }

@@ -89,7 +89,7 @@ impl Store {
         }
     }
 
-    /// Returns the domain that it serves.
+    /// Returns the domain whose objects the store holds.
     #[must_use]
     pub fn domain(&self) -> &Domain {
         &self.domain

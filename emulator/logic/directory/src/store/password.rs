@@ -139,7 +139,7 @@ impl Store {
     /// Checks that an account's password may still be used.
     ///
     /// # Errors
-    /// It has expired, or must be changed at the next logon.
+    /// The password has expired, or must be changed at the next logon.
     pub fn password_fresh(&self, object: &Object, now: WallTime) -> Result<(), LogonFailure> {
         let exempt = control::NO_EXPIRY | control::WORKSTATION | control::SERVER;
         if object.control() & exempt != 0 {
@@ -195,7 +195,7 @@ impl Store {
     /// Changes a password. `old` may be omitted if the caller is the account itself.
     ///
     /// # Errors
-    /// When the old one is wrong or the domain's rules forbid the new one.
+    /// The old password is wrong, or the domain's rules forbid the new one.
     pub fn change_password(
         &mut self,
         target: Guid,

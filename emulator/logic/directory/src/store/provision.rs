@@ -124,7 +124,8 @@ impl Store {
         self.add_configuration(now, entropy);
     }
 
-    /// Marks the container of deleted objects as deleted, so that only searches for those show it.
+    /// Marks the container of deleted objects as deleted, so that only a search for deleted objects
+    /// shows it.
     fn hide_deleted(&mut self) {
         let name = self.domain.deleted();
         if let Some(mut container) = self.by_name(&name).cloned() {

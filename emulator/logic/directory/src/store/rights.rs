@@ -134,8 +134,9 @@ impl Store {
     }
 
     /// Returns the rights of an account that created the object under the machine account quota.
-    /// The right to the logon name is inferred. So is the right to userAccountControl, which Samba
-    /// withholds, because clusters disable the objects that they have created.
+    /// Two rights are inferred: the right to write the logon name, and the right to write
+    /// userAccountControl. Samba withholds the second, but clusters disable the objects that they
+    /// have created.
     fn rights_of_creator(&self, account: Guid, object: &Object) -> u32 {
         let creator = object.values("mS-DS-CreatorSID").first();
         let asks = self

@@ -24,7 +24,8 @@ pub enum Value {
 /// The values of a key by their names.
 type Values = Arc<BTreeMap<String, Value>>;
 
-/// One change of the hive; travels in a global update.
+/// One change of the hive, as a global update carries it to all nodes. "Object" below means a
+/// group, resource, node or network, each of which has its own key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HiveChange {
     /// Creates a key if it is missing. Does nothing below an object that no longer exists.

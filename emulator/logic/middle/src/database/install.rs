@@ -82,7 +82,8 @@ impl Database {
         }
     }
 
-    /// Installs the replica of the view's source, which is the member that all others copy from.
+    /// Installs the replica of the source, which is the member that all other members of a new view
+    /// (membership) copy from.
     fn install(&mut self, cx: &Context<'_>, snapshot: Snapshot, out: &mut Outbox<Output>) {
         self.installed_in = cx.facts.view.as_ref().map(|view| view.id);
         let (replica, objects) = self.target(snapshot);
@@ -142,8 +143,8 @@ impl Database {
         self.replica = installation.replica;
         self.publish(out);
         let version = self.witness.changed();
-        // Replace the tables with the replica even if gum has sent a newer request, because the
-        // next member report describes both.
+        // Replace the object tables along with the replica even if gum has sent a newer request,
+        // because this node's next report to the membership protocol describes both.
         if let Some((number, objects)) = installation.request {
             out.push(Output::Replaced { objects });
             self.unannounced = Some(version).filter(|_| number == self.installation);

@@ -34,7 +34,7 @@ pub struct Update {
     pub changes: Arc<Vec<Change>>,
 }
 
-/// A complete replica, as sent to the members of a new view.
+/// A complete replica of the cluster database, as sent to the members of a new view (membership).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
     /// The committed hive.
@@ -119,10 +119,10 @@ pub enum Output {
     /// To the node: the copy on the witness shows that the cluster went on without this active
     /// member; the service must end and rejoin.
     LeftBehind,
-    /// To witness: the witness replica was read; this node's replica is now at least as new.
-    /// `adopted` if the witness copy was newer and replaced the local one.
+    /// To witness: the copy on the witness disk was read, and this node's replica is now at least
+    /// as new. `adopted` is true if the copy was newer and replaced the local replica.
     WitnessReplica { tag: PaxosTag, adopted: bool },
-    /// To the event log: the quorum log of 2003 is corrupt and is rewritten.
+    /// To the event log: the quorum log of Server 2003 is corrupt and is rewritten.
     QuorumLogCorrupt,
     /// To witness: the replica on the witness could not be read or written; it is unloaded.
     WitnessFailed,

@@ -6,12 +6,12 @@
 //!
 //! A node that holds the witness disk also writes a copy there before it acknowledges, so the next
 //! holder finds every acknowledged update. A witness share stores only the resulting tag. Without a
-//! witness, the node acknowledges only while its view has quorum. A local write failure ends the
-//! service; a failure of the copy unloads it and fails the witness.
+//! witness, the node acknowledges only while its view (the current membership) has quorum. A local
+//! write failure ends the service; a failure of the copy unloads the copy and fails the witness.
 //!
-//! The manager publishes the hive, the tag, and the applied and prepared updates. gum orders the
-//! updates, the object manager keeps the volatile tables, and the checkpoint manager handles
-//! resources' registry and crypto checkpoints.
+//! The manager publishes the hive, the tag, and the applied and prepared updates. The global update
+//! manager (gum) orders the updates, the object manager keeps the volatile tables, and the
+//! checkpoint manager handles resources' registry and crypto checkpoints.
 
 mod hive;
 mod install;
@@ -73,7 +73,8 @@ enum Pending {
     Committed { number: u64 },
     /// The record of a new epoch.
     Epoch { record: Record, installation: u64 },
-    /// The checkpoint of a replacement replica, or only the record of its view.
+    /// The checkpoint of a replacement replica. If the content is unchanged, only a record of the
+    /// view that the replica is synchronised to.
     Replaced(Installation),
     /// A checkpoint of the local replica, to empty the log.
     Checkpoint,
@@ -85,7 +86,7 @@ struct Unanswered {
     key: UpdateKey,
     /// Whether its record is durable, or it needs none.
     logged: bool,
-    /// The version of the witness copy that contains it, or 0 if it is volatile.
+    /// The version of the witness copy that contains the update, or 0 if the update is volatile.
     version: u64,
 }
 
@@ -94,7 +95,7 @@ struct Unanswered {
 pub struct Database {
     state: State,
     replica: Replica,
-    /// The checkpoint that the disk probably holds.
+    /// The checkpoint that the disk probably holds, already decoded. It saves decoding the file.
     expected: Option<Arc<Checkpoint>>,
     /// Whether the commit record of the prepared update is being written.
     committing: bool,
@@ -107,7 +108,7 @@ pub struct Database {
     records: usize,
     /// gum's latest request, which waits while the local replica is being replaced.
     request: Option<Request>,
-    /// The view whose source replica this incarnation has installed.
+    /// The view for which this run of the service has installed the replica that all members copy.
     installed_in: Option<ViewId>,
     /// The version that the witness copy must reach before `Installed` is emitted.
     unannounced: Option<u64>,

@@ -128,8 +128,9 @@ impl Database {
         self.reconcile = Some(Reconcile::Writing { version });
     }
 
-    /// Returns whether this node has installed the replica that all members of its view copy. That
-    /// replica overrides any update that was prepared elsewhere before.
+    /// Returns whether this node has installed the replica that all members of its view (the
+    /// current membership) copy. That replica overrides any update that was prepared elsewhere
+    /// before.
     fn is_installed(&self, cx: &Context<'_>) -> bool {
         let view = cx.facts.view.as_ref().map(|view| view.id);
         view.is_some() && self.installed_in == view
@@ -161,8 +162,9 @@ impl Database {
     }
 }
 
-/// Returns whether this node is evicted in a newer copy but not in its own replica. If it adopted
-/// that copy, it could neither form a cluster nor join one that has added it again.
+/// Returns whether this node is evicted in a newer copy but not in its own replica. If the node
+/// adopted that copy, it could neither form a cluster nor join a cluster that has added the node
+/// again.
 fn leaves_out(cx: &Context<'_>, copy: &Replica) -> bool {
     let me = &cx.facts.me;
     let knows = |settings: &Settings| settings.nodes.contains_key(me);

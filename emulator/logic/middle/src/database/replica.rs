@@ -17,7 +17,7 @@ pub(super) struct Replica {
     pub applied: u64,
     /// An update that is prepared but not known to be committed.
     pub prepared: Option<Update>,
-    /// The view that the replica was last synchronised to.
+    /// The view (the cluster's membership at one time) that the replica was last synchronised to.
     pub synchronised: Synchronised,
 }
 
@@ -102,8 +102,8 @@ impl Update {
     }
 }
 
-/// Returns the content that a witness share must store for a replica: its tag after the prepared
-/// update is committed.
+/// Returns the content that a witness share must store for a replica: the tag that the replica will
+/// have once the prepared update, `agreed`, is committed.
 #[must_use]
 pub fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
     let agreed = agreed.filter(|update| update.is_persistent());

@@ -1,4 +1,4 @@
-//! Prepares and commits one update on the local replica.
+//! Prepares and commits one update on this node's replica of the cluster database.
 
 use std::time::Duration;
 
@@ -64,9 +64,10 @@ impl Database {
 
     /// Acknowledges the prepared update once that is safe.
     ///
-    /// The local log must have the update, and so must the witness copy. A witness share must have
-    /// its tag, so that the next holder of the share can tell that it is behind. A node that has
-    /// lost the witness may also have lost quorum, and waits until quorum is confirmed.
+    /// The local log must have the update, and so must the copy on a witness disk. A witness share
+    /// must have the update's Paxos tag, so that the next holder of the share can tell that its own
+    /// replica is behind. A node that has lost the witness may also have lost quorum, and waits
+    /// until quorum is confirmed.
     pub(super) fn answer(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(unanswered) = self.unanswered.filter(|unanswered| unanswered.logged) else {
             return;
@@ -77,7 +78,8 @@ impl Database {
                 !promise(self.replica.tag, self.replica.prepared.as_ref()).is_news_to(&file)
             }
             (None, None) if self.recheck.is_some() => return,
-            // The view's quorum depends on the witness, so its copy must get the update first.
+            // This partition's quorum depends on the witness, so the copy there must get the update
+            // first.
             (None, None) if self.witness.is_loading() && cx.facts.needs_witness() => return,
             (None, None) => cx.facts.quorum == QuorumState::Held,
         };

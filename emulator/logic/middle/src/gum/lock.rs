@@ -7,7 +7,7 @@ use base::{NodeId, NodeSet, Outbox};
 use super::{Gum, Message, Output};
 use crate::Context;
 
-/// The token. Each view has exactly one.
+/// The token. Each view (membership of the cluster) has exactly one.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Token {
     /// How many lock requests of each member have been served.

@@ -1,8 +1,9 @@
 //! The inputs, outputs and wire messages of the global update manager.
 //!
 //! "From" and "To" name other managers of the same node; rcm is the resource control manager. The
-//! facts are the state that all managers may read. A view's source is the member whose replica of
-//! the cluster database the other members copy.
+//! facts are the state that all managers may read. A view is the membership that a regroup has
+//! agreed on. Its source is the member whose replica of the cluster database the other members
+//! copy.
 
 use std::collections::BTreeMap;
 
@@ -15,13 +16,13 @@ use crate::messaging::Service;
 /// The id of a pending proposal on this node. The variant tells which manager made it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Ticket {
-    /// Quorum adjusts the votes to the members and the witness.
+    /// The quorum manager adjusts the votes to the members and the witness.
     Votes,
-    /// Quorum hands over the vote of this node, which stops.
+    /// The quorum manager hands over this node's vote, because this node is stopping.
     HandOver,
-    /// Topology reports interfaces.
+    /// The topology manager reports the state of interfaces.
     Topology,
-    /// Resilience isolates, quarantines or readmits nodes.
+    /// The resilience manager isolates, quarantines or readmits nodes.
     Resilience,
     /// A proposal of resource control, with its sequence number there.
     Resources(u64),
@@ -32,11 +33,13 @@ pub enum Ticket {
 /// The reason why a proposal failed on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// The view has no quorum or is not synchronised; nothing was sent. Definite.
+    /// The view has no quorum or is not synchronised. Nothing was sent, so the update did not
+    /// happen.
     NotReady,
-    /// Too many proposals wait; nothing was sent. Definite.
+    /// Too many proposals wait. Nothing was sent, so the update did not happen.
     Busy,
-    /// The view changed while the update was on its way: survivors may complete it. Indefinite.
+    /// The view changed while the update was on its way. The outcome is unknown, because the
+    /// survivors may complete the update.
     ViewChanged,
 }
 

@@ -1,10 +1,11 @@
 //! The global update manager, which applies updates atomically and in one order on all members
 //! (GUM-1 to GUM-13).
 //!
-//! It first synchronises the members of a view with quorum to one replica. After that, only the
-//! holder of the lock sends updates, by two-phase commit. The lock is a token: requests go to all
-//! members, and the holder passes it on with the queue of waiting members (after Suzuki and
-//! Kasami), so no member starves.
+//! When a new view (membership) has quorum, the manager first synchronises all members to the
+//! database replica of one member, the source. The view is then open, and only the holder of the
+//! lock sends updates, by two-phase commit. The lock is a token: requests go to all members, and
+//! the holder passes it on with the queue of waiting members (after Suzuki and Kasami), so no
+//! member starves.
 //!
 //! For example, node 1 holds the lock and sends `Prepare` to nodes 1, 2 and 3. Each logs the update
 //! and replies `Prepared`, and only then does node 1 send `Commit`. If node 3 does not reply in
@@ -255,7 +256,7 @@ impl Gum {
     fn is_ready_for(&self, message: &Message) -> bool {
         match message {
             Message::Reconciled { .. } => matches!(self.phase, Phase::ExpectReconciled { .. }),
-            // A second snapshot renews the prepared update with this view's epoch.
+            // The source sends a second snapshot to give the prepared update this view's epoch.
             Message::Synchronise { .. } => {
                 matches!(self.phase, Phase::ExpectSnapshot | Phase::ExpectOpen)
             }

@@ -1,4 +1,5 @@
-//! Chooses a view's source: the member whose replica of the cluster database the others copy.
+//! Chooses the source of a view (a new membership): the member whose replica of the cluster
+//! database the others copy.
 //!
 //! Both the global update manager and the model checker call this code.
 
@@ -7,7 +8,8 @@ use base::{NodeId, NodeSet};
 use crate::membership::{Standing, View};
 use crate::settings::votes::Configuration;
 
-/// A member's own state, in addition to the reports in its view.
+/// What a member knows about itself, in addition to the replica states that all members reported in
+/// the regroup.
 #[derive(Clone, Copy, Debug)]
 pub struct Own {
     /// The member.

@@ -1,5 +1,5 @@
-//! Opens a view with quorum: chooses one member as the source, and synchronises all members to the
-//! source's replica of the cluster database.
+//! Opens a view (a new membership) with quorum: chooses one member as the source, and synchronises
+//! all members to the source's replica of the cluster database.
 
 use std::sync::Arc;
 
@@ -78,9 +78,10 @@ impl Gum {
 
     /// Returns the epoch that this view begins because quorum was forced, if any.
     ///
-    /// A forced start makes its node's replica the source even if the votes suffice, so that
+    /// A forced start makes the forced node's replica the source even if the votes suffice, so that
     /// replica must outrank all others. A cluster that runs without enough votes may split, and
-    /// every partition then continues. Each gets its own epoch, so that one yields when they meet.
+    /// every partition then continues. Each partition gets its own epoch, so that one of them
+    /// yields when they meet.
     fn forced_epoch(&self, cx: &Context<'_>, view: &View) -> Option<u64> {
         let has_shrunk = !cx.facts.synchronised.members.is_subset(view.members);
         let wall = match self.formed {
@@ -131,13 +132,13 @@ impl Gum {
         }
     }
 
-    /// Returns this node's prepared update for the snapshot. It keeps its original key until all
-    /// members have durably recorded this view, and then gets this view's epoch.
+    /// Returns this node's prepared update for the snapshot. The update keeps its original key
+    /// until all members have durably recorded this view, and then gets this view's epoch.
     ///
-    /// If it kept the old epoch, a node outside this view could hold another update with the same
-    /// number and a higher epoch, which would later override this committed one. If it got the new
-    /// epoch at once, a member that forgets this view in a crash could join another view whose
-    /// update has a lower epoch.
+    /// If the update kept the old epoch, a node outside this view could hold another update with
+    /// the same number and a higher epoch, which would later override this committed one. If the
+    /// update got the new epoch at once, a member that forgets this view in a crash could join
+    /// another view whose update has a lower epoch.
     fn carried(&self, cx: &Context<'_>) -> Option<Update> {
         let agreed = cx.facts.prepared.clone()?;
         if cx.facts.synchronised != self.synchronised_now(cx) {

@@ -1,4 +1,4 @@
-//! The two-phase commit of one update.
+//! The two-phase commit of one global update.
 
 use std::sync::Arc;
 
@@ -43,7 +43,8 @@ impl Gum {
         }
     }
 
-    /// Sends the changes of a claimed proposal, or completes it if there are none.
+    /// Sends the changes of a claim, which is a proposal whose changes were computed under the
+    /// lock. Completes the proposal at once if there are none.
     pub(super) fn worked_out(
         &mut self,
         cx: &Context<'_>,
@@ -153,7 +154,8 @@ impl Gum {
         }
     }
 
-    /// Completes the proposal, or the opening of the view, that waited for this update.
+    /// Completes the proposal that waited for this update, or opens the new membership for updates
+    /// if that waited for it.
     pub(super) fn applied(&mut self, cx: &Context<'_>, update: &Update, out: &mut Outbox<Output>) {
         let number = update.key.number;
         if self.phase == (Phase::ExpectLast { number }) {

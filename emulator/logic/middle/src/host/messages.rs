@@ -39,8 +39,8 @@ pub enum Message {
     /// Tells a node that the sender does not know it. The sender is in no cluster yet, so the node
     /// may have been added while the sender was away. Answered by `Introduction`.
     Unknown,
-    /// From an active member to a node that its database, at `tag`, does not know. The sender may
-    /// be the one that is out of date.
+    /// From an active member to a node that the member's replica, at Paxos tag `tag`, does not
+    /// know. Either of the two nodes may be out of date.
     NoMember {
         ends: Ends,
         tag: PaxosTag,
@@ -48,7 +48,7 @@ pub enum Message {
         /// receiver may delete its database in response.
         proof: [u8; 32],
     },
-    /// The sender's own entry in its replica.
+    /// The answer to `Unknown`: the sender's own node entry from its replica.
     Introduction {
         /// The name of the sender's cluster.
         cluster: String,

@@ -1,10 +1,11 @@
 //! The host manager, which opens and validates connections between nodes (HM-1 to HM-7).
 //!
-//! It connects to each new incarnation of a node, and checks the wire version, release, cluster
-//! name and node name of incoming requests. A valid connection goes to security, then to netft,
-//! which reports it to membership. The node with the lower number connects, so that two nodes never
-//! connect to each other at once; which node does so in Windows is unsourced. A connection that is
-//! not secured within the handshake timeout is dropped (event 1282).
+//! It connects to each new incarnation (run of the service) of a node, and checks the wire version,
+//! release, cluster name and node name of incoming requests. A valid connection goes to the
+//! security manager, then to the network driver netft, which reports it to membership. The node
+//! with the lower number connects, so that two nodes never connect to each other at once; which
+//! node does so in Windows is unsourced. A connection that is not secured within the handshake
+//! timeout is dropped (event 1282).
 //!
 //! Sources: reference sections 6.1, 6.2 and 9 (port 3343; events 1070, 1546, 1547, 1570 and 1571).
 
@@ -234,7 +235,7 @@ impl Host {
         }
     }
 
-    /// Sends this node's own entry in its replica to a peer.
+    /// Sends a peer this node's own entry from its replica of the cluster database.
     fn introduce(cx: &Context<'_>, network: NetworkId, to: NodeId, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         if let Some(node) = settings.nodes.get(&cx.facts.me) {
@@ -350,8 +351,8 @@ fn refused(peer: NodeId, reason: ConnectionRefusal) -> Output {
 }
 
 /// Returns whether a node of `release` may share a cluster with this node. The higher of the two
-/// known functional levels applies, because the level only rises and either node may have missed
-/// that.
+/// known functional levels applies, because the level only rises and either node may have missed a
+/// rise.
 fn may_meet(cx: &Context<'_>, release: Generation, level: Generation) -> bool {
     let level = level.max(cx.facts.settings.generation);
     release.fits(level) && cx.facts.version.fits(level)

@@ -1,5 +1,6 @@
-//! Chooses the members of a view: a fully connected subset of the nodes that have announced their
-//! connectivity (gossiped) in a regroup.
+//! Chooses the members of a view (a new membership): a fully connected subset of the nodes that
+//! have announced their connectivity (gossiped) in a regroup. An active node is one that is already
+//! a member of a running cluster.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,8 @@
 //! Admits joining nodes, notifies excluded ones, and retries this node's own join.
+//!
+//! A view is the membership that a regroup has agreed on. It opens once it has quorum and its
+//! members' database replicas are synchronised. A node is active once the current run of its
+//! service (its incarnation) has been in an open view.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -127,9 +131,9 @@ impl Membership {
                 // never opened do not count.
                 let (own, theirs) = formed_in(cx).zip(formed).unwrap_or_default();
                 let is_newer = (own, self.opened) < (theirs, view.epoch);
-                // A cluster that formed from the witness copy descends from the same forced start
-                // as the cluster that wrote the copy, but their epochs cannot be compared. So the
-                // side that still runs on forced quorum yields.
+                // A cluster that formed from the database copy on the witness descends from the
+                // same forced start as the cluster that wrote the copy, but their epochs cannot be
+                // compared. So the side that still runs on forced quorum yields.
                 let yields = cx.facts.settings.fix_quorum
                     && members.intersection(cx.facts.members()).is_empty();
                 let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
@@ -350,14 +354,14 @@ impl Membership {
         }
     }
 
-    /// Returns the members of a view without quorum that are evicted according to its newest
-    /// replica. Such a member adds no vote, and keeps out of the view any node that does not know
-    /// it.
+    /// Returns the members of a view without quorum that are evicted according to the view's newest
+    /// replica. Such a member adds no vote, and any node that does not know the member cannot enter
+    /// the view.
     fn useless(cx: &Context<'_>) -> NodeSet {
         let configured = cx.facts.settings.configured();
         let view = cx.facts.view.as_deref();
-        // Trust this node's replica if it is as new as the view's newest (the source's), because
-        // the source may be the evicted node itself.
+        // Trust this node's replica if it is as new as the view's newest, because the node with the
+        // newest replica may be the evicted node itself.
         let tag_of = |view: &View, node| view.reports.get(&node).map(|report| report.tag);
         let view = view.filter(|view| tag_of(view, view.source(None)) == tag_of(view, cx.facts.me));
         view.map_or(NodeSet::EMPTY, |view| view.members.difference(configured))

@@ -2,7 +2,8 @@
 //!
 //! "From" and "To" name other parts of the same node: netft is the heartbeat and routing layer, gum
 //! the global update manager and rcm the resource control manager. The facts are the state that all
-//! managers may read.
+//! managers may read. A view is the membership that a regroup agrees on, and an incarnation is one
+//! run of a node's service.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -79,12 +80,13 @@ pub enum Input {
     PeerLost { peer: NodeId },
     /// From the wire.
     Message { from: NodeId, message: Message },
-    /// From gum or messaging: take these members out of the view; this node, if it is among them,
+    /// From gum or messaging: take these members out of the view. If this node is among them, it
     /// ends with `Excluded`.
     Remove { nodes: NodeSet },
     /// From quorum: the view is one vote short, and a member is arbitrating for the witness.
     Arbitrating,
-    /// From quorum: the view has quorum; by ForceQuorum if `forced` says so.
+    /// From quorum: the view has quorum. `forced` is the node list of the ForceQuorum start, if the
+    /// quorum depends on one.
     QuorumHeld { forced: Option<NodeSet> },
     /// From messaging: this node has all multicasts of the old view, so it may send its `Promise`
     /// for the view `next`.

@@ -1,23 +1,26 @@
 //! The membership manager: gossip, regroup and join (MM-1 to MM-13).
 //!
-//! A regroup brings a fully connected set of nodes to one view, in stages. In the opening stage the
-//! nodes gossip their connectivity. In the closing stage a coordinator proposes a view, and each
-//! member promises to join it. Members that do not answer are pruned by a new round. Each promise
-//! reports the state of the member's replica, from which the view's source is chosen. Serves MM-1
-//! to MM-11.
+//! A regroup brings a fully connected set of nodes to one view (an agreed membership), in stages.
+//! In the opening stage the nodes gossip their connectivity. In the closing stage a coordinator
+//! proposes a view, and each member promises to join it. Members that do not answer are pruned by a
+//! new round. Each promise reports the state of the member's database replica, so that the newest
+//! replica can be chosen. Serves MM-1 to MM-11.
 //!
 //! For example, nodes 1 and 2 of three miss node 3's heartbeats. Both gossip that they reach {1,
 //! 2}. Node 1, the lowest active node, proposes that view, node 2 promises, and node 1 installs it
 //! on both. If node 3 is only cut off, it installs the view {3}, finds that it has no quorum, and
 //! halts.
 //!
+//! A view is open once it has quorum and its replicas are synchronised. A node is active once the
+//! current run of its service (its incarnation) has been in an open view.
+//!
 //! The view's leader admits a joining node once that node reaches every member. An active node that
 //! the surviving view excludes is told so and must rejoin. A node started with PreventQuorum waits
 //! for a cluster to join. Of two active partitions, the one with the later ForceQuorum start
 //! survives (reference section 4.3).
 //!
-//! The manager publishes the view. The quorum manager counts its votes, gum synchronises its
-//! replicas, and the resilience manager decides on quarantine.
+//! The manager publishes the view. The quorum manager counts the view's votes, the global update
+//! manager synchronises the replicas, and the resilience manager decides on quarantine.
 
 mod clique;
 mod join;

@@ -6,11 +6,11 @@ use super::{Gossip, Membership, Message, Output};
 use crate::Context;
 
 impl Membership {
-    /// Returns whether quarantine keeps the node `from` out. If so, and this node is the view's
-    /// leader, it tells `from`.
+    /// Returns whether quarantine keeps the node `from` out. If so, and this node is the leader of
+    /// the view (the current membership), it tells `from`.
     ///
-    /// If the node was started with ClearQuarantine, the leader ends the quarantine instead, and
-    /// the node's next attempt succeeds.
+    /// If `from` was started with ClearQuarantine, the leader ends the quarantine instead, and the
+    /// next attempt of `from` succeeds.
     pub(super) fn quarantines(
         &mut self,
         cx: &Context<'_>,
@@ -43,8 +43,8 @@ impl Membership {
     /// Returns `members` without the nodes that restarted since the current view, if the others
     /// have quorum.
     ///
-    /// Only a node outside a view can be quarantined, so a node that returns during the regroup
-    /// that removes it must join in the next one.
+    /// Only a node outside a view can be quarantined. So a node that returns during the regroup
+    /// that removes it must wait for the next regroup to join.
     pub(super) fn without_restarted(&self, cx: &Context<'_>, members: NodeSet) -> NodeSet {
         let settings = &cx.facts.settings;
         let has_restarted = |node: &NodeId| {

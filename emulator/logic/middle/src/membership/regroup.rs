@@ -1,7 +1,7 @@
 //! The stages of a regroup: opening, closing, and pruning by a new round.
 //!
 //! In the opening stage, the nodes gossip whom they reach. In the closing stage, a coordinator
-//! proposes a view, and each member answers with a `Promise` message to join it.
+//! proposes a view (a new membership), and each member answers with a `Promise` message to join it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,7 +30,8 @@ impl Membership {
         }
         let view = cx.facts.view.as_ref();
         if view.is_none_or(|view| view.id.epoch != self.opened) {
-            // Abandon a view that is still opening, so that it is not completed after a pause.
+            // The current view has not opened for updates yet. Abandon it, so that it does not open
+            // after this process was paused.
             out.push(Output::Promised);
         }
         self.epoch = epoch;
@@ -111,8 +112,9 @@ impl Membership {
         self.arm(cx, Timer::Tick, tick);
     }
 
-    /// Returns `nodes` without those that this node has removed. A node outside any cluster lets
-    /// the ban expire, because it must send the first gossip to find the others.
+    /// Returns `nodes` without those that this node has removed from a view and so banned. Outside
+    /// any cluster this node lets a ban expire, because it must send the first gossip to find the
+    /// others.
     fn welcome(&self, cx: &Context<'_>, nodes: NodeSet) -> NodeSet {
         let over = |at| !self.active && is_over(cx, at);
         let barred = self.removed.iter().filter(|(_, (_, at))| !over(*at));
@@ -141,7 +143,8 @@ impl Membership {
     /// Returns whether this node may join a cluster but not form one.
     ///
     /// That is so under PreventQuorum, or if the node has never been a member and hears no former
-    /// member. A peer that its replica does not know was evicted earlier and does not count.
+    /// member. A peer that this node's database replica does not know was evicted earlier and does
+    /// not count.
     fn joins_only(&self, cx: &Context<'_>) -> bool {
         let is_newcomer = cx.facts.synchronised == Synchronised::default()
             && NodeSettings::is_newcomer(&cx.facts.hive, cx.facts.me);

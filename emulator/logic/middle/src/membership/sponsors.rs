@@ -1,5 +1,6 @@
-//! Join before form: a 2003 node asks all others to sponsor it. It forms a cluster only after each
-//! has replied that it is in none, or has timed out (reference section 13).
+//! Join before form: a Server 2003 node asks all others to sponsor it, that is, to admit it to
+//! their cluster. It forms a cluster only after each has replied that it is in no cluster, or has
+//! timed out (reference section 13).
 
 use base::{Notice, Outbox};
 

@@ -1,5 +1,8 @@
 //! The membership view: its members, and the state of its database replica that each member
 //! reported in the regroup.
+//!
+//! A view opens for updates once it has quorum and all members have copied the replica of one
+//! member, the source. An incarnation is one run of a node's service.
 
 #[cfg(test)]
 mod tests;
@@ -46,9 +49,9 @@ pub type Departures<T> = BTreeMap<(NodeId, Incarnation), T>;
 /// The view that a replica was last synchronised to. It is stored durably by all members of a view
 /// that opened, so it shows which nodes were excluded.
 ///
-/// View epochs restart when nodes do, but this number does not. A view's source chooses a number
-/// above those of all members and the witness, and every later view with quorum includes one of
-/// them.
+/// The epoch in a `ViewId` restarts when nodes do, but the `epoch` here does not. A view's source
+/// chooses a number above those of all members and the witness, and every later view with quorum
+/// includes one of those members or the witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Synchronised {
     /// Number of the synchronisation; 0 before the first.
@@ -59,7 +62,7 @@ pub struct Synchronised {
 
 impl Synchronised {
     /// Returns whether this view excluded `node` and may be later than `own`. Two views get the
-    /// same number if the first was abandoned before any member of the second learned of it.
+    /// same number if the first was abandoned before any member of the second learned of the first.
     #[must_use]
     pub fn is_beyond(self, node: NodeId, own: Self) -> bool {
         self.epoch >= own.epoch && self != own && !self.members.contains(node)
@@ -95,7 +98,7 @@ pub enum Reconciliation {
     /// The copy replaces the local replica.
     Adopt,
     /// The copy is older, but of a later view. The local replica takes over the number of that
-    /// view, so that the next one is numbered above it, and then replaces the copy.
+    /// view, so that the next view gets a higher number, and then replaces the copy.
     AdoptView,
     /// The local replica replaces the copy.
     Overwrite,
@@ -183,7 +186,8 @@ impl View {
     }
 
     /// Returns how long before the view's installation a member last heard from `outsider`, or zero
-    /// if a member still reaches it. Until then the outsider may have considered itself a member.
+    /// if a member still reaches it. Until that last contact the outsider may have considered
+    /// itself a member.
     #[must_use]
     pub fn silence(&self, outsider: NodeId) -> Duration {
         self.silence_to_all(outsider).unwrap_or_default()
@@ -199,7 +203,8 @@ impl View {
     /// Returns the member whose replica the others copy.
     ///
     /// Active members rank first, then a member that forms the cluster by ForceQuorum, then the
-    /// newest standing, then the lowest number. `fresh` replaces one member's reported standing.
+    /// newest standing, then the lowest node number. `fresh` replaces one member's reported
+    /// standing.
     #[must_use]
     pub fn source(&self, fresh: Option<(NodeId, Standing)>) -> NodeId {
         let rank = |(node, report): &(&NodeId, &MemberReport)| {

@@ -1,7 +1,8 @@
 //! Delivers multicasts in causal order by their vector time stamps (MSG-14 to MSG-16).
 //!
 //! A multicast is delivered after its sender's earlier ones. A causal multicast also waits for
-//! everything that its sender had delivered. `gem` and `repair` obtain missing messages.
+//! everything that its sender had delivered. The modules `gem` (good-enough multicast) and `repair`
+//! obtain missing messages.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -1,9 +1,10 @@
-//! Good-enough multicast: messages are numbered within the view and buffered until every member has
-//! them (MSG-9 to MSG-13; MessageBufferLength, reference section 6.2).
+//! Good-enough multicast: messages are numbered within the view (the current membership) and
+//! buffered until every member has them (MSG-9 to MSG-13; MessageBufferLength, reference section
+//! 6.2).
 //!
 //! A node has at most MessageBufferLength unacknowledged multicasts. It buffers other nodes'
-//! multicasts until their sender reports them as stable, so that `repair` can forward them.
-//! `unicast` transmits them and `causal` orders them.
+//! multicasts until their sender reports them as stable (received by all), so that the module
+//! `repair` can forward them. The module `unicast` transmits multicasts, and `causal` orders them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! The inputs, outputs and wire messages of messaging, generic over the payload.
+//!
+//! "From" and "To" name other parts of the same node. A view is one membership of the cluster.
+//! Before a view ends, a repair gives all continuing members the same multicasts.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

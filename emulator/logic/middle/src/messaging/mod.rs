@@ -1,14 +1,15 @@
-//! Reliable messaging between the members of a view (MSG-1 to MSG-19; reference section 6.2).
+//! Reliable messaging between the members of a view, which is one membership of the cluster (MSG-1
+//! to MSG-19; reference section 6.2).
 //!
 //! The services are reliable unicast, raw multicast (a unicast to each member), good-enough
 //! multicast, causal multicast and multicast request-reply. A message is delivered only in the view
-//! in which it was sent. A segment of another view is not acknowledged, so the sender retransmits
-//! it until the receiver has installed that view. Membership is told of a peer that stops
-//! acknowledging or cannot keep up. Before a view ends, a repair gives all continuing members the
-//! same multicasts.
+//! in which it was sent. A datagram (segment) of another view is not acknowledged, so the sender
+//! retransmits it until the receiver has installed that view. Membership is told of a peer that
+//! stops acknowledging or cannot keep up. Before a view ends, a repair gives all continuing members
+//! the same multicasts.
 //!
-//! An idle manager sends nothing and sets no timer. The router resolves the owner of an object, and
-//! the security manager signs frames.
+//! An idle manager sends nothing and sets no timer. Two jobs lie elsewhere: the node's router finds
+//! the owner of an object that a message is for, and the security manager signs frames.
 
 mod causal;
 mod gem;
@@ -96,7 +97,7 @@ impl<P> Messaging<P> {
             .or_insert_with(|| Conversation::new(view))
     }
 
-    /// Reports a peer to membership, once per view.
+    /// Reports a peer to membership as unresponsive, once per view.
     fn accuse(&mut self, peer: NodeId, out: &mut Outbox<Output<P>>) {
         if !self.accused.contains(peer) {
             self.accused.insert(peer);
@@ -134,7 +135,8 @@ impl<P> Messaging<P> {
         self.arm();
     }
 
-    /// Sets the timers to the earliest retransmission and the earliest overdue round.
+    /// Sets the timers to the earliest retransmission of a unicast and of a request that lacks
+    /// replies.
     fn arm(&mut self) {
         let conversations = self.conversations.values();
         let retransmit = conversations.filter_map(Conversation::retransmit_at).min();

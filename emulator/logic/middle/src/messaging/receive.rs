@@ -1,4 +1,7 @@
-//! Handles received segments.
+//! Handles received segments, which are the datagrams of reliable messaging.
+//!
+//! Each belongs to a view (one membership of the cluster), or to the repair that gives all
+//! continuing members the same multicasts before a view ends.
 
 use std::sync::Arc;
 

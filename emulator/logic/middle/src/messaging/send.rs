@@ -1,4 +1,4 @@
-//! Sends a message by each of the services.
+//! Sends a message by reliable unicast, by multicast, or as a request or reply.
 
 use std::sync::Arc;
 

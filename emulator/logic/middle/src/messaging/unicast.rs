@@ -200,7 +200,7 @@ impl<P> Conversation<P> {
     }
 
     /// Marks the peer as unresponsive after a timeout or an overflow of the backlog. Returns `true`
-    /// only the first time.
+    /// only from the call that marks it.
     pub(super) fn give_up(&mut self, now: Timestamp, settings: &Settings) -> bool {
         let beats = [
             settings.same_subnet,

@@ -41,7 +41,7 @@ pub enum StateChange {
     /// A move of the group waits until the node `to` can take it. `None` means the best node.
     MoveQueued { group: GroupId, to: Option<NodeId> },
     /// Special rules for the move that the same update makes. The group returns to `back` if it
-    /// does not come online on the new owner, and `beside` overrides anti-affinity.
+    /// does not come online on the new owner. If `beside` is set, the move ignores anti-affinity.
     MoveRuled {
         group: GroupId,
         back: Option<NodeId>,
@@ -103,7 +103,8 @@ pub struct InterfaceRow {
     pub linked: bool,
     /// Members of the view that it does not reach.
     pub unreached: NodeSet,
-    /// Whether it misses a member and also gets no ping reply from hosts outside the cluster.
+    /// Whether the interface fails to reach some member and also gets no ping reply from hosts
+    /// outside the cluster.
     pub cut_off: bool,
 }
 
@@ -116,7 +117,7 @@ impl InterfaceRow {
     };
 }
 
-/// The tables.
+/// The volatile tables of owners and states, which are equal on all members.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct ObjectTable {
     /// Groups that ever had an owner since the cluster formed.

@@ -1,5 +1,6 @@
-//! Arbitration for the witness's vote, and recovery when a view loses it (QRM-3 to QRM-5; reference
-//! sections 5.1 and 13).
+//! Arbitration for the witness's vote, and recovery when a view loses that vote (QRM-3 to QRM-5;
+//! reference sections 5.1 and 13). A view is one membership of the cluster; it is open once it
+//! accepts updates.
 //!
 //! For example, two nodes and a witness disk have three votes, and the network between the nodes
 //! fails. Each node installs a view of its own, which is one vote short, and arbitrates. Node 1
@@ -106,8 +107,8 @@ impl Quorum {
     /// Returns whether the view may arbitrate for the witness.
     ///
     /// The disk of the Disk Only model always qualifies, and so does any disk while a cluster
-    /// forms. A failed witness that a member holds again qualifies before the update that records
-    /// this.
+    /// forms. A failed witness qualifies as soon as a member holds it again, even before an update
+    /// has recorded its recovery.
     pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
         let settings = &cx.facts.settings;
         let is_out = if forming {
@@ -147,8 +148,8 @@ impl Quorum {
         self.timers.set(Timer::Vacancy, cx.now.mono + VACANCY);
     }
 
-    /// Acquires the witness as the view's arbiter. The owner of a contested quorum disk wins only
-    /// after the challengers have had QuorumArbitrationTimeMin.
+    /// Acquires the witness as the view's arbiter, the member chosen to arbitrate. The owner of a
+    /// contested quorum disk wins only after the challengers have had QuorumArbitrationTimeMin.
     pub(super) fn asked_to_arbitrate(
         &mut self,
         cx: &Context<'_>,

@@ -25,7 +25,7 @@ pub enum Decision {
     /// Votes are missing, and quorum was forced; `held` tells whether that is enough.
     Forced { tally: Tally, held: bool },
     /// Exactly one vote is missing. The member that holds the witness arbitrates for it, or else
-    /// the decider.
+    /// the member that counts the votes.
     Arbitrate {
         tally: Tally,
         holder: Option<NodeId>,

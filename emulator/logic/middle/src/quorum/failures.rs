@@ -1,8 +1,8 @@
 //! Logs failures to form a cluster and failures of the witness (reference section 9: events 1092,
 //! 1562, 1564, 1573, 1652, 1653 and 1658).
 //!
-//! When Windows gives up is unsourced. Here a node logs the failure once per incarnation, after the
-//! arbitration timeout, and keeps looking for a cluster.
+//! No source says when Windows gives up forming a cluster. Here a node logs the failure once per
+//! run of its service, after the arbitration timeout, and keeps looking for a cluster.
 
 use base::{Notice, Outbox, ServiceEvent, WitnessVerdict};
 
@@ -11,7 +11,7 @@ use crate::Context;
 use crate::settings::Witness;
 
 impl Quorum {
-    /// Logs an event once per incarnation.
+    /// Logs an event once per run of the service.
     fn tell_once(&mut self, event: ServiceEvent, out: &mut Outbox<Output>) {
         if self.failures.insert(event) {
             out.push(Output::Notice(Notice::OfService { event }));

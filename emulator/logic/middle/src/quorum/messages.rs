@@ -1,9 +1,9 @@
 //! The inputs, outputs and wire messages of the quorum manager.
 //!
-//! In each view, one member (the decider) counts the votes, and one (the arbiter) may try to
-//! acquire the witness. "From" and "To" name other managers of the same node: gum is the global
-//! update manager and rcm the resource control manager. The facts are the state that all managers
-//! may read.
+//! In each view (membership of the cluster), one member (the decider) counts the votes, and one
+//! (the arbiter) may try to acquire the witness. "From" and "To" name other managers of the same
+//! node: gum is the global update manager and rcm the resource control manager. The facts are the
+//! state that all managers may read.
 
 use base::{NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 
@@ -18,16 +18,16 @@ pub enum Message {
     /// From the decider to all members: `arbiter` must acquire the witness for this view. The
     /// arbiter is the current holder, or else the decider.
     Arbitrate { arbiter: NodeId, tally: Tally },
-    /// The arbiter of the view has the witness; its replica is reconciled with the witness copy,
-    /// whose settings may change the votes.
+    /// The arbiter has the witness, and has reconciled its database replica with the copy there.
+    /// The copy's settings may change the votes.
     WitnessWon { tag: PaxosTag },
     /// The arbiter could not get the witness.
     WitnessLost,
     /// The sender has acquired or lost the witness.
     WitnessHolder { held: bool },
-    /// The decider has counted. `fresh` is the member whose replica was reconciled with the
-    /// witness copy, and its tag now. `forced` is set if quorum is forced: the
-    /// nodes that 2003 counts the majority among.
+    /// The decider has counted the votes, and `held` says whether the view has quorum. `fresh` is
+    /// the member whose replica was reconciled with the witness copy, and its tag now. `forced` is
+    /// set if quorum is forced: the nodes among which Server 2003 counts the majority.
     Decision {
         tally: Tally,
         held: bool,
@@ -69,8 +69,8 @@ pub enum Output {
     Publish { state: QuorumState },
     /// To membership: the view's decision waits for the witness.
     Arbitrating,
-    /// To witness: exactly one vote is missing and this node is the arbiter, or the view has no
-    /// quorum even with the witness.
+    /// To witness: acquire the witness, because exactly one vote is missing and this node is the
+    /// arbiter; or release it, because the view has no quorum even with the witness.
     Witness(WitnessInput),
     /// To the event log.
     Notice(Notice),

@@ -1,13 +1,15 @@
-//! The quorum manager, which decides whether each view has quorum (QRM-1 to QRM-12).
+//! The quorum manager, which decides whether each view (membership) has quorum (QRM-1 to QRM-12).
 //!
-//! One member decides: the view's source, because it has the newest settings. It counts the votes
-//! by the quorum model, and starts an arbitration for the witness if exactly one is missing. Active
-//! members of a view without quorum halt; other nodes keep looking for a cluster. After the view
-//! opens, the leader adjusts the dynamic weights (reference section 4.2).
+//! One member, the decider, counts the votes by the quorum model: the member whose database replica
+//! the others copy, because it has the newest settings. If exactly one vote is missing, it asks one
+//! member, the arbiter, to acquire the witness. Active members of a view without quorum halt; other
+//! nodes keep looking for a cluster. Once the view is open for updates, one member adjusts the
+//! dynamic weights (reference section 4.2).
 //!
 //! A witness whose resource has failed or is kept offline has no vote until it is online again
-//! (section 13). The database records this, so a failed share forms no cluster before a retry is
-//! due. A disk may, because it has a copy of the database. 2003 always tries the witness.
+//! (section 13). The database records this, so nodes that form a cluster do not use a failed share
+//! before a retry is due. They may use a failed disk, because it has a copy of the database. Server
+//! 2003 always tries the witness.
 //!
 //! ForceQuorum replaces missing votes until there are enough, and no weight is adjusted meanwhile
 //! (reference section 4.3).
@@ -129,7 +131,8 @@ impl Quorum {
         if self.state == State::Held {
             let tally = self.votes_present(cx);
             let before = self.tally.replace(tally);
-            // Votes that follow the membership or the witness are logged like those of a new view.
+            // Log a changed total of votes, as after an adjustment to the membership or the
+            // witness, like the count of a new view.
             if tally.has_quorum() && before.is_some_and(|it| it.total != tally.total) {
                 out.push(Output::Notice(self.counted(tally, true)));
             }
@@ -269,8 +272,8 @@ impl Quorum {
             Message::Arbitrate { arbiter, tally } => {
                 out.push(Output::Arbitrating);
                 if arbiter == cx.facts.me {
-                    // Postpone this node's own retry: if it came just after the decider's, it would
-                    // discard the decider's request to arbitrate.
+                    // Run this node's own retry at forming a cluster now. If the retry came just
+                    // after the decider's, it would discard the decider's request to arbitrate.
                     if self.timers.is_set(Timer::Retry) {
                         self.retry_forming(cx, out);
                     }

@@ -14,8 +14,9 @@ use crate::object::StateChange;
 use crate::settings::Witness;
 
 impl Quorum {
-    /// Requests the update lock if the votes in the database do not match the open view. Only the
-    /// lowest-numbered member that is not leaving does this.
+    /// Requests the update lock if the votes in the database do not match the current members. Only
+    /// the lowest-numbered member that is not leaving does this; members that have just joined come
+    /// last.
     pub(super) fn tend(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let staying = Self::staying(cx);
         let active = Self::view(cx).map_or(NodeSet::EMPTY, View::active);

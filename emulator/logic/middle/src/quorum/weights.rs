@@ -1,11 +1,11 @@
-//! Dynamic quorum and dynamic witness: adjusts the votes after a view opens (reference section
-//! 4.2).
+//! Dynamic quorum and dynamic witness: adjusts the votes after the membership has changed
+//! (reference section 4.2).
 //!
-//! The members of a view with quorum become the new voters. 2012 only removes the votes of lost
-//! nodes. From 2012 R2 the total is kept odd: the witness votes only if an even number of nodes do,
-//! and without a witness one of those nodes loses its vote. A failed or offline witness counts as
-//! none. With a working witness the total stays at least three, two of which are the last node and
-//! the witness (section 13).
+//! The members of a partition with quorum become the new voters. Server 2012 only removes the votes
+//! of lost nodes. From 2012 R2 the total is kept odd: the witness votes only if an even number of
+//! nodes do, and without a witness one of those nodes loses its vote. A failed or offline witness
+//! counts as no witness. With a working witness the total stays at least three, two of which are
+//! the last node and the witness (section 13).
 //!
 //! If LowerQuorumPriorityNodeID is unset, Windows Server picks the node that loses its vote at
 //! random, outside PreferredSite if possible (2016 and later). The emulator keeps that choice while
@@ -17,8 +17,8 @@ use super::Vote;
 use crate::database::{Change, HiveChange};
 use crate::settings::{NodeSettings, Settings, Witness};
 
-/// Returns the weight changes for a view of `members`. `witness_serves` means that the witness is
-/// neither failed nor kept offline.
+/// Returns the weight changes for a cluster of `members`. `witness_serves` means that the witness
+/// is neither failed nor kept offline.
 #[must_use]
 pub fn adjust(
     settings: &Settings,

@@ -13,9 +13,9 @@ use crate::membership::Departures;
 /// An input of the resilience manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From membership: a new view was installed.
+    /// From membership: a new view (set of members) was installed.
     ViewInstalled,
-    /// From gum: the view is open.
+    /// From gum: the view is open for updates.
     Opened,
     /// From object: the tables of owners and states have changed.
     ObjectsChanged,

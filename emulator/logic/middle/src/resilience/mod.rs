@@ -3,11 +3,13 @@
 //! A lost node that runs virtual machines is isolated, and keeps them for ResiliencyDefaultPeriod.
 //! A node that leaves unexpectedly QuarantineThreshold times within an hour is quarantined for
 //! QuarantineDuration. At most a quarter of the nodes, but at least one, may be quarantined. Every
-//! member counts departures, and the leader writes the result to the object table, so that a new
-//! leader can continue.
+//! member counts departures. The leader of the view (the current membership) writes each node's
+//! standing (normal, isolated or quarantined) to the replicated object table, so that a new leader
+//! can continue.
 //!
-//! The manager publishes the isolated nodes. Membership refuses quarantined nodes, and rcm handles
-//! the groups. A cluster that forms again forgets both states, because no source says otherwise.
+//! The manager publishes the isolated nodes. Membership refuses quarantined nodes, and resource
+//! control handles the groups. A cluster that forms again forgets isolation and quarantine, because
+//! no source says otherwise.
 
 mod departures;
 mod messages;
@@ -37,7 +39,7 @@ const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
 base::timers! {
     enum Timer {
-        /// The first isolation or quarantine ends.
+        /// The next isolation or quarantine ends.
         End,
     }
 }

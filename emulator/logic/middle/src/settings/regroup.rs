@@ -17,21 +17,22 @@ pub struct Regroup {
     /// agreement to it, and for its installation.
     pub stage: Duration,
     /// The longest time from a service's decision to halt until it and its resources have stopped.
-    /// Windows Server documents no such time: a setting, never asserted.
+    /// Windows Server documents no such time, so this is a setting of the emulator and never
+    /// asserted.
     pub halt: Duration,
     /// Whether a regroup that lost a member ends as soon as all survivors have answered. Windows
     /// Server always takes a minimum number of ticks.
     pub early: bool,
-    /// Whether survivors wait until a lost node must have stopped before they take over its groups
-    /// that no disk reservation protects. Windows Server has no such wait.
+    /// Whether survivors wait until a lost node must have stopped before they take over those of
+    /// its groups that no disk reservation protects. Windows Server has no such wait.
     pub awaits_lost_owner: bool,
 }
 
 /// The names of this emulator's own values in the cluster database (the hive).
 const HALT: &str = "ServiceHaltInMilliseconds";
 const EARLY: &str = "RegroupEndsEarly";
-/// The value that disables `awaits_lost_owner`. Databases that earlier releases wrote lack this
-/// value, and so keep the wait.
+/// The value that disables `awaits_lost_owner`. Databases that earlier releases of the emulator
+/// wrote lack this value, and so keep the wait.
 const NO_WAIT: &str = "NoWaitForLostOwner";
 
 impl Regroup {
@@ -72,7 +73,8 @@ impl Regroup {
         self.tick * 10 / 3
     }
 
-    /// Returns the timeout of the closing stage.
+    /// Returns the timeout of the closing stage, in which a coordinator proposes the new
+    /// membership.
     ///
     /// A node that waits for another to form the cluster (`awaits_forming`) allows a whole opening
     /// stage. The coordinator may be waiting for a node whose eviction it missed, and each new

@@ -84,8 +84,8 @@ impl Voters {
 /// has agreed to. Other nodes may have committed that update, so quorum takes a majority of both
 /// (joint consensus).
 ///
-/// `witness_held` always refers to the witness of the committed settings; no other is arbitrated
-/// for.
+/// The methods' parameter `witness_held` always refers to the witness of the committed settings;
+/// nodes arbitrate for no other witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Configuration {
     committed: Voters,
@@ -105,10 +105,10 @@ impl Configuration {
         }
     }
 
-    /// Adds a pending change to the settings `next`.
+    /// Adds a pending change, after which the settings would be `next`.
     ///
-    /// A change that only the new witness can give quorum is left out, because no view could
-    /// complete it. Such a change is accepted only while quorum is forced.
+    /// The change is left out if its voters can reach quorum only with a new witness, because no
+    /// membership could complete it. Such a change is accepted only while quorum is forced.
     #[must_use]
     pub fn with_pending(self, next: &Settings) -> Self {
         let is_reachable = |next: &Voters| next.tally(next.nodes, Some(self.witness)).has_quorum();
@@ -171,15 +171,16 @@ impl Configuration {
         may(self.committed) && self.pending.is_none_or(may)
     }
 
-    /// Returns whether a view of `members` may commit an update that the nodes `agreed` have
-    /// prepared. Pending voters do not count, because they become voters only through that update.
+    /// Returns whether a view (membership) of `members` may commit an update that the nodes
+    /// `agreed` have prepared. Pending voters do not count, because they become voters only through
+    /// that update.
     #[must_use]
     pub fn can_commit(&self, members: NodeSet, agreed: NodeSet) -> bool {
         self.committed.can_commit(members, agreed)
     }
 
-    /// Returns whether a view of `members` may have committed another update that no node in
-    /// `unaware` has prepared.
+    /// Returns whether a view (membership) of `members` may have committed another update that no
+    /// node in `unaware` has prepared.
     #[must_use]
     pub fn may_commit_without(&self, members: NodeSet, unaware: NodeSet) -> bool {
         let others = members.difference(unaware);

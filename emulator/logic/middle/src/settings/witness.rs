@@ -17,7 +17,8 @@ pub enum Witness {
 }
 
 impl Witness {
-    /// The hive value that records that the witness resource has failed or is kept offline.
+    /// The name of the value in the cluster database that records that the witness resource has
+    /// failed or is kept offline.
     pub(crate) const FAILED: &str = "WitnessFailed";
 
     /// Returns the name and number of the witness's value under the key `Quorum`, or `None` without

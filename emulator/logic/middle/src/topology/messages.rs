@@ -18,13 +18,13 @@ pub enum Input {
     /// From the shell: the hosts outside the cluster on this network have all stopped answering
     /// pings (`silent`), or one of them answers again.
     OutsideHosts { network: NetworkId, silent: bool },
-    /// From netft: heartbeats of the peer are answered on the network, or no longer.
+    /// From netft: the peer has begun (`up`) or ceased to answer heartbeats on the network.
     Route {
         network: NetworkId,
         peer: NodeId,
         up: bool,
     },
-    /// From gum: the view is open.
+    /// From gum: a new membership is open for updates.
     Opened,
     /// From object: the tables of owners and states have changed.
     ObjectsChanged,

@@ -1,10 +1,10 @@
 //! The topology manager, which tracks the cluster's networks and interfaces (TM-1 to TM-7;
 //! reference sections 1.3, 6.1 and 9).
 //!
-//! It configures netft's peers, networks and thresholds, and learns from netft which routes work.
-//! Each node reports its unhealthy interfaces by global update, so all nodes compute the same
-//! states. The manager tells resource control when a local interface fails, which decides the
-//! health of IP Address resources.
+//! It gives the heartbeat driver (netft) its peers, networks and thresholds, and learns from netft
+//! which routes work. Each node reports its unhealthy interfaces by global update, so all nodes
+//! compute the same states. The manager tells resource control when a local interface fails, which
+//! decides the health of IP Address resources.
 //!
 //! netft retries failed routes and chooses among working ones. Resource control validates
 //! administrators' changes of roles and metrics.
@@ -150,8 +150,8 @@ impl Topology {
         let settings = &cx.facts.neighbourhood();
         let interface_threshold = settings.generation.defaults().interface_threshold;
         // The heartbeat driver (netft) takes a route down one period after the last request that it
-        // counts. Where a heartbeat counts as missed at once, the threshold is one lower to make
-        // up.
+        // counts. For releases in which a heartbeat counts as missed as soon as it is sent, the
+        // threshold is one lower to make up for that period.
         let early = u32::from(settings.generation.has(Feature::HeartbeatDueAtOnce));
         let counted = |threshold: u32| threshold.saturating_sub(early).max(1);
         // When the cluster log warns of missed heartbeats depends on the release (reference section
@@ -214,9 +214,9 @@ impl Topology {
         }
     }
 
-    /// Passes the agreed state of a local interface to resource control. An interface with a link
-    /// may still have failed. The state is ignored if the link has changed since `linked` was
-    /// reported.
+    /// Passes the state of a local interface, as all members compute it, to resource control. An
+    /// interface with a link may still have failed. The state is ignored if the link has changed
+    /// since `linked` was reported.
     fn note_state(
         &mut self,
         network: NetworkId,

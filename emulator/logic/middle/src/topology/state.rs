@@ -5,7 +5,7 @@ use base::{InterfaceState, NetworkId, NetworkState, NodeId, NodeSet};
 
 use crate::object::{InterfaceRow, ObjectTable};
 
-/// One network in a view, with its attached members and their reports.
+/// One network in a view (the current membership), with its attached members and their reports.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Segment<'a> {
     pub(super) network: NetworkId,

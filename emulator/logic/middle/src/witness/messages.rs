@@ -33,9 +33,10 @@ pub enum State {
 pub enum Claim {
     /// The witness resource of the core group, which releases it when it goes offline.
     Resource,
-    /// The vote for a view that is not open yet.
+    /// The vote for a new membership (view) that is not open for updates yet.
     OpeningView,
-    /// The vote for the open view, or the update that moves a quorum disk.
+    /// The vote for the view that is open for updates, or the reservation of a quorum disk during
+    /// the update that moves the disk.
     OpenView,
 }
 
@@ -122,7 +123,7 @@ pub enum Input {
     Remember { log: WitnessLog },
     /// From database: the copy on the disk and the local replica are reconciled.
     Reconciled { tag: PaxosTag },
-    /// From database: the copy on the disk is newer, and this node is not in it.
+    /// From database: the copy on the disk is newer, and this node is evicted in that copy.
     Outdated,
     /// From database: the copy on the disk cannot be read or written.
     CopyFailed,

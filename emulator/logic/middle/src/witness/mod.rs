@@ -1,13 +1,14 @@
 //! The witness manager, which acquires and releases the witness on this node (QRM-3 to QRM-5,
 //! DM-8).
 //!
-//! No other manager reserves the witness disk or locks the share, so all see one state. The quorum
-//! manager claims the witness for its vote, and the core group's witness resource claims it while
-//! it is online. A witness that only a view has claimed is released when the core group moves to
-//! another member, whose resource then acquires it.
+//! No other manager reserves the witness disk or locks the share, so all managers see one state.
+//! The quorum manager claims the witness when a view (a membership) needs its vote, and the core
+//! group's witness resource claims it while that resource is online. A witness that only a view has
+//! claimed is released when the core group moves to another member, whose resource then acquires
+//! it.
 //!
-//! The manager publishes [`Status`]. The database manager handles the copy on the witness, and rcm
-//! moves the core group to the holder.
+//! The manager publishes [`Status`]. The database manager handles the copy on the witness, and
+//! resource control moves the core group to the holder.
 
 mod messages;
 #[cfg(test)]
@@ -94,8 +95,8 @@ impl WitnessManager {
         }
     }
 
-    /// Returns whether the witness was claimed for a view whose successor has opened without it.
-    /// The owner of the core group then needs the witness.
+    /// Returns whether the witness was claimed for a view, but a later view has opened without the
+    /// witness. The owner of the core group then needs the witness.
     fn comes_too_late(&self, cx: &Context<'_>) -> bool {
         self.status.claim == Some(Claim::OpeningView) && cx.facts.ready && !owns_core_group(cx)
     }

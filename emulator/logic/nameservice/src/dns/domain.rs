@@ -1,7 +1,8 @@
 //! The DNS zones of an Active Directory domain, with the records by which clients locate its domain
 //! controller.
 //!
-//! MS-ADTS 6.3.2.3 and 6.3.2.4: the controller is a global catalogue server.
+//! The records are those of MS-ADTS 6.3.2.3 and 6.3.2.4, because the controller is also a global
+//! catalogue server.
 
 use std::net::IpAddr;
 

@@ -158,7 +158,7 @@ impl Server {
         self.keys.share(name, algorithm, secret);
     }
 
-    /// Replaces the faults in force. Of those that apply to an update, the first decides.
+    /// Replaces the injected faults. Of the faults that apply to an update, the first decides.
     pub fn set_faults(&mut self, faults: &[Fault]) {
         self.faults = faults.to_vec();
     }

@@ -43,7 +43,7 @@ const ALGORITHMS: [(Algorithm, &str); 6] = [
     (Algorithm::Sha512, "hmac-sha512"),
 ];
 
-/// The algorithm names for GSS: that of the RFC, and that of older Windows.
+/// The algorithm names for GSS: the name in RFC 3645, and the name that older Windows uses.
 pub(super) const GSS_NAMES: [&str; 2] = ["gss-tsig", "gss.microsoft.com"];
 
 impl Algorithm {

@@ -8,7 +8,8 @@ use std::fmt;
 const CHARACTERS: usize = 15;
 /// The largest accepted length of an encoded name, including its length octets.
 const ENCODED_BYTES_MAX: usize = 272;
-/// The largest length that is parsed, so that a name that is too long can get an error response.
+/// The largest length that is parsed. It exceeds the accepted length, so that a name that is too
+/// long can get an error response.
 const READ_BYTES_MAX: usize = 1024;
 
 /// A name with its suffix and scope.

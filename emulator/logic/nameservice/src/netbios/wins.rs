@@ -256,8 +256,8 @@ impl Server {
         }
     }
 
-    /// Sends WACK to the applicant and challenges the owner. A repeated request is ignored
-    /// meanwhile, because a second WACK confuses clients.
+    /// Tells the applicant to wait (a WACK packet) and challenges the owner. A repeated request is
+    /// ignored meanwhile, because a second WACK confuses clients.
     fn challenge(&mut self, now: Timestamp, packet: &Packet, new: Challenge) -> Vec<Outgoing> {
         let is_same = |it: &Challenge| it.applicant == new.applicant && it.name == new.name;
         if self.challenges.values().any(is_same) {

@@ -1,6 +1,6 @@
 //! The binary encoding of frames (docs/protocol/wire-format.md, docs/protocol/connections.md).
 //!
-//! The shell, not this module, fragments a frame that is larger than a datagram.
+//! The I/O layer, not this module, fragments a frame that is larger than a datagram.
 
 mod bytes;
 #[cfg(test)]

@@ -8,8 +8,8 @@ use middle::membership;
 use crate::{Frame, Node};
 
 impl Node {
-    /// Halts because the new view excludes this node, for example because it reaches only some
-    /// members (event 1006).
+    /// Halts because the new membership excludes this node, for example because this node reaches
+    /// only some members (event 1006).
     pub(super) fn excluded(&mut self) {
         let others = self.others_in_view();
         let reached = others.intersection(self.bottom.reachable);

@@ -253,7 +253,7 @@ impl Node {
         }
     }
 
-    /// Makes this node an active member of the view that gum has opened.
+    /// Makes this node an active member of the view (membership) that gum has opened for updates.
     fn opened(&mut self, formed: bool) {
         if !self.membership.manager.is_active() {
             self.notice(Notice::Joined { formed });

@@ -1,8 +1,8 @@
 //! The router, which delivers each manager's outputs in FIFO order.
 //!
-//! `up` routes reports to higher tiers, and `down` routes requests to lower tiers and the shell.
-//! Each output has exactly one match arm. An arm makes no decision: it updates a fact and calls one
-//! or more managers.
+//! `up` routes reports to higher tiers, and `down` routes requests to lower tiers and the I/O
+//! layer. Each output has exactly one match arm. An arm makes no decision: it updates the managers'
+//! shared state (the facts) and calls one or more managers.
 
 mod connect;
 mod departure;
@@ -120,7 +120,7 @@ hops!(
 
 impl Node {
     /// Drops the queued messages of the global update manager (gum). They belong to the previous
-    /// view, and the new view reuses their update numbers.
+    /// view (membership), and the new view reuses their update numbers.
     pub(crate) fn void_updates(&mut self) {
         let void = |hop: &Hop| matches!(hop, Hop::Gum(gum::Output::Send { .. }));
         self.hops.retain(|hop| !void(hop));

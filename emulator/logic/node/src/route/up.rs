@@ -1,4 +1,6 @@
-//! Routes the reports of the bottom tier and the database, and updates the shared facts.
+//! Routes the reports of the bottom tier, the database and topology, and updates the managers'
+//! shared state (the facts). In the table, the shell is the I/O layer, netft the network driver,
+//! gum the global update manager and rcm resource control.
 //!
 //! | output | goes to |
 //! | --- | --- |

@@ -97,8 +97,8 @@ impl Framing {
         HEADER_BYTES + self.gap() + data.next_multiple_of(4) + digest
     }
 
-    /// Writes the header, padding and digests of the PDU that starts at `at` and whose data ends
-    /// `out`.
+    /// Writes the header, padding and digests of the PDU that starts at offset `at` of `out`. The
+    /// PDU's data must reach to the end of `out`.
     pub fn finish(&self, out: &mut Vec<u8>, at: usize, header: Header) {
         let data = out.len() - (at + HEADER_BYTES + self.gap());
         out.resize(at + self.pdu_bytes(data), 0);

@@ -321,8 +321,9 @@ impl Initiator {
         self.send(header, &[]);
     }
 
-    /// Drops a timed-out command after ABORT TASK. A late response then ends the connection, so
-    /// that the caller reconnects instead of mismatching it.
+    /// Forgets a timed-out command after ABORT TASK, and returns whether it was pending. A late
+    /// response then ends the connection, so that the caller reconnects and the response is never
+    /// matched to another command.
     pub fn give_up(&mut self, tag: Tag) -> bool {
         self.pending.remove(&tag).is_some()
     }

@@ -220,7 +220,7 @@ pub fn belongs_elsewhere(key: &str) -> bool {
     )
 }
 
-/// Returns the responder for a key whose result is fixed for every valid proposal.
+/// Returns the function that answers a key which does not depend on this end's [`Parameters`].
 fn fixed(key: &str) -> Option<fn(&str) -> Option<String>> {
     let answer: fn(&str) -> Option<String> = match key {
         "MaxConnections" => |value| small(value, 1).map(|_| "1".into()),

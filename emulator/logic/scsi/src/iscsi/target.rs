@@ -32,8 +32,8 @@ pub const GATHERED_BYTES_MAX: usize = 64 << 20;
 /// The result of [`TargetSession::step`].
 #[derive(Debug)]
 pub enum Step<'a> {
-    /// At least this many bytes are needed in total. Zero means that [`TargetSession::landing`]
-    /// takes the next bytes.
+    /// At least this many bytes are needed in total. Zero means that the next bytes must be read
+    /// directly into the buffer of [`TargetSession::landing`].
     Need(usize),
     /// The session has handled the PDU itself.
     Handled,

@@ -31,7 +31,7 @@ pub struct Capabilities {
     pub persist_active: bool,
     /// The optional commands that pass a reservation.
     pub allow_commands: AllowCommands,
-    /// The types, in the order of their codes; absent when TMV = 0.
+    /// The supported reservation types; absent when TMV = 0.
     pub types: Option<TypeMask>,
 }
 

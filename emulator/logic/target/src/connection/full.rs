@@ -24,7 +24,7 @@ pub(super) struct Full {
     /// The running SANITIZE commands, with the size of their parameter lists.
     pub sanitizes: Vec<(Lun, Task, u64)>,
     pub reset: bool,
-    /// The units that received commands since the last `take_touched`.
+    /// The units that received commands since the connection's `take_touched` was last called.
     pub touched: BTreeSet<Lun>,
 }
 

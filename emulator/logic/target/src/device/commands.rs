@@ -1,5 +1,6 @@
-//! The table of supported commands. REPORT SUPPORTED OPERATION CODES, the check of reserved bits
-//! and the conflict check all use it.
+//! The table of supported commands, with one row for each. REPORT SUPPORTED OPERATION CODES, the
+//! check of reserved bits and the check for reservation conflicts all use it. Error codes are given
+//! as sense key/ASC/ASCQ.
 
 mod table;
 
@@ -124,8 +125,8 @@ pub(crate) fn field(at: u16) -> Refusal {
 }
 
 impl Command {
-    /// Returns the command's row in the conflict table. Starting a unit and allowing removal never
-    /// conflict.
+    /// Returns the command's class for reservation conflicts. Starting a unit and allowing medium
+    /// removal never conflict.
     pub(crate) fn guard(&self, cdb: &[u8]) -> Guard {
         let byte_4 = cdb.get(4).copied().unwrap_or(0);
         match self.operation {

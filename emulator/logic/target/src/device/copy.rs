@@ -189,7 +189,7 @@ fn copy<S: Store>(
     write_blocks(unit, run, &data)
 }
 
-/// Checks that the copy may access a unit. Reservations apply to it as to the sender's own
+/// Checks that the copy may access a unit. Reservations apply to the copy as to the sender's own
 /// commands.
 fn access<S>(unit: &Unit<S>, nexus: NexusId, guard: Guard, run: Run) -> Result<(), Refusal> {
     unit.guard(nexus, guard)
@@ -202,7 +202,8 @@ fn access<S>(unit: &Unit<S>, nexus: NexusId, guard: Guard, run: Run) -> Result<(
     unit.ready()
 }
 
-/// Returns COPY ABORTED, the error for a segment as opposed to the list.
+/// Returns COPY ABORTED, the error for a segment that fails, as opposed to an invalid parameter
+/// list.
 fn aborted(additional: Additional) -> Refusal {
     Sense::new(SenseKey::CopyAborted, additional).into()
 }

@@ -4,7 +4,7 @@ use scsi::NexusId;
 
 use super::Reservations;
 
-/// A row of the conflict table. Each command of the target is in exactly one.
+/// A command's class for reservation conflicts. Each command of the target is in exactly one class.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Guard {
     /// Passes everything: INQUIRY, REPORT LUNS, READ CAPACITY and the like.

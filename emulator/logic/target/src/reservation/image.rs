@@ -1,4 +1,4 @@
-//! The stored form of a unit's reservations under APTPL.
+//! The stored form of a unit's reservations under APTPL (persist through power loss).
 //!
 //! The format is our own: magic with version, reservation, registrations with their TransportIDs,
 //! and a CRC-32C of all that. A damaged record is refused and its unit stays not ready, because the

@@ -22,8 +22,8 @@ pub(crate) struct List {
 
 const BASIC: usize = 24;
 
-/// Parses the parameter list of a service action. `told` is the length from the command, which
-/// `list` must have.
+/// Parses the parameter list of a service action. `told` is the parameter list length that the
+/// command states; `list` must be at least that long.
 pub(crate) fn parse(action: OutAction, told: u32, list: &[u8]) -> Result<List, Refusal> {
     let told = usize::try_from(told).unwrap_or(usize::MAX);
     let list = list.get(..told).ok_or(asc::PARAMETER_LIST_LENGTH_ERROR)?;

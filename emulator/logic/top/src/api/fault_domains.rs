@@ -1,8 +1,8 @@
 //! Fault domains: the tree of sites, racks, chassis and nodes (2016 and later).
 //!
 //! Source: the cmdlet reference on New-, Set- and Remove-ClusterFaultDomain. The layout below the
-//! key `FaultDomains` and the limits are ours. The lower tiers only read each node's site, from its
-//! value `FaultDomain`; where that was set directly, it overrides the tree.
+//! key `FaultDomains` and the limits are ours. The lower tiers only read each node's site, from the
+//! node's value `FaultDomain`. If that value was set directly, it overrides the tree.
 
 use std::collections::BTreeMap;
 

@@ -53,7 +53,8 @@ pub enum AdminCommand {
     OfflineGroup { group: GroupId },
     /// Bring a resource and its providers online.
     OnlineResource { resource: ResourceId },
-    /// Take a resource and its dependents offline. The dependents come back online with it.
+    /// Take a resource and its dependents offline. The dependents come back online when the
+    /// resource does.
     OfflineResource { resource: ResourceId },
     /// Treat a resource as inoperable (FailClusterResource).
     FailResource { resource: ResourceId },
@@ -140,7 +141,8 @@ pub enum AdminCommand {
     AddDisk { disk: DiskId },
     /// As `ChangeResourceGroup` to Available Storage, creating that group first.
     MoveToAvailableStorage { resource: ResourceId },
-    /// As `MoveGroup` for Available Storage, when that group does not exist yet: create it on `to`.
+    /// As `MoveGroup` for Available Storage, when that group does not exist yet: create the group
+    /// on `to`.
     PlaceAvailableStorage { to: Option<NodeId> },
     /// Make a disk of Available Storage a Cluster Shared Volume in a group of its own, or return it
     /// (Add-ClusterSharedVolume, Remove-ClusterSharedVolume).

@@ -24,8 +24,9 @@ pub(super) fn is_start_parameter(name: &str) -> bool {
     found.any(|it| it.starts && it.writable)
 }
 
-/// Returns the private properties of a type in a generation. If one has the name of a common
-/// property, a request that does not specify which it means gets the common one.
+/// Returns the private properties of a resource type in a Windows release. If a private property
+/// has the name of a common property, a request that does not say which it means gets the common
+/// property.
 pub fn properties(
     kind: ResourceKind,
     generation: Generation,

@@ -47,8 +47,9 @@ impl Stored for Property {
     }
 }
 
-/// Sets the cluster's unset properties to the values of [`base::Defaults::as_documented`]. They
-/// then keep these values through an upgrade to 2022.
+/// Stores the documented default ([`base::Defaults::as_documented`]) of each unset cluster property
+/// whose default in the newest release differs from the documented one. The properties then keep
+/// these values through an upgrade to 2022.
 pub fn keep_documented_defaults(hive: &mut Hive, generation: Generation) {
     let captured = Generation::NEWEST.defaults();
     let documented = captured.clone().as_documented();

@@ -4,15 +4,16 @@ use base::{GroupId, NodeId, ResourceId, ViewId};
 
 /// One part of an operation that goes on after [`super::AdminReply::Accepted`].
 ///
-/// [`super::AdminCommand::AwaitTask`] gets its outcome. No node keeps a record of it, so the wait
-/// survives the loss of any node: the client asks the next one.
+/// [`super::AdminCommand::AwaitTask`] gets the task's outcome. No node keeps a record of the task,
+/// so the wait survives the loss of any node: the client then asks another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Task {
     /// The work to wait for.
     pub work: Work,
-    /// The view in which the command was accepted.
+    /// The view (membership of the cluster) in which the command was accepted.
     pub view: ViewId,
-    /// The last update applied by then. A member that has not applied it yet delays its reply.
+    /// The number of the last global update applied by then. A member that has not applied that
+    /// update yet delays its reply.
     pub applied: u64,
 }
 
@@ -32,7 +33,7 @@ pub enum Work {
     SwitchResource { resource: ResourceId, online: bool },
     /// Every group leaves the node.
     Drain { node: NodeId },
-    /// The node leaves the configuration and the view.
+    /// The node leaves the configuration and the membership.
     Evict { node: NodeId },
 }
 

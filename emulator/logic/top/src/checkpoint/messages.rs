@@ -27,7 +27,7 @@ pub enum Input {
         ticket: gum::Ticket,
         result: Result<PaxosTag, gum::Failure>,
     },
-    /// From gum: the view is open, so uncommitted saves are proposed again.
+    /// From gum: a new membership is open for updates, so uncommitted saves are proposed again.
     Opened,
 }
 

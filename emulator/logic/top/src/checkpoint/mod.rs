@@ -1,11 +1,14 @@
-//! The checkpoint manager: replicates a resource's registry keys and key containers, and restores
-//! them on the node where it comes online.
+//! The checkpoint manager: replicates a resource's registry keys and key containers (its
+//! checkpoints), and restores them on the node where the resource comes online.
 //!
-//! Clauses: SVC-1, RCM-4 and DM-10 (checkpoint information is in the cluster database). Facts:
-//! reference section 7: saved on change while online and at offline, restored before online, edits
-//! made while offline are overwritten; events 1024 and 1121 when a restore fails, and the resource
-//! still comes online. Not done here: watching and writing keys, which the resource host does, and
-//! deleting the checkpoints of a deleted resource. `Checkpoints` is our name for the key.
+//! Clauses: SVC-1, RCM-4 and DM-10 (checkpoint information is in the cluster database). By
+//! reference section 7, a checkpoint is saved on each change while the resource is online and when
+//! it goes offline. It is restored before the resource comes online, so edits made while offline
+//! are overwritten. A failed restore logs event 1024 or 1121, and the resource still comes online.
+//!
+//! Not done here: watching and writing keys, which the resource host does, and deleting the
+//! checkpoints of a deleted resource. `Checkpoints` is our name for the database key that holds
+//! them.
 
 mod messages;
 #[cfg(test)]
@@ -42,7 +45,8 @@ struct Save {
 pub struct Checkpoints {
     /// Saves that are proposed and not yet committed.
     proposed: BTreeMap<Ticket, Save>,
-    /// Saves that failed and are retried in the next view; only the newest content of each.
+    /// Saves that failed and are retried once a new membership opens for updates. Only the newest
+    /// content of each checkpoint is kept.
     waiting: BTreeMap<(ResourceId, CheckpointKey), Vec<u8>>,
     tickets: u64,
 }

@@ -65,8 +65,8 @@ impl Cluster<'_> {
         if own.keys().len() + new.len() > KEYS_MAX {
             return Err(NOT_ENOUGH_QUOTA);
         }
-        // Each key is created by setting and deleting a value whose name no DLL can use. Unlike
-        // `Create`, this does nothing if the resource is deleted before the commit.
+        // Each key is created by setting and deleting a value whose name no DLL can use. This does
+        // nothing if the resource is deleted before the commit.
         for key in new {
             let name = "\0".to_owned();
             changes.push(HiveChange::Set {

@@ -1,7 +1,8 @@
 //! The severity levels of events.
 //!
-//! Facts: reference section 9, the event list of 2016 and 2019. An older ID that the list lacks
-//! gets the level of the nearest one.
+//! Source: reference section 9, the event list of 2016 and 2019. That list lacks some IDs of older
+//! releases; for each of them, the table below was given the level of the nearest listed event. Any
+//! ID that the table does not name is an error.
 
 use super::Level;
 

@@ -1,8 +1,9 @@
 //! Lines of the cluster log in the documented formats.
 //!
-//! Facts: reference section 9. From 2008 on
-//! `pppppppp.tttttttt::YYYY/MM/DD-HH:MM:SS.mmm LEVEL [COMP] text` with zero-padded hexadecimal ids,
-//! times in GMT and the level padded to five; before that ids without padding and no level.
+//! Source: reference section 9. From 2008 on, a line is
+//! `pppppppp.tttttttt::YYYY/MM/DD-HH:MM:SS.mmm LEVEL [COMP] text`, with process and thread IDs in
+//! zero-padded hexadecimal, times in GMT and the level padded to five characters. Earlier releases
+//! print the IDs without padding, and no level.
 
 use base::{Feature, Generation, WallTime};
 

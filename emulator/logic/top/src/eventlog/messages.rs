@@ -35,7 +35,7 @@ impl Level {
 pub struct EventRecord {
     /// The node that logged it.
     pub node: NodeId,
-    /// The incarnation of that node.
+    /// The incarnation of that node: the run of its cluster service.
     pub incarnation: Incarnation,
     /// Its sequence number within that incarnation.
     pub number: u64,

@@ -1,7 +1,8 @@
-//! Assigns each notice its component and level in the cluster log.
+//! Assigns each notice (a node's report of something that happened) its component and level in the
+//! cluster log, where it becomes one row.
 //!
-//! Facts: reference sections 6.2, 9 and 13 (tags). The component is sourced for the rows about lost
-//! routes, quorum and resources; elsewhere it is inferred from the managers' duties.
+//! Source: reference sections 6.2, 9 and 13 (tags). The component is sourced for the rows about
+//! lost routes, quorum and resources; elsewhere it is inferred from the managers' duties.
 
 use base::{Diagnostic, EntryResult, Feature, Generation, Notice, ServiceEvent};
 
@@ -115,8 +116,8 @@ impl Component {
         })
     }
 
-    /// Returns the tag that releases up to 2003 print. Sources show only the tags below (and not
-    /// LM), so each component gets the closest of them.
+    /// Returns the tag that releases up to 2003 print. Sources show only the tags below, except LM,
+    /// so each component gets the closest of them.
     fn short_tag(self) -> Option<&'static str> {
         Some(match self {
             Self::Core | Self::Cs => "EP",

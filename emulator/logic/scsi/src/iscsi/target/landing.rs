@@ -18,8 +18,9 @@ pub(super) struct Landing {
 }
 
 impl TargetSession {
-    /// Starts the direct receive of the incomplete PDU at the front, and returns the bytes
-    /// consumed, which is all of them. Returns `None` if the PDU must be buffered whole.
+    /// Starts the direct receive of the incomplete PDU at the front of `bytes`, and returns how
+    /// many bytes it consumed, which is all of `bytes`. Returns `None` if the PDU must be buffered
+    /// whole.
     pub(super) fn begin_landing(&mut self, bytes: &[u8]) -> Option<usize> {
         let header = Header(*bytes.first_chunk::<HEADER_BYTES>()?);
         let length = header.data_bytes();

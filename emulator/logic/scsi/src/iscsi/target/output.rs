@@ -1,7 +1,7 @@
 //! A session's send buffer.
 //!
-//! A command appends its data once, and the data is never moved. If it needs several PDUs, their
-//! headers are appended after it and sent between its parts.
+//! A command appends its data once, and the data is never moved. If the data needs several PDUs,
+//! their headers are appended after the data, and sent between its parts.
 
 use std::ops::Range;
 

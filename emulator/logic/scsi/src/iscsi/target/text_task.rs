@@ -100,8 +100,9 @@ impl TargetSession {
         Step::Handled
     }
 
-    /// Returns the target that SendTargets names, if any. The outer `None` means that this type of
-    /// session may not make the request (RFC 7143 appendix C).
+    /// Interprets the value of SendTargets. Returns `Some(Some(name))` for one target, `Some(None)`
+    /// for all that the session may see, and `None` if this type of session may not make the
+    /// request (RFC 7143 appendix C).
     fn asked_for(&self, value: &str) -> Option<Option<String>> {
         match (value, self.is_discovery) {
             ("All", true) | ("", false) => Some(None),
