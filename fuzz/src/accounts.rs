@@ -1,5 +1,5 @@
 //! The bodies of the fuzz targets for Kerberos, LDAP and logons. They use a domain with an
-//! administrator and a computer, which is the same in every run.
+//! administrator and a computer; that domain is the same in every run.
 //!
 //! Tests of the package `directory` replay the saved inputs through this file.
 

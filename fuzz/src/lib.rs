@@ -17,7 +17,8 @@ use scsi::iscsi::{chap::Credentials, frame::Framing, text};
 use scsi::{InitiatorPort, Isid, Lun};
 use target::{Connection, MemoryStore, PortId, Portal, Progress, SaveFailed, Target, Vault};
 
-/// A vault that stores nothing: persistence across power loss is not tested here.
+/// A vault (the store for persistent reservations) that stores nothing: persistence across power
+/// loss is not tested here.
 #[derive(Debug)]
 pub struct Forgetful;
 
@@ -86,8 +87,8 @@ pub fn login(isid: u8, keys: &[(&str, &str)]) -> Vec<u8> {
     bytes
 }
 
-/// Feeds bytes to a connection in chunks of `piece` bytes, as the socket code does, and checks the
-/// bounds that this code relies on. Returns false if the connection has ended.
+/// Feeds bytes to a connection in chunks of `piece` bytes, as the real target's socket code does,
+/// and checks the bounds that the socket code relies on. Returns false if the connection has ended.
 pub fn feed(
     connection: &mut Connection,
     target: &mut Target<MemoryStore>,

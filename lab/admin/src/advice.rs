@@ -39,7 +39,8 @@ const BLOG: &str = "https://github.com/jadarnel27/joshthecoder.com";
 /// The objects that a check reports: `None` if it finds nothing, empty for the whole cluster.
 type Found = Option<Vec<String>>;
 
-/// Name, whether it is an error, text, source, and the check.
+/// A check: its name, whether a finding is an error, its text, its source, and the function that
+/// runs it.
 type Check = (
     &'static str,
     bool,

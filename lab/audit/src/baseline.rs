@@ -100,8 +100,8 @@ impl Baseline {
             sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
         let steps = play::prepare(&mut session);
         let troubles = troubles(&steps, session.world());
-        // The first parsed action loads the lab file. Parse one here, so that each clone need not
-        // load the file again.
+        // The first action that a session parses loads the lab file. Parse an action here, so that
+        // each clone need not load the file again.
         let _read = session.parse_action("do: heal");
         let snapshot = describe(session.clone());
         let (plan, model) = (&session.world().plan, subject.model());
@@ -153,7 +153,7 @@ impl Baseline {
         Ok(self)
     }
 
-    /// Returns the names of the arrays that are not pools.
+    /// Returns the names of the arrays that are not Storage Spaces Direct pools.
     pub(crate) fn arrays(&self) -> impl Iterator<Item = &String> {
         self.lab
             .storage

@@ -15,7 +15,7 @@ use crate::trial::Outcome;
 pub(crate) struct Cause<'a> {
     /// The cause, as a clause.
     pub(crate) text: &'a str,
-    /// What to change, as a sentence.
+    /// Advice on what to change, as a sentence.
     pub(crate) change: &'static str,
 }
 

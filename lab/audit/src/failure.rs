@@ -160,7 +160,8 @@ impl Part {
             FailureKind::Split => format!("{zone} {object} is cut off"),
             FailureKind::Adapter => format!("the adapter of {node} on {object} fails"),
             FailureKind::Drain => format!("node {node} is drained"),
-            // Windows does not list the name of an array, so do not show the made-up one.
+            // A real cluster's listing does not name its array, so do not show the name that the
+            // audit has made up.
             FailureKind::Array if listed.is_some_and(|it| it.lab.is_empty()) => {
                 "the array fails".to_owned()
             }
@@ -168,8 +169,8 @@ impl Part {
         }
     }
 
-    /// Returns whether this failure includes `other`, as the loss of a node includes that of its
-    /// adapter.
+    /// Returns whether this failure includes `other`, as the loss of a node includes the loss of
+    /// its adapter.
     fn covers(&self, other: &Self) -> bool {
         let is_lost = matches!(self.kind, FailureKind::Node | FailureKind::Site);
         let is_inside = other.kind != FailureKind::Drain
@@ -196,7 +197,8 @@ impl Failure {
         self.parts.iter().any(|it| kinds.contains(&it.kind))
     }
 
-    /// Describes the failure with the real names of the `subject`, or else with those of the lab.
+    /// Describes the failure with the real names from `subject`, the cluster under audit, or
+    /// without a subject with the names in the lab.
     pub(crate) fn words(&self, subject: Option<&Subject>) -> String {
         let joint = match self.timing {
             Timing::InSequence => ", then ",

@@ -15,7 +15,7 @@ use crate::subject::Subject;
 use crate::trial::{self, Outcome};
 use crate::{Error, Progress, in_parallel};
 
-/// Harm that one failure does for one cause.
+/// The harm that one failure does through one cause.
 #[derive(Clone, Debug)]
 pub(crate) struct Damage {
     pub(crate) cause: String,
@@ -76,9 +76,9 @@ impl Diagnosis {
                 failure,
                 outcome,
             });
-        // Unavoidable harm is set aside before the search only for failures that do not decide the
-        // verdict. For those that do, every remedy is tried, even enabling a network whose Role is
-        // None.
+        // Before the search for remedies, set unavoidable harm aside, but only for failures that do
+        // not decide the verdict. For failures that decide it, every remedy is tried, even enabling
+        // a network whose Role is None.
         harms
             .clone()
             .enumerate()
@@ -159,8 +159,8 @@ impl Diagnosis {
 
     fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
         let (open, damages) = (&mut self.open[at], &mut self.damages[at]);
-        // If a remedy may keep the cluster from stopping, leave the harm to its roles to the search
-        // for remedies too.
+        // If the stop of the cluster may be avoidable, leave both the stop and the harm to the
+        // roles to the search for remedies.
         let stop = harm.unavoidable_stop().filter(|_| open.stops);
         if open.stops && stop.is_none() {
             return;
@@ -215,7 +215,8 @@ fn add(
     }
 }
 
-/// Forms the cluster with remedies applied; `None` if it refuses them or a role no longer runs.
+/// Forms the cluster with remedies applied; `None` if the cluster refuses them or a role no longer
+/// runs.
 pub(crate) fn changed(
     subject: &Subject,
     baseline: &Baseline,

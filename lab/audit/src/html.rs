@@ -69,7 +69,7 @@ impl Report {
         page.to_string()
     }
 
-    /// Returns the positions of the failures whose replays the page has.
+    /// Returns the indices of the failures whose replays the page has.
     fn replayed(&self) -> Vec<usize> {
         let mut played =
             Vec::from_iter((0..self.failures.len()).filter(|at| self.failures[*at].played));
@@ -213,7 +213,7 @@ fn list((heading, lines): &Section) -> String {
     layout::list(heading, &Vec::from_iter(lines.iter().map(text)))
 }
 
-/// Returns the timeline of the failure at a position.
+/// Returns the timeline of the failure with the index `at` in the report, as HTML.
 fn replay(at: usize, played: &Played) -> String {
     let first = (0, capitalized(&played.failure));
     let rows = [&first]

@@ -1,9 +1,10 @@
 //! Finds the failures that would take a cluster or its roles down, and fixes for them.
 //!
 //! Start at [`Audit::of`]. The cluster forms once in the simulator and is compared with its
-//! listing. Each failure is then played on a clone of it; failures of equivalent nodes are played
-//! once. For each outage the audit tries possible fixes and reports the first that works. Before a
-//! pass, doubtful facts are played with their worst value.
+//! listing, the description taken from the real cluster. Each failure is then played on a clone of
+//! the simulation; failures of equivalent nodes are played once. For each outage the audit tries
+//! possible fixes and reports the first that works. Before a cluster passes, facts that the listing
+//! leaves in doubt are played with their worst value.
 //!
 //! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`.
 
@@ -45,8 +46,8 @@ pub struct Options {
     pub fail_on: Vec<FailureKind>,
     /// Whether failures are played even if an equivalent one was.
     pub exhaustive: bool,
-    /// Whether every fact that the listings lack is treated as doubtful, even one that has a usual
-    /// value.
+    /// Whether every fact that the listing lacks is treated as doubtful, even a fact that has a
+    /// usual value.
     pub strict: bool,
     /// The node, role or site that has the witness share, or `outside`; overrides the listing.
     pub witness_at: Option<String>,
@@ -87,7 +88,8 @@ pub struct Audit {
     /// The results.
     pub report: Report,
     baseline: Baseline,
-    /// The failures in the order of [`Report::failures`], each with the index of its worst variant.
+    /// The failures in the order of [`Report::failures`]. A failure may be played in several
+    /// variants; each entry has the index of the worst variant.
     failures: Vec<(failure::Failure, usize)>,
 }
 
@@ -159,8 +161,8 @@ impl Audit {
         Ok(())
     }
 
-    /// Returns the lab file that plays an entry of [`Report::failures`], and fails if a role stays
-    /// down.
+    /// Returns a lab file that plays an entry of [`Report::failures`]. A run of that file fails if
+    /// a role stays down.
     ///
     /// # Errors
     /// There is no such entry.

@@ -11,12 +11,13 @@ use crate::text::first_and_rest;
 /// Sizes in pixels.
 const COLUMN: usize = 180;
 const LINE: usize = 18;
-/// The number of roles that a node lists before it counts the rest.
+/// The number of roles that a node's box lists; further roles are only counted.
 const ROLES_SHOWN: usize = 5;
 /// The number of characters that fit into a node's box.
 const LETTERS_MAX: usize = 24;
 
-/// The content of the picture, under the real names. It displays as an SVG element in a figure.
+/// The content of the picture, with the names of the real cluster. It displays as an SVG element in
+/// a figure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Picture {
     nodes: Vec<Node>,

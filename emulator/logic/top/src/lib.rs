@@ -25,9 +25,9 @@ pub struct Context<'a> {
     pub now: Now,
     /// This node.
     pub me: NodeId,
-    /// Facts of the bottom tier.
+    /// The state that the managers of the bottom tier publish.
     pub bottom: &'a bottom::Facts,
-    /// Facts of the middle tier.
+    /// The state that the managers of the middle tier publish.
     pub middle: &'a middle::Facts,
     /// This node's random number generator.
     pub rng: &'a mut Rng,

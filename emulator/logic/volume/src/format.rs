@@ -34,7 +34,7 @@ pub enum Reserve {
     SharedFile,
     /// The partition and the file, for a disk that may become a witness or a shared volume.
     Both,
-    /// As `Both`, but the volume is small and the rest of the disk is a blank Linux partition.
+    /// Like `Both`, but the volume is small and the rest of the disk is a blank Linux partition.
     Linux,
 }
 

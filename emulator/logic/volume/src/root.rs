@@ -5,7 +5,8 @@ use crate::flags::is_corrupt;
 use crate::number;
 use crate::table::{self, Partition};
 
-/// The largest number of entries in a root directory. A longer cluster chain has a cycle.
+/// The largest number of entries in a root directory. A cluster chain with more entries is taken to
+/// have a cycle.
 const ENTRIES_MAX: u32 = 65_536;
 /// The largest number of blocks in one read.
 const BLOCKS_MAX: u32 = 8;
@@ -72,7 +73,7 @@ pub enum Step {
     Damaged(Damage),
 }
 
-/// The structure that the pending read returns.
+/// The on-disk structure that the pending read is for.
 #[derive(Clone, Copy, Debug)]
 enum State {
     Table,

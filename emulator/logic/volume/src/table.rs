@@ -1,4 +1,5 @@
-//! The MBR partition table. The 2003 disk driver identifies disks by its signature (BOT-2).
+//! The MBR partition table. The disk driver of Windows Server 2003 identifies a disk by the
+//! signature in this table (BOT-2).
 
 use crate::number;
 

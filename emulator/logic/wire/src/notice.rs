@@ -1,4 +1,4 @@
-//! Codecs of notices, which a node process sends to the lab that observes it.
+//! Codecs of notices: the log events that a node process sends to the lab that observes it.
 
 use base::migration::Migration;
 use base::{

@@ -5,7 +5,7 @@
 
 /// A type whose values can be generated from random bytes.
 pub trait Sample: Sized {
-    /// Draws a valid value. An exhausted source yields the smallest one.
+    /// Draws a valid value. An exhausted source yields the smallest value.
     fn sample(source: &mut Source<'_>) -> Self;
 
     /// Generates a value from `entropy`, deterministically.

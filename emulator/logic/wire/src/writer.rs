@@ -11,7 +11,7 @@ pub struct Writer {
 impl Default for Writer {
     #[inline]
     fn default() -> Self {
-        // Most frames fit in 128 bytes, which saves four reallocations each.
+        // Most frames fit in 128 bytes, so this capacity saves four reallocations per frame.
         let bytes = Vec::with_capacity(128);
         Self { bytes }
     }
@@ -27,7 +27,8 @@ impl Writer {
     /// Appends the count of a collection.
     ///
     /// # Panics
-    /// When a collection is above [`ITEMS_MAX`]: its owner has no bound, which is a bug.
+    /// When the count is above [`ITEMS_MAX`]: the code that fills the collection lacks a limit,
+    /// which is a bug.
     pub fn count(&mut self, count: usize) {
         assert!(count <= ITEMS_MAX, "a collection outgrew the wire format");
         let count = u32::try_from(count).unwrap_or(u32::MAX);

@@ -122,7 +122,7 @@ fn serve(stream: UnixStream, perform: impl Fn(&Fields) -> Result<Fields, String>
         let fields = serde_json::from_str::<Fields>(&line)
             .map_err(|error| format!("not a JSON object of string lists: {error}"));
         let outcome = fields.and_then(|fields| {
-            // Other keys may hold passwords.
+            // Log only the key `do`, because other keys may hold passwords.
             let _request = tracing::info_span!("request", action = one(&fields, "do")).entered();
             let outcome = perform(&fields);
             tracing::debug!(refused = outcome.is_err(), "answered");

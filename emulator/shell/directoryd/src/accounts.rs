@@ -262,7 +262,8 @@ fn ensure_user(store: &mut Store, user: &UserOption) -> Result<(), String> {
         .map_err(refused)
 }
 
-/// userAccountControl of a user whose password does not expire: 0x200 and 0x10000.
+/// userAccountControl of a user whose password does not expire: NORMAL_ACCOUNT (0x200) plus
+/// DONT_EXPIRE_PASSWORD (0x10000).
 const NORMAL_ACCOUNT: &str = "66048";
 
 /// Returns the GSS acceptor for a client that wants to sign DNS updates.

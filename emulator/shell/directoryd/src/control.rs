@@ -140,7 +140,8 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
             true => one(key).and_then(duration).map(Some).ok_or_else(wrong),
         }
     };
-    // Full account names, `accounts` for `ad` and `by` for `offset` are accepted as aliases.
+    // `accounts` is an alias of `ad` that takes full account names, with the `$`. `by` is an alias
+    // of `offset`.
     let service = one("directory").map(|it| if it == "ad" { "accounts" } else { it });
     let account = one("account").map(|name| match one("directory") {
         Some("ad") if !name.ends_with('$') => format!("{name}$"),

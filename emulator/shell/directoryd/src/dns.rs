@@ -74,9 +74,9 @@ impl Dns {
         })
     }
 
-    /// Registers a virtual server's address, with its computer object as the owner of the records.
-    /// A failed update is only reported to the listener: like a network name, the server still
-    /// comes online.
+    /// Registers a virtual server's address, with the server's computer object as the owner of the
+    /// records. A failed update is only reported to the listener: the virtual server still comes
+    /// online, as a Network Name resource would.
     pub(crate) fn register(&self, server: &str, realm: &str, at: SocketAddr) -> Result<(), String> {
         let host = dns::name(&format!("{server}.{realm}").to_lowercase())?;
         let owner = format!("{}$@{}", server.to_uppercase(), realm.to_uppercase());

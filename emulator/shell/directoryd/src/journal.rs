@@ -57,7 +57,8 @@ impl Journal {
         })
     }
 
-    /// Writes records. The caller holds the lock under which they were made.
+    /// Writes records. The caller must still hold the lock under which it made the changes, so that
+    /// the records stay in order.
     ///
     /// # Errors
     /// When they cannot be written.

@@ -1,5 +1,5 @@
 //! Starts and stops the emulated Active Directory ("the directory"): binds its sockets, and spawns
-//! one task for each.
+//! one task per socket.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

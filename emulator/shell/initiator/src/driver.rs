@@ -15,7 +15,7 @@ use crate::link::{Link, LinkError};
 use crate::path::{PathState, Request, Work};
 use crate::settings::Settings;
 
-/// The capacity of a path's request channel, and also of its driver's queue.
+/// The capacity of a path's request channel, and also of the queue of unsent requests.
 pub(crate) const REQUESTS_MAX: usize = 256;
 /// ABORT TASK and LOGICAL UNIT RESET (RFC 7143 11.5.1).
 const ABORT_TASK: u8 = 1;
@@ -111,7 +111,7 @@ impl Driver {
         self.state.send_replace(PathState::Closed);
     }
 
-    /// Tries one portal; the next attempt tries the next one.
+    /// Connects to one portal; the next attempt uses the next portal.
     async fn connect(&mut self) -> Result<Link, LinkError> {
         let portals = &self.settings.portals;
         let portal = portals.get(self.portal).ok_or(LinkError::NoPortal)?;
@@ -200,7 +200,7 @@ impl Driver {
     }
 
     /// Sends queued requests while the command window is open. Sends nothing while a timed-out
-    /// command is still outstanding, so that it cannot execute after later ones.
+    /// command is still outstanding, so that this command cannot execute after later ones.
     fn submit(&mut self, link: &mut Link) {
         let given_up = |it: &Flight| it.sent == Sent::Command && it.answer.is_none();
         if self.flights.values().any(given_up) {
@@ -276,8 +276,8 @@ impl Driver {
         waiting.chain(flying).min().unwrap_or_else(never)
     }
 
-    /// Aborts timed-out commands. If an abort or a reset times out, it fails the connection: the
-    /// new session then ends the old one's tasks.
+    /// Aborts timed-out commands. If an abort or a reset times out, the connection fails; the login
+    /// of the new session then ends the old session's tasks.
     fn expire(&mut self, link: &mut Link) -> Result<(), LinkError> {
         self.expire_waiting();
         let now = Instant::now();

@@ -43,8 +43,8 @@ pub enum LinkError {
     WindowClosed,
 }
 
-/// One connection. Every call is cancel-safe, which is how callers enforce deadlines: a late
-/// response is kept for the call that asks for it.
+/// One connection. Every call is cancel-safe, so a caller enforces a deadline by dropping the call.
+/// A late response is kept until another call asks for it.
 #[derive(Debug)]
 pub struct Link {
     stream: TcpStream,
@@ -161,7 +161,7 @@ impl Link {
         }
     }
 
-    /// Sends or receives once. Returns `true` if it received, which may have queued events.
+    /// Sends or receives once. Returns `true` if bytes were received, which may have queued events.
     pub(crate) async fn step(&mut self) -> Result<bool, LinkError> {
         let (mut reader, mut writer) = self.stream.split();
         let unsent = self.session.output.get(self.sent..).unwrap_or_default();

@@ -67,8 +67,8 @@ impl Path {
     }
 
     /// Executes a command, and returns `PathLost` if there is no outcome within `time`. The command
-    /// may then have executed, but cannot do so after any later one on this path: it is aborted or
-    /// answered first, or its session is replaced.
+    /// may then have executed, but cannot execute after any later command on this path: before a
+    /// later command is sent, this one is aborted or answered, or its session is replaced.
     pub async fn execute_within(&self, lun: Lun, command: Command, time: Duration) -> Outcome {
         self.ask(Work::Command(lun, command), time).await
     }

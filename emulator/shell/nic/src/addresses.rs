@@ -1,11 +1,12 @@
 //! Manages the IP addresses of resources on the machine's adapters: probes, adds, announces,
 //! defends and removes them.
 //!
-//! A resource host uses the same protocol here as with the lab, on one connection per resource, so
-//! an address does not outlive the process that holds it. Implements the IP Address rows of
-//! reference sections 3 and 13: a duplicate address keeps the resource from coming online (event
-//! 1049), and an address whose adapter has failed does not work. An address in use is defended, not
-//! given up (RFC 5227 section 2.4), because a former owner that resumes from a freeze still has it
+//! A resource host sends this agent the same messages as it sends the lab, on one connection per
+//! resource. An address is removed when its connection closes, so it does not outlive the process
+//! that holds it. Implements the IP Address rows of reference sections 3 and 13: a duplicate
+//! address keeps the resource from coming online (event 1049), and an address whose adapter has
+//! failed does not work. On a conflict, an address that is already online is defended, not given up
+//! (RFC 5227 section 2.4), because a former owner that resumes from a freeze still has the address
 //! for a moment.
 
 use std::collections::BTreeMap;

@@ -52,7 +52,7 @@ pub(crate) struct Machine {
     pub(crate) claims: Claims,
     pub(crate) datagrams: Datagrams,
     pub(crate) responders: Responders,
-    /// The iSCSI portals, if the machine is an array.
+    /// The iSCSI portals, if the machine is a storage array.
     portals: Option<Portals>,
     tun: Device,
     tun_index: Index,
@@ -309,7 +309,7 @@ impl Tap {
 }
 
 /// Makes each adapter answer ARP only for its own addresses, as on Windows Server. By default Linux
-/// answers on any adapter for all addresses, and still does if this setting is not writable.
+/// answers on any adapter for all addresses; that default stays if the sysctl is not writable.
 fn answer_for_own_addresses_only() {
     let _unable = std::fs::write("/proc/sys/net/ipv4/conf/all/arp_ignore", "1");
 }

@@ -113,7 +113,7 @@ impl Datagrams {
         self.heartbeats.lock().forget_service();
     }
 
-    /// Returns the next frame that arrives on a network, or `None` if it has no socket.
+    /// Returns the next frame that arrives on a network, or `None` if that network has no socket.
     pub(crate) async fn receive(&self, network: NetworkId) -> Option<Vec<u8>> {
         let port = self.ports.get(&network)?;
         let mut buffer = vec![0; DATAGRAM_MAX];

@@ -1,6 +1,6 @@
-//! Tracks the heartbeat sequence numbers of each route, and the heartbeats to send while the
-//! cluster service is suspended. On Windows the network driver is in the kernel, so it keeps
-//! sending.
+//! Tracks the heartbeat sequence numbers of each route (a network and a peer), and the heartbeats
+//! to send while the cluster service is suspended. On Windows the cluster's network driver is in
+//! the kernel, so heartbeats continue while the service is suspended.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};

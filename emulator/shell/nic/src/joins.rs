@@ -1,7 +1,8 @@
 //! TCP port 3343, over which the nodes' host managers (the cluster service components that set up
 //! connections between nodes) connect and authenticate (reference section 6.1).
 //!
-//! Each message has a connection of its own. The node repeats what is lost, as with datagrams.
+//! Each message has a connection of its own. The cluster service resends lost messages, as it does
+//! with datagrams.
 
 use std::io;
 use std::net::Ipv4Addr;

@@ -1,14 +1,14 @@
 //! The virtual NICs of one lab machine, and the agent that serves them. Start reading at [`run`].
 //!
 //! For a machine with its own network namespace, the agent opens a TAP device for each lab network
-//! and a TUN device for the virtual adapter. It carries frames to the lab's fabric over a Unix
-//! socket and the cluster service's messages on port 3343, and it probes, adds and announces the
-//! addresses of resources. The kernel thus handles ARP, duplicate addresses, broadcast and
-//! connection failover.
+//! and a TUN device for the cluster's virtual adapter (NetFT). The agent carries frames over a Unix
+//! socket to the fabric, the lab's software switch. It sends the cluster service's messages on port
+//! 3343, and it probes, adds and announces the addresses of resources. The kernel thus handles ARP,
+//! duplicate addresses, broadcast and connection failover.
 //!
-//! The cluster service sends the agent the messages that it would send to the fabric, and resource
-//! hosts those that they would send to the lab. Implements HM-2 (port 3343), TM-6 and the IP
-//! Address rows of reference sections 3 and 13. Choosing a route is left to the network driver, and
+//! The agent needs no protocol of its own: the cluster service talks to it as to the fabric, and
+//! resource hosts talk to it as to the lab. Implements HM-2 (port 3343), TM-6 and the IP Address
+//! rows of reference sections 3 and 13. Choosing a route is left to the network driver, and
 //! injecting faults to the fabric.
 
 mod addresses;
@@ -51,8 +51,8 @@ pub struct Options {
     pub station: u8,
     /// Its adapters. A second entry for a network is a second address of the same adapter.
     pub adapters: Vec<Adapter>,
-    /// For each network, the remote subnets that its routers reach and where the machine has no
-    /// adapter.
+    /// For each network, the remote subnets that the network's routers reach and in which the
+    /// machine has no adapter.
     pub routes: BTreeMap<NetworkId, Vec<(Ipv4Addr, u8)>>,
     /// For each network, the addresses of the cluster members on it or beyond its routers.
     pub members: BTreeMap<NetworkId, BTreeMap<NodeId, Ipv4Addr>>,
@@ -60,7 +60,7 @@ pub struct Options {
     pub own_namespace: bool,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// The socket to listen on for this machine's cluster service; an array has none.
+    /// The socket to listen on for this machine's cluster service; a storage array has none.
     pub node: Option<PathBuf>,
     /// The socket to listen on for the machine's resource hosts.
     pub addresses: Option<PathBuf>,

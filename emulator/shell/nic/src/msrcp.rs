@@ -16,7 +16,8 @@ const HEARTBEAT_BYTES: u16 = 92;
 const START: [u8; 6] = *b"LAHB\x01\x00";
 /// The size of the header, and also of the extension with the two IPv4 addresses.
 const PART_BYTES: u16 = 16;
-/// The offset of the second extension's content: a length, and the node's own frame.
+/// The offset of the second extension's content: a length byte, then the heartbeat frame as the
+/// cluster service encoded it.
 const FRAME_AT: usize = 40;
 const EXTENSION_NONE: u16 = 0;
 const EXTENSION_IPV4_PAIR: u16 = 1;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-/// `LAP` and the version.
+/// The magic that starts a fragment: `LAP` and the version.
 const MAGIC: [u8; 4] = *b"LAP\x01";
 /// The header size: magic, frame number, fragment index and fragment count.
 const HEADER: usize = 4 + 4 + 2 + 2;
@@ -43,7 +43,8 @@ struct Open {
 }
 
 impl Pieces {
-    /// Accepts a datagram, and returns a frame if the datagram is a whole one or completes one.
+    /// Accepts a datagram. Returns a frame if the datagram is an unfragmented frame, or the last
+    /// missing fragment of a frame.
     pub(crate) fn take(&mut self, from: SocketAddr, datagram: &[u8]) -> Option<Vec<u8>> {
         let Some(rest) = datagram.strip_prefix(&MAGIC) else {
             return Some(datagram.to_vec());

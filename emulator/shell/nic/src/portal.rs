@@ -1,4 +1,5 @@
-//! The iSCSI portals of an array, which relay connections from its virtual NICs to its target.
+//! The iSCSI portals of a storage array, which relay connections from the array's virtual NICs to
+//! its iSCSI target.
 //!
 //! The target listens at the same address as in a lab without virtual NICs, so it stays reachable
 //! on loopback and may even be outside the lab. The relay runs in the array's NIC agent, which

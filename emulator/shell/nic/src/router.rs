@@ -20,7 +20,8 @@ use crate::arp::{self, Mac};
 
 /// The capacity of the ARP cache; further addresses are unreachable.
 const NEIGHBOURS_MAX: usize = 1 << 12;
-/// The last byte of a router's MAC address. In a machine's address that byte is its index.
+/// The last byte of a router's MAC address. In a machine's MAC address that byte is the machine's
+/// index in the lab.
 const ROUTER: u8 = u8::MAX;
 
 /// A network segment in the routing table.

@@ -44,8 +44,8 @@ pub fn inspect(path: &Path) -> Result<Width, String> {
     missing.map_or(Ok(width), Err)
 }
 
-/// Returns the width of a resource DLL and, if it or the libraries in its directory import cluster
-/// functions that looksalive lacks, a message that names them.
+/// Returns the width of a resource DLL. If the DLL, or a library that it loads from its directory,
+/// imports cluster functions that looksalive lacks, also returns a message that names them.
 ///
 /// # Errors
 /// When the file is not a resource DLL that the monitor can load.

@@ -2,7 +2,7 @@
 //! Wine. `windows/channel.h` defines the same numbers for the C side.
 //!
 //! A frame is eight little-endian 32-bit words (kind, id, three numbers, three sizes), then a key
-//! and a name in UTF-16, then data. Both ends come from one build, so there is no version.
+//! and a name in UTF-16, then data. Both ends come from one build, so frames have no version.
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -33,7 +33,8 @@ pub mod state {
 /// A call to a monitor. All but `Reply` are answered by [`Message::Returned`].
 #[derive(Clone, Copy, Debug)]
 pub enum Call<'a> {
-    /// Run the batch file if there is one, load the DLL, and offer it exactly this API version.
+    /// Run the DLL's setup batch file if there is one, load the DLL, and offer it exactly this API
+    /// version.
     Startup { type_name: &'a str, version: u32 },
     /// Open, with the resource's name.
     Open(&'a str),
@@ -58,7 +59,8 @@ pub enum Call<'a> {
     },
     /// The export `LooksaliveVirtualServer`, if the DLL has it.
     VirtualServer(&'a VirtualServer),
-    /// Makes later calls go to the monitor's second resource, or again to its first.
+    /// Makes later calls go to the second of the two resources that a monitor can hold, or again to
+    /// the first.
     Select { second: bool },
     /// Lists the running services as NUL-terminated names. Each has the prefix `+` if its service
     /// starts at boot, and `-` otherwise.
@@ -93,7 +95,7 @@ pub struct Status {
     pub checkpoint: u32,
     /// Whether the status has an event handle.
     pub is_watched: bool,
-    /// Terminate was called since the last Online.
+    /// Whether the status comes late: Terminate was called since the last Online.
     pub is_late: bool,
     /// Whether the status has the handle of the monitor's second resource.
     pub is_of_second: bool,

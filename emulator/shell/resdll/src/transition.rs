@@ -1,5 +1,6 @@
-//! Puts the reports of a DLL into the order that resource control expects. A worker may report,
-//! and an event may be signalled, before Online has returned.
+//! Puts the reports of a resource DLL into the order that resource control expects. The DLL's
+//! worker thread may report a status, and its event handle may be signalled, before Online has
+//! returned.
 
 use base::{EntryResult, code};
 
@@ -61,7 +62,8 @@ impl Transition {
         self.is_signalled = true;
     }
 
-    /// Returns whether a recorded signal can be passed on, which is once the transition has ended.
+    /// Takes a recorded signal and returns true, but only once the transition has ended; until then
+    /// the signal must not be passed on.
     pub fn take_signal(&mut self) -> bool {
         self.goal.is_none() && std::mem::take(&mut self.is_signalled)
     }

@@ -59,11 +59,12 @@ impl Prefix {
     }
 
     /// Creates the prefix if needed, and starts Wine's server and services unless they run. They
-    /// stay for `idle_seconds` after the last monitor, or until they are killed. `command` creates
-    /// their processes, so that they belong to the node and not to the first monitor.
+    /// keep running for `idle_seconds` after the last resource monitor has exited, or with `None`
+    /// until they are killed. `command` creates their processes, so that they belong to the node
+    /// and not to the first monitor.
     ///
     /// # Errors
-    /// When it cannot be created, or Wine does not run the monitor.
+    /// When the prefix cannot be created, or Wine does not run the monitor.
     pub fn start(
         &self,
         tools: &Tools,
@@ -100,8 +101,8 @@ impl Prefix {
         self.remove_socket();
     }
 
-    /// Removes the directory of its server's socket, which most builds of Wine keep outside the
-    /// prefix and name after its inode. The server must have ended.
+    /// Removes the directory of the Wine server's socket. Most builds of Wine keep that directory
+    /// outside the prefix, and name it after the prefix's inode. The server must have ended.
     pub fn remove_socket(&self) {
         let Ok(it) = self.0.metadata() else { return };
         let (user, server) = (it.uid(), format!("server-{:x}-{:x}", it.dev(), it.ino()));

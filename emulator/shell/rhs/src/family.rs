@@ -230,8 +230,8 @@ pub(crate) fn kill_programs(variable: &str, value: &str) {
     kill_all(programs, programs);
 }
 
-/// Kills the processes that `next` returns until there are none, then reaps all that `ours`
-/// returned.
+/// Kills the processes that `next` returns until there are none, then reaps every process that
+/// `ours` has returned meanwhile.
 fn kill_all(next: impl Fn(&Processes) -> Vec<Pid>, ours: impl Fn(&Processes) -> Vec<Pid>) {
     let mut seen = Vec::new();
     for _round in 0..ROUNDS_MAX {
@@ -249,8 +249,8 @@ fn kill_all(next: impl Fn(&Processes) -> Vec<Pid>, ours: impl Fn(&Processes) -> 
     bury(&seen);
 }
 
-/// Reaps those of `members` that have exited, for example with their parent. No other process reaps
-/// the orphans that this one has adopted.
+/// Reaps those of `members` that have exited, for example together with their parent. No other
+/// process can reap the orphans that this process has adopted.
 pub fn bury(members: &[Pid]) {
     for pid in members {
         let _not_a_child = waitpid(Some(*pid), WaitOptions::NOHANG);

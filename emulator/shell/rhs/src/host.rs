@@ -59,7 +59,8 @@ pub(crate) struct Shared {
     pub(crate) monitor: Mutex<Weak<Monitor>>,
 }
 
-/// Serves the node on standard input and output until it closes them, then kills all programs.
+/// Serves the node on standard input and output until the node closes them, then kills all programs
+/// that this host has started.
 ///
 /// # Errors
 /// When the lab cannot be reached, or the node sends an invalid command.
@@ -285,7 +286,8 @@ impl Shared {
             FromLab::Recover(resource) => tell(resource, Work::Recover),
             FromLab::RemoveShare(resource) => tell(resource, Work::RemoveShare),
             FromLab::Name { resource, report } => {
-                // All hosts of the node receive the report; only the one with the resource acts.
+                // All hosts of the node receive the report; only the host that has the resource
+                // acts.
                 if self.instances.lock().contains_key(&resource) {
                     if let Some(account) = &report.account {
                         tell(resource, Work::Account(account.clone()));

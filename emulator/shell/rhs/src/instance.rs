@@ -1,5 +1,7 @@
-//! One resource in a host. Its entry points run in order on the resource's own thread, so a hung
-//! call does not block other resources.
+//! One resource in a resource host. Its entry points run in order on the resource's own thread, so
+//! a hung call does not block other resources.
+//!
+//! The lab's model is the lab's record of which node serves what.
 
 mod failures;
 mod health;
@@ -37,7 +39,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) enum Work {
     /// An entry point is called.
     Call(CallId, EntryPoint),
-    /// The program of this run number has exited.
+    /// The program of this run has exited. Each start of a program is a run, with a new number.
     Ended(u64),
     /// The next health check of a pending Online is due.
     Probe(u64),
@@ -447,8 +449,8 @@ impl Instance {
         alive
     }
 
-    /// Checks the resource's health with each of: the machine's adapter, the lab's model, the
-    /// resource's script, its check command and its share.
+    /// Checks the resource's health by asking, in turn: the machine's adapter, the lab's model, the
+    /// resource's script, its check command, and the server service.
     fn look(&mut self, thorough: bool) -> Result<(), u32> {
         self.adapters.works()?;
         self.hold.works()?;

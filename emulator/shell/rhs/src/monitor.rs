@@ -36,7 +36,7 @@ struct Calls {
     transition: Transition,
 }
 
-/// Starts the node's Wine unless it runs, and makes `launch` the command of the DLL's monitor.
+/// Starts the node's Wine unless it runs, and changes `launch` so that it starts the DLL's monitor.
 pub(crate) fn prepare(dll: Dll<'_>, caches: Option<&Path>, launch: &mut Launch) -> io::Result<()> {
     let machine = std::env::var_os(launch::MACHINE).zip(caches);
     let why = "a resource DLL needs a lab on `local`, and HOME or XDG_CACHE_HOME";
@@ -190,8 +190,8 @@ impl Monitor {
     }
 }
 
-/// Exits this process. The node treats it and its monitor as one resource host, so they end
-/// together.
+/// Exits this process. The node treats this process and its monitor as one resource host, so they
+/// end together.
 pub(crate) fn end_host() -> ! {
     std::process::exit(1)
 }

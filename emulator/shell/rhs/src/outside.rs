@@ -81,7 +81,8 @@ pub enum FromLab {
     Answer(u32),
     /// The output of a control code.
     Controlled(Vec<u8>),
-    /// Sets the fault scripts of a resource's entry points.
+    /// Sets the fault scripts of a resource's entry points, which say how each entry point
+    /// misbehaves.
     Script {
         /// The resource to change.
         resource: ResourceId,
@@ -162,7 +163,7 @@ impl Hold {
         self.ask(&ToLab::Works)
     }
 
-    /// Reports a failure of its program.
+    /// Reports a failure of the resource's program.
     pub(crate) fn report(&self, failure: Failure) {
         if let Some(mut lab) = self.lab.as_ref() {
             let _gone = frames::write(&mut lab, &ToLab::Failed(failure));

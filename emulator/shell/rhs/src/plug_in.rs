@@ -31,7 +31,7 @@ pub(crate) struct PlugIn {
     pub(crate) is_standing_by: bool,
     /// The processes that a DLL has started; absent before its first Online.
     pub(crate) started: Option<Started>,
-    /// Calls that it has not answered.
+    /// The calls that the plug-in has not answered.
     calls: BTreeMap<CallId, EntryPoint>,
 }
 
@@ -42,8 +42,8 @@ enum Channel {
 }
 
 impl PlugIn {
-    /// Starts a program and sends `Hello`. Its messages arrive at `told` as `Work::Heard` for
-    /// `run`.
+    /// Starts a program and sends `Hello`. The program's messages are sent to `told` as
+    /// `Work::Heard`, tagged with the number `run`.
     pub(crate) fn start(start: &Start<'_>, run: u64, told: &Sender<Work>) -> io::Result<Self> {
         let (program, mut to, from) =
             Program::start_piped(start, &start.launch()?, ended(run, told))?;
@@ -148,7 +148,7 @@ fn ended(run: u64, told: &Sender<Work>) -> impl FnOnce() + use<> {
     }
 }
 
-/// Reads lines on a thread until the program exits or sends an invalid one.
+/// Reads lines on a thread until the program exits or sends an invalid line.
 fn read_messages(from: ChildStdout, run: u64, told: Sender<Work>) {
     thread::spawn(move || {
         let mut from = BufReader::new(from);

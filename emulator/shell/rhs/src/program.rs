@@ -1,4 +1,5 @@
-//! A program that a generic application runs: a child process that does not outlive its host.
+//! The program of a Generic Application or similar resource: a child process that does not outlive
+//! its resource host.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -26,7 +27,7 @@ use crate::server::SERVER_SERVICE;
 /// The polling interval while waiting for a program to exit.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
-/// Bytes at the end of its output that are kept for reports.
+/// The number of bytes at the end of a program's output that are kept for reports.
 const OUTPUT_BYTES: usize = 4_096;
 
 /// The settings for starting a program.
@@ -42,7 +43,7 @@ pub(crate) struct Start<'a> {
     pub(crate) user: &'a str,
     /// More environment variables as a JSON object, or empty.
     pub(crate) environment: &'a str,
-    /// The machine's network namespace, if it is not that of its host.
+    /// The machine's network namespace, if it differs from that of the resource host.
     pub(crate) namespace: Option<&'a Path>,
     /// The machine's registry.
     pub(crate) registry: Option<&'a Path>,

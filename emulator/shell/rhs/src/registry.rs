@@ -1,8 +1,9 @@
-//! The registry and key containers of a machine, as files that the programs of resources use, and
-//! the checkpoints of those files.
+//! The registry and cryptographic key containers of a machine, as files that the programs of
+//! resources use, and the checkpoints of those files.
 //!
-//! A registry key `HKLM/Software/Demo` is the file `HKLM/Software/Demo.reg` below the folder, and a
-//! key container `Demo` is the file `keys/Demo.key`. The programs define the files' content.
+//! A registry key `HKLM/Software/Demo` is the file `HKLM/Software/Demo.reg` below the machine's
+//! registry folder, and a key container `Demo` is the file `keys/Demo.key`. The programs define the
+//! files' content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,7 +14,7 @@ use base::ResourceId;
 use top::rcm::HostReport;
 use top::restype::{Checkpoint, CheckpointKey, CheckpointKind};
 
-/// Environment variable with the folder, for programs of resources.
+/// Environment variable with the registry folder, for programs of resources.
 pub const REGISTRY: &str = "LOOKSALIVE_REGISTRY";
 
 /// The maximum size of a checkpoint; larger files are not checkpointed.

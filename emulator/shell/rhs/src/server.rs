@@ -112,12 +112,13 @@ fn exchange(service: &mut UnixStream, request: &ToServer) -> io::Result<FromServ
     frames::read(service)?.ok_or_else(gone)
 }
 
-/// One resource's name or share at the server service. Every operation succeeds if there is no
-/// service, for other resource types, and for shares without a network name, which are unreachable.
+/// One resource's name or share at the server service. Every operation succeeds without effect if
+/// there is no service, if the resource is of another type, or if it is a share without a network
+/// name, which no client can reach.
 #[derive(Debug)]
 pub(crate) struct Published {
     at: Option<PathBuf>,
-    /// The connection through which it is offered.
+    /// The connection through which the name or share is offered.
     offered: Option<UnixStream>,
 }
 
@@ -154,7 +155,7 @@ impl Published {
         Ok(())
     }
 
-    /// Sends the service the password of the published name.
+    /// Sends the service the password of the published name's computer object.
     pub(crate) fn set_account(&mut self, account: &NameAccount) {
         if let Some(service) = &mut self.offered {
             // If the service is gone, it needs no password.

@@ -7,7 +7,8 @@ use rustix::process::{Pid, Signal};
 
 use crate::family::{self, Processes};
 
-/// The monitor, and the programs that Wine starts by itself when they are first needed.
+/// The processes that do not count: the resource monitor (which loads the DLL), and the programs
+/// that Wine starts by itself when they are first needed.
 const OF_WINE: [&str; 5] = [
     "monitor.exe",
     "conhost.exe",
@@ -26,7 +27,8 @@ pub struct Started {
 }
 
 impl Started {
-    /// Begins to watch. What runs already, such as a helper that Open has started, never counts.
+    /// Begins to watch. Processes that run already, such as a helper that Open has started, never
+    /// count.
     #[must_use]
     pub fn from_now(mark: &str) -> Self {
         Self {

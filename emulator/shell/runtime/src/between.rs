@@ -1,4 +1,5 @@
-//! A hook between a node and its driver, through which tests inject bugs.
+//! A hook between a node's logic and the driver that performs the node's I/O. Tests inject bugs
+//! through it.
 
 use std::fmt::Debug;
 

@@ -30,7 +30,7 @@ pub enum Request {
     OwnDiskFails(bool),
     /// Kills the node's resource hosts and their child processes.
     EndHosts,
-    /// Returns the number of telemetry records sent to the node's standard output.
+    /// Asks for the number of telemetry records sent to the node's standard output.
     CountReports,
     /// Sets whether the cluster service hangs. Its drivers keep running during a hang.
     Hang(bool),
@@ -47,11 +47,11 @@ pub enum DiskCondition {
     Silent,
     /// The disk fails every command with a hardware error.
     Broken,
-    /// Its array has several portals, and the one at this IPv4 address is to be used. A disk can
-    /// have another condition as well.
+    /// The disk's array has several portals, and the portal at this IPv4 address is to be used. A
+    /// disk can have another condition as well.
     Through([u8; 4]),
-    /// Its reads and writes wait in a driver, without a timeout. A disk can have another condition
-    /// as well.
+    /// The disk's reads and writes wait in a driver, without a timeout. A disk can have another
+    /// condition as well.
     Stuck,
 }
 

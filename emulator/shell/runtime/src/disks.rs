@@ -109,7 +109,7 @@ struct Known {
 
 impl Ways {
     /// Executes a command, or a LUN reset if `command` is `None`. If the disk changes portals
-    /// meanwhile, the command is sent again through the new one, as MPIO does.
+    /// meanwhile, the command is sent again through the new portal, as MPIO does.
     pub(crate) fn execute(
         &self,
         disk: DiskId,
@@ -214,8 +214,9 @@ impl Known {
     }
 }
 
-/// Registers a key that survives a power loss of the array, or a plain one where the target refuses
-/// APTPL, which SPC-4 makes optional. The Linux target tgt refuses it.
+/// Registers a key with APTPL, so that it survives a power loss of the array. If the target refuses
+/// APTPL, which SPC-4 makes optional, registers the key without it. The Linux target tgt refuses
+/// APTPL.
 async fn register(path: &Path, lun: Lun, out: Out, deadline: Duration) -> Outcome {
     let send = |out| path.execute_within(lun, Command::PersistentReserveOut(out), deadline);
     match send(out.clone()).await {

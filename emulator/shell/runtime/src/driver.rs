@@ -210,7 +210,8 @@ impl Driver {
                     .into_iter()
                     .for_each(|it| self.mounts.receive(it));
             }
-            // Bytes that the node refuses are dropped; it counts them.
+            // The node counts the datagrams that it cannot authenticate or decode; they are
+            // dropped.
             Input::Bytes(network, bytes) => {
                 if let Some(event) = self.node.unseal(network, &bytes) {
                     self.deliver(event);

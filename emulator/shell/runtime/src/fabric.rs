@@ -122,9 +122,10 @@ pub enum FromFabric {
 /// The kind of a node's datagram, as the network driver classifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// A heartbeat of this node.
+    /// A heartbeat, with the node that sends it.
     Heartbeat(NodeId, Heartbeat),
-    /// A message by which host managers connect and authenticate.
+    /// A message by which the nodes' host managers (which set up connections between nodes) connect
+    /// and authenticate.
     Join,
     /// Anything else.
     Other,

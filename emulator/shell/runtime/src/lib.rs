@@ -1,12 +1,12 @@
-//! Runs one cluster node as a process: a driver around the node, and ports that perform its
-//! effects. Start reading at [`run`].
+//! Runs one cluster node as a process: a driver (the event loop) around the node's logic, and ports
+//! (the modules that do the I/O). Start reading at [`run`].
 //!
-//! The node is the same one that the simulator runs. One task owns it, and the ports make no
-//! decisions: datagrams and the witness share go to the lab's fabric over a Unix socket, the
-//! database is files with real syncs, clustered disks are reached by the node's iSCSI initiator,
-//! resource hosts are child processes, a server service offers the shares of virtual servers,
-//! administrators connect over a Unix socket, and telemetry goes to standard output. Restarting a
-//! node that has exited is left to the service control manager.
+//! The node's logic is the same that the simulator runs. One task owns it, and the ports make no
+//! decisions: datagrams and requests to the witness share go over a Unix socket to the fabric (the
+//! lab's software switch), the database is files with real syncs, clustered disks are reached by
+//! the node's iSCSI initiator, resource hosts are child processes, a server service offers the
+//! shares of virtual servers, administrators connect over a Unix socket, and telemetry goes to
+//! standard output. Restarting a node that has exited is left to the service control manager.
 
 mod between;
 mod clock;

@@ -3,10 +3,10 @@
 //!
 //! Sources: MS-SRVS 4.3; reference section 2, rows of File Share. A virtual server exists as soon
 //! as its network name is online, even without a share. A share's files are in the folder `Path` on
-//! the clustered disk that it depends on. They are accessed through the node's initiator, so losing
-//! the disk loses access to them. Without such a disk they are in a local folder of the node.
-//! Clients need no account; domain users log on with a ticket for the name's computer object, whose
-//! password the network name resource supplies.
+//! the clustered disk that the share depends on. They are accessed through the node's initiator, so
+//! a node that loses the disk loses access to them. A share without such a disk has its files in a
+//! local folder of the node. Clients need no account; domain users log on with a ticket for the
+//! name's computer object, whose password the network name resource supplies.
 //!
 //! Not supported: listening on more than one address of a name.
 
@@ -254,7 +254,7 @@ impl Service {
         let (clients, server, domain) =
             (self.clients.clone(), server.to_owned(), domain.to_owned());
         let work = move || clients.set_password(&server, &domain, &account.password);
-        // It only fails when the service ends.
+        // Waiting for the task fails only when the service ends.
         let _ended = tokio::task::spawn_blocking(work).await;
     }
 

@@ -1,8 +1,9 @@
 //! Access checks and access-based enumeration for the contents of a share (ABE-1, ABE-3).
 //!
-//! In a local folder, entries without read permission for "others" are refused to all users. On any
-//! backend, a restricted path has a list of users who may read it ([`Readers`]). The share's flag
-//! decides whether unreadable entries are hidden. Names are case-insensitive.
+//! In a local folder, entries without read permission for "others" are refused to all users. With
+//! any kind of contents, a restricted path has a list of users who may read it ([`Readers`]). The
+//! share's flag for access-based enumeration decides whether unreadable entries are hidden. Names
+//! are case-insensitive.
 
 use std::fs;
 use std::io;

@@ -145,7 +145,8 @@ impl Window {
         }
     }
 
-    /// Returns a flag that forces the next read to the disk, usable after the window is moved.
+    /// Returns a flag that makes the next read bypass the read-ahead buffer. The flag stays usable
+    /// after the window has been moved into the file system.
     pub(crate) fn stale_flag(&self) -> Rc<Cell<bool>> {
         Rc::clone(&self.stale)
     }

@@ -52,7 +52,7 @@ impl Fat {
         })
     }
 
-    /// Updates the paths of open files after a rename of them or of a parent folder.
+    /// Updates the paths of open files after they, or a folder above them, were renamed.
     fn moved(&self, from: &SmbPath, to: &SmbPath) {
         for place in self.open.lock().iter().filter_map(Weak::upgrade) {
             let mut path = place.lock();

@@ -52,8 +52,9 @@ impl std::fmt::Debug for Lun {
 }
 
 impl Lun {
-    /// Opens a LUN. With a `key`, the path registers that key, so that the owner's reservation lets
-    /// it write and a preemption of the owner fences this path too.
+    /// Opens a LUN over a new iSCSI path. `key` is the reservation key of the node that owns the
+    /// disk. The path registers that key, so that the owner's reservation lets this path write, and
+    /// a preemption of the owner fences this path too.
     ///
     /// # Errors
     /// When the target does not answer in `time`, or the LUN is not a disk or refuses the key.

@@ -385,8 +385,9 @@ impl Drop for Shares {
     }
 }
 
-/// Grants access to the user that the proxy logs on as for all clients. Disables leases and durable
-/// handles: after a failover, clients must not keep files open or cache data that may change.
+/// Grants access to the proxy's user, under which the requests of all clients arrive. Disables
+/// leases and durable handles: after a failover, clients must not keep files open or cache data
+/// that may change.
 fn admit(share: Share, is_read_only: bool) -> Share {
     let share = share.leases(false).durable_handles(false);
     let access = match is_read_only {

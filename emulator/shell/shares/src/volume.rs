@@ -2,7 +2,7 @@
 //! library has no locks and the disk may be slow.
 //!
 //! Every change is written to the disk at once and is durable when its file is closed or flushed,
-//! so the next owner finds it even if this one crashes.
+//! so the disk's next owner finds the change even if this node crashes.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -328,7 +328,8 @@ pub(crate) fn set_times(
     }
     let (folder, name) = parent(files, path)?;
     let mut file = folder.open_file(name).map_err(failure)?;
-    // The library prefers times from its clock, but these must be the client's.
+    // The library deprecates these setters in favour of its own clock, but the times must be those
+    // that the client has set.
     #[allow(
         deprecated,
         reason = "the only way to keep a time that a client has set"

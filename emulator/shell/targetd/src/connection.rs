@@ -26,10 +26,10 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// The reason why a connection's thread ends.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Ended {
-    /// The target has closed it.
+    /// The target has closed the connection.
     #[error(transparent)]
     Closed(Closed),
-    /// The initiator has closed it.
+    /// The initiator has closed the connection.
     #[error("the initiator closed the connection")]
     Eof,
     /// The target lost its power.
@@ -156,7 +156,7 @@ impl ServedConnection<'_> {
         }
     }
 
-    /// Finishes a TARGET COLD RESET. It closes the other connections before responding, because an
+    /// Finishes a TARGET COLD RESET. Closes the other connections before responding, because an
     /// initiator logs in again as soon as it has the response, and that new connection must stay.
     fn finish_cold_reset(&mut self) -> Result<(), Ended> {
         self.shared.registry.close_others(self.id);

@@ -43,8 +43,8 @@ const KEYS: [&str; 14] = [
     "heal",
 ];
 
-/// Injects a fault or, for `{show: holders}`, replies with the initiator that holds each LUN. No
-/// SCSI command reveals the holder of a RESERVE.
+/// Injects a fault or, for `{show: holders}`, replies with the initiator that holds each LUN. That
+/// query exists because no SCSI command reveals the holder of a RESERVE.
 pub(crate) fn answer(shared: &Arc<Shared>, fields: &Fields) -> Result<Fields, String> {
     if fields.len() > 1 || one(fields, "show") != Some("holders") {
         return perform(shared, fields).map(|()| Fields::new());
@@ -132,7 +132,7 @@ enum Undo {
 }
 
 impl Undo {
-    /// Undoes the fault after `time`, unless the target has stopped or it is already healed.
+    /// Undoes the fault after `time`, unless the target has stopped or the fault is already healed.
     fn after(self, time: Duration, shared: Weak<Shared>) {
         thread::spawn(move || {
             thread::sleep(time);

@@ -23,8 +23,8 @@ pub enum Event {
         /// Its iSCSI name and session identifier.
         initiator: String,
     },
-    /// A unit has another reservation holder, or the target has started. Reported before the
-    /// command that caused it is answered.
+    /// The reservation holder of a unit has changed, or the target has started. Reported before the
+    /// command that caused the change is answered.
     Reserved {
         /// The number of the unit.
         lun: u16,

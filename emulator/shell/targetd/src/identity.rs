@@ -1,8 +1,9 @@
 //! The salt that makes the disk identities of each state folder unique.
 //!
 //! Serial numbers follow from the target's name and the folder's salt. The file `identity` has the
-//! line `1 SALT`: the version of the format, and 16 hexadecimal digits. Folders of releases that
-//! had no such file get the line `1`, without a salt, so their disks keep their identities.
+//! line `1 SALT`: the version of the format, and 16 hexadecimal digits. A folder from an earlier
+//! release of looksalive, which wrote no such file, gets the line `1` without a salt, so its disks
+//! keep their identities.
 
 use std::fs;
 use std::io;

@@ -4,8 +4,8 @@ use std::io::{self, IoSliceMut, Read};
 
 /// The size of the buffer, which has room for a few of the longest PDUs.
 const BUFFER_BYTES: usize = 1 << 20;
-/// The read size while large payloads are received directly into their destination: a header, and
-/// little of the data after it.
+/// The size of a small read, which is used while large payloads are received directly into their
+/// destination. It fetches a header, and little of the data after it.
 const SIP_BYTES: usize = 4 << 10;
 
 /// The bytes that were read and are not consumed yet.

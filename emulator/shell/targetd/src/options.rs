@@ -12,8 +12,8 @@ use target::UnitConfig;
 pub struct Options {
     /// The listen addresses; each is a separate portal group, that is, a target port.
     pub listen: Vec<SocketAddr>,
-    /// The `HOST:PORT` that discovery reports for each listen address, in order. Those without an
-    /// entry are reported by address.
+    /// The `HOST:PORT` that discovery reports for each listen address, in order. A listen address
+    /// without an entry is reported as it is.
     pub portals: Vec<String>,
     /// The iSCSI name.
     pub name: String,
@@ -95,7 +95,8 @@ impl std::str::FromStr for UnitOptions {
         let mut unit = Self::numbered(number)?;
         for (at, word) in rest.split(',').enumerate() {
             match (at, word) {
-                // The size of an existing file.
+                // `file` or nothing in place of the size: the unit takes the size of its existing
+                // file.
                 (0, "file" | "") => {}
                 (0, size) => unit.resize(size)?,
                 (_, word) => unit.set(word)?,

@@ -14,9 +14,9 @@ pub(crate) struct Portals {
 }
 
 impl Portals {
-    /// Returns every portal with its group tag, for an initiator connected to `port` at `came_to`.
-    /// A wildcard address is reported as the IP address of `came_to`. An IPv4 wildcard is omitted
-    /// if that is IPv6, since no IPv4 address is known.
+    /// Returns every portal with its group tag, for an initiator connected to `port` at the local
+    /// address `came_to`. A wildcard address is reported as the IP address of `came_to`. An IPv4
+    /// wildcard is omitted if `came_to` is IPv6, since no IPv4 address is known.
     pub(crate) fn advertised(&self, port: PortId, came_to: SocketAddr) -> Vec<String> {
         let here = came_to.ip().to_canonical();
         let portals = (0..).map(PortId).zip(&self.listening);

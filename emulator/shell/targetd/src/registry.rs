@@ -28,8 +28,8 @@ struct Table {
 
 /// The maximum number of open connections.
 const CONNECTIONS_MAX: u64 = 1024;
-/// The file descriptors per connection, and the number reserved for other uses: a LUN fails closed
-/// if no descriptor is free to save its reservations.
+/// The file descriptors per connection, and the number reserved for other uses. The reserve matters
+/// because a LUN fails closed if no descriptor is free to save its reservations.
 const DESCRIPTORS: u64 = 2;
 const DESCRIPTORS_KEPT: u64 = 24;
 
@@ -41,7 +41,8 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Creates a registry sized to the descriptor limit, less `others` for LUNs and ports.
+    /// Creates a registry sized to the descriptor limit, less the `others` descriptors that LUNs
+    /// and listening ports need.
     pub(crate) fn new(others: usize) -> Self {
         let kept = DESCRIPTORS_KEPT + others as u64;
         let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);

@@ -103,7 +103,7 @@ pub struct Server {
     threads: Vec<JoinHandle<()>>,
     /// Held for as long as the target runs.
     control: Option<Control>,
-    /// Held for as long as the target runs: no other may use the state folder.
+    /// The lock that keeps other targets out of the state folder for as long as this target runs.
     _lock: fs::File,
 }
 
@@ -337,8 +337,9 @@ fn sanitize(shared: &Shared) {
     }
 }
 
-/// Spawns a connection's thread, or closes the connection so that the initiator retries. It decides
-/// before the next accept, or a burst of connections would use up the reserved descriptors.
+/// Spawns a connection's thread or, if there are too many connections, closes the connection so
+/// that the initiator retries. This is decided before the next accept; otherwise a burst of
+/// connections would use up the reserved file descriptors.
 fn admit(
     shared: &Arc<Shared>,
     port: PortId,

@@ -110,9 +110,9 @@ impl Shared {
         }
     }
 
-    /// Restarts the target, which ends all sessions. With a `power_loss` seed it reloads the saved
-    /// state, and the seed decides which unsynced writes survive; without one all other state is
-    /// kept.
+    /// Restarts the target, which ends all sessions. With a `power_loss` seed the target reloads
+    /// its saved state, and the seed decides which unsynced writes survive; without a seed all
+    /// other state is kept.
     pub(crate) fn restart(&self, power_loss: Option<u64>) -> Result<(), String> {
         let mut standing = self.faults.lock();
         let mut core = self.core.lock();

@@ -72,7 +72,8 @@ fn listeners_without_subnet(snapshot: &Snapshot) -> Found {
         let is_address =
             |it: &&ResourceInfo| it.group == group.group && it.resource_type.ends_with(" Address");
         let addresses = || snapshot.resources.iter().filter(is_address);
-        // If the snapshot lacks the address of an online resource, it is in a subnet of the owner.
+        // If the snapshot lacks the IP address of an online resource, assume that the address is in
+        // a subnet of the group's owner.
         let may_serve = |address: &ResourceInfo, network: &NetworkInfo| {
             is_in(address, network).unwrap_or_else(|| {
                 address.state != ResourceState::Online || owner.is_none_or(|it| is_on(it, network))
@@ -107,7 +108,7 @@ fn is_in(address: &ResourceInfo, network: &NetworkInfo) -> Option<bool> {
 }
 
 /// Checks whether the server in the witness share's path is the domain name. If the snapshot has no
-/// domain, any name of two labels, such as `corp.example`, counts as one.
+/// domain, any name of two labels, such as `corp.example`, counts as a domain name.
 fn witness_on_dfs(snapshot: &Snapshot) -> Found {
     let path = snapshot.witness()?.private.get("SharePath")?.to_string();
     let server = server_of(&path)?;

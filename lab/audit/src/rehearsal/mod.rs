@@ -23,14 +23,14 @@ const FACTORS: [u64; 4] = [2, 3, 4, 6];
 pub struct Prevention {
     /// A description of the change's effect and cost.
     pub text: String,
-    /// The commands that make it; empty if none does.
+    /// The PowerShell commands that make the change; empty if no command can.
     pub powershell: String,
 }
 
 /// One way in which an incident was played.
 #[derive(Debug)]
 pub struct Rehearsal {
-    /// A lab file that plays it, and then expects the cluster and its roles to run.
+    /// A lab file that plays the incident, and then expects the cluster and its roles to run.
     pub lab: String,
     /// The cluster log of each node, under its name in the lab.
     pub logs: Vec<(String, String)>,
@@ -46,11 +46,11 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Plays an incident in each variant that logs leave open: which side has the witness or the
-    /// deciding vote.
+    /// Plays an incident in each variant that the logs leave open: which side has the witness or
+    /// the deciding vote.
     ///
     /// # Errors
-    /// The cluster does not form, or lacks what the fault is about.
+    /// The cluster does not form, or lacks the object that the fault affects.
     pub fn all(subject: &Subject, incident: &Incident) -> Result<Vec<Self>, Error> {
         let baseline = Baseline::form(subject, &[])?;
         let scene = steps::Scene::of(subject, &baseline, incident)?;
@@ -96,8 +96,9 @@ impl Rehearsal {
         })
     }
 
-    /// Returns the changes that keep the cluster and its roles running, and the smallest longer
-    /// timeouts with which a fault that ends by itself causes no failover. Each has been played.
+    /// Returns the changes that keep the cluster and its roles running. For a fault that ends by
+    /// itself, also returns the smallest increase of timeouts that avoids a failover. Each change
+    /// has been verified in the simulator.
     #[must_use]
     pub fn preventions(&self) -> Vec<Prevention> {
         let Some(search) = Search::of((&self.subject, &self.baseline)) else {
@@ -180,8 +181,8 @@ impl Rehearsal {
     }
 }
 
-/// Returns whether a node has lost another, or a resource has failed, since the cluster was in the
-/// state `baseline`.
+/// Returns whether a node has lost contact with another node or has halted, or a resource has
+/// failed, since the cluster was in the state `baseline`.
 fn has_failed_over(baseline: &Baseline, after: &sim::Session) -> bool {
     let before = baseline.session().world().log.entries().len();
     after

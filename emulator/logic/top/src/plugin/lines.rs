@@ -30,7 +30,7 @@ pub enum ToPlugIn {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         input: Option<String>,
     },
-    /// A virtual server came, went or changed. Not answered.
+    /// A virtual server (a network name with its group) came, went or changed. Not answered.
     VirtualServer {
         name: String,
         node: String,

@@ -15,8 +15,8 @@ pub(crate) struct Config {
     pub model: Arc<Model>,
     /// The hive that the model was last read from.
     source: Arc<Hive>,
-    /// A hive that probably resembles the first hive to be read, with its model, so that only the
-    /// differences need parsing.
+    /// A hive and its model, supplied in advance. The first hive that is really read probably
+    /// resembles this one, so only the differences need parsing.
     expected: Option<(Arc<Hive>, Arc<Model>)>,
 }
 

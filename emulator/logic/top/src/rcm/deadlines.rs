@@ -8,7 +8,7 @@ use base::{GroupId, ResourceId, Timers, Timestamp};
 base::timers! {
     /// The timers that belong to no group or resource.
     pub(crate) enum NodeTimer {
-        /// The leader places groups that wait for a preferred owner.
+        /// The leader of the view places the groups that have waited for a preferred owner.
         Placement,
         /// This node has been without quorum for so long that it must terminate its resources.
         SelfFence,
@@ -55,7 +55,8 @@ impl Deadlines {
         self.node.get(timer)
     }
 
-    /// Moves the entry of `due` from `armed` to `at`.
+    /// Moves the entry of `due` from the time `armed` to `at`, and updates `armed`. `None` removes
+    /// the entry.
     pub(crate) fn arm(&mut self, due: Due, armed: &mut Timestamp, at: Option<Timestamp>) {
         let at = at.unwrap_or(Timestamp::NEVER);
         if *armed == at {

@@ -1,4 +1,4 @@
-//! The invariants that hold for this manager between calls.
+//! The invariants that hold for the resource control manager between calls.
 
 use base::{ResourceState, Timestamp};
 

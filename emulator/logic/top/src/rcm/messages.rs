@@ -2,8 +2,9 @@
 //! hosts.
 //!
 //! "From" and "To" name other parts of the same node: gum is the global update manager, netft the
-//! network driver, clusdisk the disk driver and csvfs the shared volume file system. The shell
-//! performs the I/O, and the facts are the state that all managers may read.
+//! network driver, clusdisk the disk driver, partmgr the partition manager and csvfs the shared
+//! volume file system. The shell performs the I/O, and the facts are the state that all managers
+//! may read. A view is an agreed set of members; it is open once it has quorum and accepts updates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -89,13 +90,15 @@ pub enum HostCommand {
         resource: ResourceId,
         checkpoints: Vec<Checkpoint>,
     },
-    /// Pass this on to the plug-ins that are open in the process. Not answered.
+    /// Pass this change of a virtual server on to the plug-ins that are open in the process. Not
+    /// answered.
     VirtualServer(VirtualServer),
     /// The reply to a `DllRequest`. Not answered.
     DllReply { ticket: u32, reply: dll::Reply },
 }
 
-/// A virtual server came, went or changed, on any node of the cluster.
+/// The news that a virtual server (a network name with its group) came, went or changed, on any
+/// node of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VirtualServer {
     /// Its network name.
@@ -171,7 +174,7 @@ pub enum Message {
         request: RequestId,
         command: AdminCommand,
     },
-    /// Back to the node where the request came in.
+    /// The answer to a `Command`, sent to the node that received it from the administrator.
     Reply {
         request: RequestId,
         reply: AdminReply,
@@ -184,23 +187,25 @@ pub enum Message {
 /// An input of the resource control manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From gum: the view is quorate and open; `formed` if no node was active before. Groups of
-    /// nodes outside the view are orphaned.
+    /// From gum: the view is quorate and open; `formed` if no node was active before. The groups of
+    /// nodes outside the view now need new owners.
     Opened { formed: bool },
-    /// From membership: this active node looks for a view with quorum; the rest of the cluster may
-    /// go on without it.
+    /// From membership: this node, an active member so far, is looking for a view with quorum; the
+    /// rest of the cluster may go on without this node.
     Undecided,
     /// From netft: this node was suspended for the duration `after`.
     Resumed { after: std::time::Duration },
-    /// From netft: no route to this node is left.
+    /// From netft: this node has no route left to the node `peer`.
     PeerLost { peer: NodeId },
     /// From membership: a new view is being agreed on; proposals fail until `Opened`.
     Closed,
-    /// From membership: the service of `node` ends, because the cluster goes on without it.
+    /// From membership: the cluster service of `node` ends, because the cluster goes on without
+    /// that node.
     Ended { node: NodeId },
     /// From quorum: the quorum state of the current view.
     Quorum { state: QuorumState },
-    /// From database: an update was applied; hive and object table facts already show it.
+    /// From database: an update was applied; the cluster database and the object table (owners and
+    /// states) in the facts already show it.
     Applied { update: Update },
     /// From gum: this node holds the lock that `Claim` requested; `Propose` must follow.
     Locked { ticket: gum::Ticket },
@@ -241,14 +246,14 @@ pub enum Input {
 /// An output of the resource control manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To gum.
+    /// To gum: propose these changes as a global update.
     Propose {
         ticket: gum::Ticket,
         changes: Vec<Change>,
     },
     /// To gum: request the lock, for a change that must be validated after all earlier updates.
     Claim { ticket: gum::Ticket },
-    /// To the shell.
+    /// To the shell: a command for a resource host.
     Host { host: HostId, command: HostCommand },
     /// To the checkpoint manager: restore these checkpoints before the resource comes online.
     Restore {

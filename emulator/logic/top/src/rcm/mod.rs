@@ -96,8 +96,9 @@ impl Rcm {
         self.supervisor.resources.trace_polls = trace;
     }
 
-    /// Provides a hive and the result of [`Model::read`] for it. The manager then reads only the
-    /// differences of the first hive that it gets.
+    /// Provides a hive (the content of a cluster database) and the result of [`Model::read`] for
+    /// it. Of the first hive that the manager really gets, it then parses only what differs from
+    /// this one.
     pub fn expect_model(&mut self, hive: Arc<Hive>, model: Arc<Model>) {
         self.config.expect(hive, model);
     }
@@ -108,8 +109,8 @@ impl Rcm {
         self.supervisor.groups.is_stopping()
     }
 
-    /// Borrows the parts, with the context that they share. The context has the current model, so
-    /// it has to be made again after [`Self::reload_model`].
+    /// Borrows the supervisor and the admin part, with the [`Turn`] that they share. The turn
+    /// borrows the current model, so call this again after [`Self::reload_model`].
     fn parts<'t, 'c>(
         &'t mut self,
         cx: &'t mut Context<'c>,
@@ -127,7 +128,8 @@ impl Rcm {
         (turn, &mut self.supervisor, &mut self.admin)
     }
 
-    /// Handles a view that has quorum and is open. Each phase needs the results of those before.
+    /// Handles a view that has quorum and is open. Each numbered phase below needs the results of
+    /// the earlier ones.
     fn opened(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>, formed: bool) {
         // 1. Fencing, because a group that is taken below may have to wait for its lost owner.
         let (mut turn, supervisor, _) = self.parts(cx, out);
@@ -137,7 +139,8 @@ impl Rcm {
         let (ref mut turn, supervisor, admin) = self.parts(cx, out);
         // 3. Ownership: all later phases work on the groups that this node owns now.
         supervisor.sync_ownership(turn, formed);
-        // 4. The proposals of the old view end. This empties the queue, so new proposals follow it.
+        // 4. The proposals of the old view end. That empties the queue of proposals, so new ones
+        // must be made afterwards.
         supervisor.restart_report(turn);
         evict::resume_evictions(turn);
         versions::propose_version(turn, &supervisor.groups);
@@ -160,8 +163,8 @@ impl Rcm {
         supervisor.follow_update(turn, update, is_reconfigured);
     }
 
-    /// Reads groups and resources from the database again. Returns false if only DefaultOwner
-    /// values have changed.
+    /// Reads groups and resources from the database again. Returns false if nothing but
+    /// DefaultOwner values can have changed, and true otherwise, even if the model stays the same.
     fn reload_model(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) -> bool {
         match self.config.reread(&cx.middle.hive) {
             Reread::DefaultOwners => return false,

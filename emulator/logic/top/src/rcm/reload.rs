@@ -28,7 +28,7 @@ impl Supervisor {
         self.groups.volumes.read(turn.model);
         self.groups.volumes.send_cluster_disks(turn);
         let groups: Vec<GroupId> = self.groups.records.keys().copied().collect();
-        // The object table also has a group that the same update creates.
+        // A group that this very update creates has no record yet, but is in the object table.
         let rows = &turn.middle().objects.groups;
         let me = turn.me();
         let is_own =
@@ -96,7 +96,7 @@ impl Supervisor {
         {
             Some((Place::Host(host), _)) => self.resources.close(turn, id, host),
             // The deleted resource's Terminate is stuck, and nothing could release its device
-            // later, so release it here.
+            // later, so release the device now.
             Some((place, false)) if self.resources.faults.is_stuck(id) => {
                 devices::release(turn, place)
             }

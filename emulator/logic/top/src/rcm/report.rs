@@ -35,7 +35,7 @@ use crate::rcm::requests::tasks::accept;
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 
-/// The delay before a proposal is retried that was refused because the update queue was full.
+/// The delay before the retry of a proposal that was refused because the update queue was full.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
 
 /// The action that follows a proposal.
@@ -43,7 +43,7 @@ const BUSY_WAIT: Duration = Duration::from_millis(100);
 pub(crate) enum Then {
     /// None: applying the update is enough.
     Nothing,
-    /// Orphaned groups were placed; any remaining ones are placed next.
+    /// Groups without a living owner (orphans) were placed; any remaining ones are placed next.
     Placed,
     /// A resource DLL gets the reply to its write.
     Reply { caller: Caller, reply: Reply },
@@ -57,7 +57,8 @@ pub(crate) enum Then {
         origin: Origin,
         command: AdminCommand,
     },
-    /// A command that has changed the cluster's settings is answered: every member has them now.
+    /// A command that has changed the cluster's settings is answered, because every member now has
+    /// the new settings.
     Confirm { origin: Origin },
 }
 
@@ -74,7 +75,7 @@ impl Item {
     }
 }
 
-/// The proposal queue: all changes of this manager that are not yet committed.
+/// The proposal queue: all changes of resource control that are not yet committed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Report {
     queue: VecDeque<Item>,
@@ -314,8 +315,8 @@ impl Supervisor {
             Then::Reply { caller, reply } => caller.reply(turn, reply),
             Then::Placed => self.groups.place_orphans(turn),
             Then::Confirm { origin } => answer_done(turn, origin),
-            // A barrier update ensures that every member has applied the new settings. Until then
-            // the others have to assume that a member still uses the old timeouts.
+            // A barrier (an empty update) ensures that every member has applied the new settings.
+            // Until then each member has to assume that another still uses the old timeouts.
             Then::Act {
                 origin,
                 command: AdminCommand::SetProperty { .. },
@@ -323,7 +324,8 @@ impl Supervisor {
                 let barrier = Change::State(StateChange::Barrier);
                 turn.report.push(vec![barrier], Then::Confirm { origin });
             }
-            // The first update handed over the node's vote; the second removes the node.
+            // An eviction in two updates: the first has handed over the node's vote, and the second
+            // removes the node.
             Then::Act { origin, command } if is_half_evicted(turn, &command) => {
                 turn.report
                     .push(Vec::new(), Then::Validate { origin, command });
@@ -339,8 +341,8 @@ impl Supervisor {
         }
     }
 
-    /// Answers the requests of items that were not committed (`definite`), or whose outcome is
-    /// unknown.
+    /// Answers the requests of items whose proposal did not succeed. With `definite` the items were
+    /// certainly not committed; otherwise their outcome is unknown.
     fn end_items(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>, definite: bool) {
         for item in items {
             if let Then::Reply { caller, .. } = item.then {
@@ -393,9 +395,9 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Records a resource state that the object table has taken. If this node runs the resource but
-    /// did not report the state, it came with a change of group or from the previous owner, and may
-    /// need correcting.
+    /// Records a resource state that an update has put into the object table. If this node runs the
+    /// resource but did not report that state, the state came with a change of group or from the
+    /// previous owner, and may need correcting.
     pub(crate) fn state_applied(
         &self,
         turn: &mut Turn<'_, '_>,

@@ -30,7 +30,7 @@ pub(crate) struct Shutdown {
 }
 
 impl Shutdown {
-    /// Returns the members that are stopping. They get no more groups, or members that stop
+    /// Returns the members that are stopping. They get no more groups; otherwise members that stop
     /// together would pass their groups to each other for ever.
     pub(crate) fn stopping_members(&self) -> NodeSet {
         self.members

@@ -14,7 +14,8 @@ use super::resources::Resources;
 pub(crate) struct Supervisor {
     pub groups: Groups,
     pub resources: Resources,
-    /// The virtual servers that are online in the cluster, by their name resource.
+    /// The virtual servers (network names with their groups) that are online in the cluster, by
+    /// their Network Name resource.
     pub servers: BTreeMap<ResourceId, Server>,
 }
 

@@ -1,4 +1,4 @@
-//! The context of one call into the manager.
+//! The context of one call into the resource control manager.
 //!
 //! The facts are the state that lower tiers publish for all managers to read. The model is the
 //! typed form of the groups and resources in the cluster database.

@@ -3,8 +3,8 @@
 //!
 //! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. Resource
 //! control, not the resource host, checks for a failed interface and the disk's reservation. The
-//! clauses NAME-2 to ADDR-5 give addresses the checks of network names, and the reverse. The
-//! default follows the vendor's KB 914458 instead; a cluster of 2003 follows the clauses if
+//! clauses NAME-2 to ADDR-5 swap the checks of addresses and network names, compared with the
+//! vendor's KB 914458. The default follows the KB; a cluster of 2003 follows the clauses if
 //! `SwapNameAndAddressChecks` is set.
 
 use base::{Feature, Generation};
@@ -55,9 +55,9 @@ impl Checks {
     }
 }
 
-/// Returns whether an address has a NetBT device, by its EnableNetBIOS: 0 no, 1 yes, 2 the
-/// adapter's setting. The documented default is 1, but it is off in practice from 2016 on (KB
-/// 4556018).
+/// Returns whether an address has a NetBT device (NetBIOS over TCP/IP), by its EnableNetBIOS: 0 no,
+/// 1 yes, 2 the adapter's setting. The documented default is 1, but in practice NetBIOS is off by
+/// default from 2016 on (KB 4556018).
 #[must_use]
 pub fn binds_netbios(enabled: Option<u32>, generation: Generation) -> bool {
     match enabled {
@@ -67,8 +67,8 @@ pub fn binds_netbios(enabled: Option<u32>, generation: Generation) -> bool {
     }
 }
 
-/// Returns the checks of a share in 2003. IsAlive opens its first file or, if the share has a user
-/// limit, only checks the path.
+/// Returns the checks of a share in 2003. IsAlive opens the share's first file or, if the share has
+/// a user limit, only checks the path.
 fn share_of_2003(parameters: &ResourceParameters) -> Checks {
     let limited = matches!(
         parameters,

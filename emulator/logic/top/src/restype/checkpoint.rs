@@ -1,4 +1,5 @@
-//! Checkpoints: the registry keys and key containers that follow a resource from node to node.
+//! Checkpoints: the registry keys and cryptographic key containers that follow a resource from node
+//! to node.
 //!
 //! Facts: reference section 7 (registry checkpoint rules, crypto checkpoints).
 
@@ -12,7 +13,7 @@ pub enum CheckpointKind {
 }
 
 impl CheckpointKind {
-    /// Returns the name of its subkey in the cluster database.
+    /// Returns the name of the subkey for this kind of checkpoint in the cluster database.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -80,7 +80,7 @@ impl ResourceParameters {
         matches!(self.runner(), Runner::PlugIn { .. })
     }
 
-    /// Returns the resource DLL that runs it, if there is one.
+    /// Returns the resource DLL that runs the resource, if there is one.
     #[must_use]
     pub fn dll(&self) -> Option<Dll<'_>> {
         Dll::of_program(self.hosted()?.value(Hosted::PROGRAM))
@@ -92,7 +92,8 @@ impl ResourceParameters {
         self.hosted()?.service()
     }
 
-    /// Returns whether it publishes the addresses of all its providers (RegisterAllProvidersIP).
+    /// Returns whether the resource is a network name that publishes the addresses of all its
+    /// providers (RegisterAllProvidersIP).
     #[must_use]
     pub fn publishes_all(&self) -> bool {
         matches!(self, Self::NetworkName { settings, .. } if settings.all_providers)

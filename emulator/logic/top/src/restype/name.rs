@@ -23,19 +23,19 @@ pub struct NameSettings {
     pub publish_ptr: bool,
     /// RegisterAllProvidersIP: the addresses of all providers are published, online or not.
     pub all_providers: bool,
-    /// RequireDNS of 2003: without its registration the resource does not come online.
+    /// RequireDNS of 2003: the resource does not come online unless its DNS registration succeeds.
     pub require_dns: bool,
     /// RequireKerberos of 2003: the name has a computer object, without which it does not come
-    /// online. Later generations always have one.
+    /// online. In later releases a name always has a computer object.
     pub require_kerberos: bool,
     /// DeleteVcoOnResCleanup: the computer object is deleted with the resource, and not only
     /// disabled.
     pub delete_object: bool,
-    /// One of its addresses has a NetBT device, so the name is registered with NetBIOS. Known when
-    /// it comes online.
+    /// One of the name's addresses has a NetBT device, so the name is registered with NetBIOS.
+    /// Filled in when the name comes online.
     pub netbios: bool,
-    /// The addresses of all the name's providers, if it has several and publishes only those that
-    /// are online. Filled in when the name comes online.
+    /// The addresses of all the name's providers, if the name has an OR dependency and publishes
+    /// only the addresses that are online. Filled in when the name comes online.
     pub alternatives: Vec<String>,
     /// It is a distributed network name: its addresses are those of the nodes, not of its group.
     pub distributed: bool,
@@ -65,8 +65,8 @@ impl Default for NameSettings {
     }
 }
 
-/// The data of a name's computer object in the cluster database, with which every owner can find it
-/// and log on as it.
+/// The data of a name's computer object in the cluster database, with which every owner can find
+/// the object and log on with its account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameAccount {
     /// ObjectGUID: 32 hexadecimal digits in storage order; empty without an object.
@@ -146,8 +146,8 @@ impl NameReport {
         self.to_bytes()
     }
 
-    /// Decodes the output of [`RESOURCE_DELETE`]. A host without network names returns none, which
-    /// gives an empty report.
+    /// Decodes the output of [`RESOURCE_DELETE`]. A host that does not register network names
+    /// returns no output, which gives an empty report.
     #[must_use]
     pub fn of_answer(answer: &[u8]) -> Self {
         Self::from_bytes(answer).unwrap_or_default()

@@ -17,9 +17,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const PROBE_EVERY: Duration = Duration::from_millis(200);
 
 impl Instance {
-    /// Returns the result of an Online that has started everything. A program may need a while
-    /// before it serves, so Online is pending until its check first succeeds. Resource control
-    /// applies the pending timeout.
+    /// Returns the result of Online, after the resource's program has been started. A program may
+    /// need a while before it serves, so Online is pending until the check command first succeeds.
+    /// Resource control applies the pending timeout.
     pub(super) fn await_health(&mut self) -> EntryResult {
         if self.check_command(true).is_empty() {
             return EntryResult::Success;
@@ -27,7 +27,7 @@ impl Instance {
         self.begin_probes()
     }
 
-    /// Makes Online pending until a probe succeeds.
+    /// Makes Online pending until a probe (a repeated health check) succeeds.
     pub(super) fn begin_probes(&mut self) -> EntryResult {
         self.probes += 1;
         self.awaited = Some(self.probes);

@@ -53,7 +53,7 @@ impl Instance {
         }
     }
 
-    /// Starts the plug-in unless it runs. If the call is Online, sends Open first.
+    /// Starts the plug-in unless it runs. If it is started for an Online, it gets an Open first.
     fn begin_plug_in(&mut self, entry: &EntryPoint) -> Result<(), u32> {
         if self.plug_in.is_some() {
             return Ok(());
@@ -196,8 +196,8 @@ impl Instance {
     }
 
     /// Injects a failure. A plug-in program is killed, except on nodes where its resource is open
-    /// but not online. A DLL stays loaded and fails its checks, so that its Terminate stops the
-    /// processes that it has started.
+    /// but not online. A DLL stays loaded and fails its checks, so that the DLL's own Terminate
+    /// stops the processes that it has started.
     pub(super) fn break_plug_in(&mut self) {
         match self.plug_in.as_ref().filter(|it| !it.is_standing_by) {
             Some(_) if self.spec.parameters.dll().is_some() => self.heard(Ok(FromPlugIn::Failed)),

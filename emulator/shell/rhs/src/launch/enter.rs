@@ -93,7 +93,8 @@ fn enter_machine(launch: &Launch) -> io::Result<()> {
 }
 
 fn enter_holder(holder: u32) -> io::Result<()> {
-    // Enter the user namespace first: it gives the right to enter the other namespaces.
+    // `holder` is the process that keeps the machine's namespaces alive. Enter its user namespace
+    // first, which gives the right to enter the others.
     for kind in ["user", "uts", "mnt"] {
         let Ok(own) = fs::metadata(Path::new("/proc/self/ns").join(kind)) else {
             continue;

@@ -36,7 +36,8 @@ const LAUNCH: &str = "LOOKSALIVE_LAUNCH";
 /// The exit code of a command that could not be started, as in shells.
 const NOT_STARTED: u8 = 127;
 
-/// A command and where it runs. A lab stores one without a command for each of its machines.
+/// A command and where it runs. For each machine, a lab stores a `Launch` without a command in a
+/// file, as a template.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Launch {
     /// The program and its arguments. A relative program path is resolved against `directory`, or
@@ -47,13 +48,15 @@ pub struct Launch {
     pub directory: PathBuf,
     /// Added to the environment of the command.
     pub environment: BTreeMap<String, String>,
-    /// Added to the environment of the command and of its supervisor; see [`family`].
+    /// Marker variables, which are added to the environment of the command and of its supervisor;
+    /// see [`family`].
     pub marks: BTreeMap<String, String>,
     /// The user to run as, as `USER[:GROUP]`; absent: the caller.
     pub user: Option<String>,
     /// Paths that `user` can reach even if a directory above them is closed to others.
     pub reachable: Vec<PathBuf>,
-    /// The PID of the owner. When it exits, the command and all its descendants are killed.
+    /// The PID of the process that owns the command. When that process exits, the command and all
+    /// its descendants are killed.
     pub owner: u32,
     /// The machine's network namespace; absent: that of the caller.
     pub network: Option<PathBuf>,
@@ -68,18 +71,18 @@ pub struct Launch {
 }
 
 impl Launch {
-    /// Reads the file of a machine.
+    /// Reads a machine's launch file.
     ///
     /// # Errors
-    /// When it is missing or damaged.
+    /// When the file is missing or damaged.
     pub fn read(path: &Path) -> io::Result<Self> {
         Ok(serde_json::from_slice(&fs::read(path)?)?)
     }
 
-    /// Writes the file of a machine.
+    /// Writes a machine's launch file.
     ///
     /// # Errors
-    /// When it cannot be written, or a path is not UTF-8.
+    /// When the file cannot be written, or a path is not UTF-8.
     pub fn write(&self, path: &Path) -> io::Result<()> {
         fs::write(path, serde_json::to_vec(self)?)
     }
@@ -99,10 +102,11 @@ impl Launch {
         command
     }
 
-    /// Checks that the command can be started; after a start, only its exit code shows a failure.
+    /// Checks in advance that the command can be started, because after a real start only the exit
+    /// code shows a failure.
     ///
     /// # Errors
-    /// Its program, directory or user is missing, or the machine has no power.
+    /// The command's program, directory or user is missing, or the machine has no power.
     pub fn check(&self, ours: &Path) -> io::Result<()> {
         if self.holder.is_none() && self.user.is_none() && self.container.is_none() {
             return enter::find_program(self).map(drop);

@@ -12,7 +12,7 @@ pub struct Mount {
     pub path: PathBuf,
     /// Mounts below it propagate to its copies in other namespaces.
     pub is_shared: bool,
-    /// It receives the mounts of another.
+    /// It receives the mounts that propagate from another mount.
     pub is_slave: bool,
 }
 

@@ -1,8 +1,9 @@
-//! The mounts and the host name of a machine that is not a container.
+//! The mounts and the host name of a lab machine that is not a container. "This computer" is the
+//! real one, on which the lab runs.
 //!
-//! A *holder* process creates them in namespaces of its own and keeps these as long as the lab
-//! exists; commands enter them. Mounts of this computer propagate into the machine, never out of
-//! it, and nothing is created in a directory of this computer.
+//! A *holder* process creates the mounts and the host name in namespaces of its own, and keeps the
+//! namespaces as long as the lab exists; commands enter them. Mounts of this computer propagate
+//! into the machine, never out of it, and nothing is created in a directory of this computer.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead};
@@ -141,8 +142,8 @@ struct Builder<'a> {
 impl Builder<'_> {
     fn build(&mut self, view: &View) -> io::Result<()> {
         let root = Path::new("/");
-        // Shadow the root first, because files that were opened below the old root cannot be bound
-        // afterwards.
+        // Cover the root with its writable copy (`shadow`) first, because files that were opened
+        // below the old root cannot be bound afterwards.
         let is_new = |it: &Bind| !it.target.exists() && nearest_directory(&it.target) == root;
         if view.binds.iter().any(is_new) || view.overlays.is_some() {
             self.shadow(root, |_| false)?;
@@ -186,8 +187,8 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Covers a directory with a tmpfs that has the same entries, so that more can be added. Those
-    /// that `is_emptied` selects become empty directories of the machine's own.
+    /// Covers a directory with a tmpfs that has the same entries, so that more can be added. The
+    /// entries that `is_emptied` selects become empty directories that are private to the machine.
     fn shadow(&mut self, directory: &Path, is_emptied: impl Fn(&Path) -> bool) -> io::Result<()> {
         let copied = self.copy(directory, is_emptied).and_then(|()| {
             if directory.parent().is_some() {

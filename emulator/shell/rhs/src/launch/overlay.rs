@@ -1,7 +1,8 @@
 //! Gives a machine private files, through copy-on-write overlays over this computer's directories.
 //!
-//! Without them all machines on `local` would share a directory such as `/var/lib/db`, and data
-//! that an application keeps beside its clustered disk would seem to survive a failover.
+//! Without overlays, all machines on the `local` backend would share a directory such as
+//! `/var/lib/db`, and data that an application keeps outside its clustered disk would seem to
+//! survive a failover.
 
 use std::ffi::CString;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::mounts::{Source, copy_rights, mount_tmpfs};
 use super::{context, mount_table};
 
-/// Directories of the kernel, and one with sockets, which do not work through an overlay.
+/// The directories that get no overlay: those of the kernel, and `/run`, whose sockets do not work
+/// through an overlay.
 const SHARED: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
 
 /// The directories for a machine's overlays.

@@ -1,9 +1,9 @@
-//! Commands in containers. The container's first process starts them, which is much faster than
-//! the engine's `exec` and lets the caller kill them.
+//! Commands in containers. The container's first process starts them, which is much faster than the
+//! container engine's `exec` and lets the caller kill them.
 //!
 //! The caller sends one byte with its three standard streams, then the [`Launch`] as a line of
-//! JSON. The container answers one byte when it has the request, and one with the exit code.
-//! Closing the connection kills the command.
+//! JSON. The container answers with one byte when it has the request, and later with a byte that is
+//! the exit code. Closing the connection kills the command.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::Shutdown;
@@ -23,8 +23,8 @@ use crate::descriptors;
 
 /// How long a container may take to accept a command.
 const ACCEPT_MAX: Duration = Duration::from_secs(10);
-/// The longest request in bytes. It is passed on in an environment variable, and the kernel allows
-/// none that is longer.
+/// The longest request in bytes. The request is passed on in an environment variable, and the
+/// kernel allows no longer variable.
 const REQUEST_MAX: u64 = 128 << 10;
 
 /// Runs a command in the container that listens at `socket`, and returns its exit code.

@@ -1,9 +1,10 @@
 //! The supervisor and the proxy, the two ancestor processes of a launched command.
 //!
 //! The *supervisor* is the command's parent and a subreaper: a daemon that leaves its session and
-//! overwrites its environment is still its descendant, and so is found. It stays as long as any
-//! descendant does. The *proxy* is the process that the caller started. It ends with the command,
-//! so that the caller gets the exit code without waiting for daemons.
+//! overwrites its environment is still the supervisor's descendant, and so can be found. The
+//! supervisor runs as long as any descendant does. The *proxy* is the process that the caller
+//! started. It ends with the command, so that the caller gets the exit code without waiting for
+//! daemons.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -50,9 +51,9 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     // A signalfd reports the signals of whichever process reads it.
     let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK)?;
     let (near, far) = UnixStream::pair()?;
-    // When the lab pauses or kills a machine's programs, it skips processes named as a proxy or a
-    // supervisor. A child inherits the name, so each sets it only after forking; otherwise the
-    // command would be skipped too.
+    // When the lab pauses or kills a machine's programs, it skips processes that have the name of a
+    // proxy or a supervisor. A child inherits its parent's name, so both set their names only after
+    // forking; otherwise the command would be skipped too.
     if let Some(supervisor) = fork()? {
         thread::set_name(family::PROXY)?;
         drop(far);

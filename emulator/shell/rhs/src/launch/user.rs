@@ -1,5 +1,5 @@
 //! Looks up the user that runs a command. As container engines do, this reads `/etc/passwd` and
-//! `/etc/group` itself: the name service libraries of an image may not fit our C library.
+//! `/etc/group` itself: the name service libraries of a container image may not fit our C library.
 
 use std::os::unix::fs::MetadataExt;
 use std::{fs, io};

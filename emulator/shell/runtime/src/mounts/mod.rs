@@ -61,7 +61,8 @@ pub(crate) struct Mounts {
 #[derive(Debug)]
 enum Job {
     Own(IoId, Request),
-    /// A redirected call to a shared volume, with the volume's current members.
+    /// A member's call to a shared volume that this node coordinates, with the volume's current
+    /// members.
     Redirected(NodeSet, Call),
 }
 
@@ -109,8 +110,9 @@ impl Mounts {
         &self.volumes
     }
 
-    /// Handles a shared volume message. A call is served only under a valid lease, because a former
-    /// coordinator's cache is stale.
+    /// Handles a shared volume message. A call is served only while the mount's lease (its
+    /// permission to do I/O) is valid, because a node that has stopped being the volume's
+    /// coordinator has a stale cache.
     pub(crate) fn receive(&self, message: Message) {
         let (disk, call) = match message {
             Message::Call(disk, call) => (disk, call),
@@ -250,7 +252,8 @@ impl Worker {
         Ok(ok && !self.failed.load(Ordering::Relaxed))
     }
 
-    /// Serves the FUSE file on a thread of its own, until the kernel has closed it.
+    /// Serves the disk's partition as a FUSE file on a thread of its own, until the kernel has
+    /// closed the file.
     fn serve_partition(&self, mut service: &UnixStream) -> io::Result<()> {
         let lun = self.runtime.block_on(Lun::over(Arc::clone(&self.execute)));
         let cache = WriteCache::new(lun.map_err(io::Error::other)?);

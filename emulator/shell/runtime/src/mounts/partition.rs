@@ -18,8 +18,8 @@ use parking_lot::Mutex;
 use shares::BlockDisk;
 use volume::{KIND_LINUX, Table};
 
-/// How long the kernel may cache the file's attributes: so long that it never asks again, so
-/// `losetup` does not hang on a frozen node's file.
+/// How long the kernel may cache the file's attributes. The time is so long that the kernel never
+/// asks again, so `losetup` does not hang on a frozen node's file.
 const ATTRIBUTES_TTL: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// A partition as a range of bytes.

@@ -44,8 +44,8 @@ pub enum Request {
         /// The volume's disk.
         disk: DiskId,
     },
-    /// Carry out the I/O of one of these members on the mounted shared volume. It is answered with
-    /// an optional [`Reply`](crate::volumes::Reply).
+    /// Carry out a member's call on the mounted shared volume; the set holds the volume's current
+    /// members. It is answered with an optional [`Reply`](crate::volumes::Reply).
     Serve(NodeSet, Call),
 }
 

@@ -77,8 +77,8 @@ impl<D> Recorded<D> {
         }
     }
 
-    /// Appends an entry. A log with a gap would be wrong, so the first entry that does not fit ends
-    /// it.
+    /// Appends an entry. A log with a gap would be wrong, so the first entry that cannot be written
+    /// ends the recording.
     fn record(&mut self, offset: u64, data: &[u8]) {
         let Some(log) = &mut self.log else {
             return;

@@ -1,8 +1,8 @@
 //! A volatile cache for the latest small write to a disk.
 //!
 //! A database commit is a small write and a flush. Held until the flush, the write becomes one
-//! WRITE with FUA, which saves one of two round trips to the target. The kernel treats a loop
-//! device as having such a cache anyway.
+//! WRITE with FUA, which saves one of two round trips to the target. This is safe, because the
+//! kernel assumes anyway that a loop device has a volatile write cache.
 
 use std::io;
 
@@ -19,7 +19,8 @@ pub(super) struct WriteCache<D> {
     /// Consecutive blocks not yet written to the disk. They stay cached if the write fails, so that
     /// no later flush can succeed without them.
     held: Vec<u8>,
-    /// Whether the disk may have unflushed writes; initially those of its previous owner.
+    /// Whether the disk may have unflushed writes. True at first, because the disk's previous owner
+    /// may have left some.
     needs_sync: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The coordinator of a shared volume, which serves the members' sessions during one mount.
+//! The coordinator of a shared volume: it has the file system mounted, and serves the I/O of all
+//! cluster members, each in a session, for as long as that mount lasts.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,8 +13,8 @@ use super::protocol::{Answer, Call, CallId, FileRequest, Reply, Request};
 use super::store::Store;
 use super::unsynced::Unsynced;
 
-/// The errors that mean that the disk has failed, not just one request. They get no reply, so
-/// members wait for the next coordinator.
+/// The errors that mean that the disk has failed, not just one request. A request that meets such
+/// an error gets no reply, so members wait for the next coordinator.
 const FATAL: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::UCLEAN, Errno::BADMSG];
 
 /// Serves a shared volume for as long as it is mounted, and keeps nothing beyond that.
@@ -96,8 +97,9 @@ impl Coordinator {
         }
     }
 
-    /// Executes a call at most once, even if it is repeated. On `None` no reply is sent, and the
-    /// sender repeats the call. Nodes that are not among the `members` lose their locks.
+    /// Executes a call at most once, even if it is repeated. With the result `None` no reply is
+    /// sent, and the sender repeats the call. Nodes that are not among the `members` lose their
+    /// locks.
     pub fn serve(&mut self, members: NodeSet, call: &Call) -> Option<Reply> {
         let id = call.id;
         let nodes = self.sessions.keys().copied();
@@ -166,8 +168,9 @@ impl Coordinator {
         Some(done.map(|()| Answer::Done))
     }
 
-    /// Starts a member's session. After recovery has ended, resuming with locks or unsynced writes
-    /// fails, because other members have continued without them.
+    /// Starts a member's session. Once recovery has ended, a member that resumes with locks or
+    /// unsynced writes is refused, because the other members have continued without those locks and
+    /// writes.
     fn resume(&mut self, id: CallId, holdings: Holdings, has_writes: bool) -> io::Result<()> {
         let has_resumed = self.sessions.get(&id.node).is_some_and(|it| it.has_resumed);
         if !has_resumed && !self.is_recovering && (has_writes || !holdings.locks.is_empty()) {

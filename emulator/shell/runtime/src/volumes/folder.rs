@@ -1,5 +1,5 @@
-//! A volume as a FUSE file system. The kernel caches no names and no data, so all nodes see the
-//! same.
+//! A shared volume as a FUSE file system. The kernel caches no names and no data, so all nodes see
+//! the same files.
 
 use std::ffi::OsStr;
 use std::io;
@@ -268,7 +268,8 @@ impl Filesystem for Folder {
         reply: ReplyWrite,
     ) {
         let (mut member, file) = (self.member.lock(), FileId(ino.0));
-        // Only the coordinator knows where the file ends.
+        // An append gets no offset, because only the volume's coordinator knows where the file
+        // ends.
         let offset = Some(offset).filter(|_| !has(flags.0, OFlags::APPEND));
         let mut written = member.write(file, offset, data);
         if has(flags.0, OFlags::SYNC | OFlags::DSYNC) {

@@ -1,4 +1,5 @@
-//! The open files and byte-range locks of one member. Member and coordinator each have a copy.
+//! The open files and byte-range locks of one cluster member on a shared volume. The member and the
+//! volume's coordinator each have a copy.
 
 use std::collections::BTreeSet;
 
@@ -45,7 +46,7 @@ impl Holdings {
         }
     }
 
-    /// Sets a lock, which replaces those of its holder in its range, as in fcntl(2).
+    /// Sets a lock, which replaces the same holder's locks in that range, as in fcntl(2).
     fn set(&mut self, new: Lock) {
         let is_replaced = |it: &mut Lock| it.holder == new.holder && overlap(it, &new);
         for old in Vec::from_iter(self.locks.extract_if(.., is_replaced)) {

@@ -74,8 +74,8 @@ impl Locking {
         }
     }
 
-    /// Sets a lock. With a `waiter`, a conflict blocks on another thread, because the unlock may
-    /// arrive on this one.
+    /// Sets a lock. With a `waiter`, a conflicting request waits on another thread, because the
+    /// unlock that it waits for may have to be handled on this thread.
     pub(super) fn set(&self, wanted: Lock, waiter: Option<RequestId>, reply: ReplyEmpty) {
         match (self.try_set(wanted), waiter) {
             (Some(result), _) => finish(reply, result),

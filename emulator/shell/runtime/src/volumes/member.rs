@@ -1,4 +1,5 @@
-//! A member's state for a shared volume, which hides a change of coordinator from its programs.
+//! A cluster member's state for a shared volume. It hides a change of the volume's coordinator (the
+//! node that serves all I/O) from the member's programs.
 
 use std::collections::{BTreeMap, BTreeSet};
 

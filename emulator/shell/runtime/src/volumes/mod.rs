@@ -60,7 +60,7 @@ enum Access {
     #[default]
     Fails,
     Waits,
-    /// To this coordinator, which serves these members.
+    /// I/O goes to this coordinator, which serves these members.
     Via(NodeId, NodeSet),
 }
 

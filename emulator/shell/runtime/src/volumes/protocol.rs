@@ -3,7 +3,7 @@
 use base::{DiskId, Incarnation, NodeId};
 use wire::{Codec, checksum};
 
-/// `LAV` and the version.
+/// The magic that starts each datagram: `LAV` and the version.
 const MAGIC: [u8; 4] = *b"LAV\x01";
 /// The maximum size of a read or write. Such a datagram fits into a socket's default buffer.
 pub(super) const TRANSFER_MAX: u32 = 128 << 10;
@@ -148,6 +148,7 @@ pub(super) enum Answer {
     Found(FileId, Attributes),
     Data(Vec<u8>),
     /// The offset of a write, and the file's write epoch, which a `Replay` of the write must quote.
+    /// The epoch changes when another node changes the file.
     Written {
         offset: u64,
         epoch: u64,
@@ -161,7 +162,8 @@ pub(super) enum Answer {
     Conflict(Lock),
 }
 
-/// The id of a member's request. A member has one in flight, and its numbers ascend.
+/// The id of a member's request. A member has one request in flight, and numbers its requests in
+/// ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CallId {
     pub node: NodeId,

@@ -25,7 +25,8 @@ use super::protocol::{
 
 /// The extended attribute with a file's write epoch and its writer. A new epoch begins, after a
 /// sync, when another node changes the file. Only writes of the current epoch may be unsynced, and
-/// only they are replayed, so a replay never overwrites what another node wrote later.
+/// only they are replayed (sent again to a new coordinator), so a replay never overwrites what
+/// another node wrote later.
 const EPOCH: &str = "user.looksalive.epoch";
 /// The maximum number of directory entries in one reply.
 const LISTED_MAX: usize = 128;
@@ -141,8 +142,8 @@ impl Store {
         file.sync_all()
     }
 
-    /// Repeats a write from epoch `of`, unless the file is gone or that epoch has ended, which made
-    /// the write durable.
+    /// Repeats a write from the epoch `of`, unless the file is gone or that epoch has ended. The
+    /// end of an epoch makes its writes durable.
     pub(super) fn replay(&self, file: FileId, of: u64, offset: u64, data: &[u8]) -> io::Result<()> {
         match self.content(file) {
             Ok(file) if epoch(&file)?.0 == of => file.write_all_at(data, offset),
@@ -386,7 +387,8 @@ fn epoch_for(file: &File, writer: Writer) -> io::Result<u64> {
     }
 }
 
-/// Starts a new write epoch. The old epoch's writes must be durable before the new number is.
+/// Starts a new write epoch. The old epoch's writes must be durable before the new epoch's number
+/// becomes durable.
 fn begin_epoch(file: &File, writer: Writer) -> io::Result<u64> {
     let number = epoch(file)?.0.wrapping_add(1);
     file.sync_data()?;

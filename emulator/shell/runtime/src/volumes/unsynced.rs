@@ -1,8 +1,9 @@
-//! Tracks the writes that a member would still have in its cache, and so lose in a power loss.
+//! Tracks the writes to a shared volume that a member would still have in its cache on Windows, and
+//! so would lose in a power loss.
 //!
-//! The coordinator applies every write at once, and keeps undo data for it. A sync discards the
-//! undo data, and so does a read or write by another node: Windows then breaks the first node's
-//! oplock, which flushes its cache.
+//! The volume's coordinator applies every write at once, and keeps undo data for it. A sync
+//! discards the undo data, and so does a read or write by another node: Windows then breaks the
+//! first node's oplock, which flushes that node's cache.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -76,8 +77,8 @@ impl Unsynced {
         Ok(())
     }
 
-    /// Rolls back the unsynced writes of a node. Returns whether it was the last user of a file
-    /// that it has written, synced or not.
+    /// Rolls back the unsynced writes of a node. Returns whether the node was the last user of a
+    /// file that it has written, synced or not.
     pub(super) fn lose(&mut self, node: NodeId, store: &Store) -> io::Result<bool> {
         let own: Vec<_> = self
             .files

@@ -30,7 +30,7 @@ impl ToClient {
         }
     }
 
-    /// Sends a frame; one that takes too long ends the connection.
+    /// Sends a frame; a send that takes too long ends the connection.
     pub(super) async fn send(&self, frame: &[u8]) -> io::Result<()> {
         let mut stream = self.stream.lock().await;
         let sent = async {

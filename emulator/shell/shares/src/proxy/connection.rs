@@ -88,7 +88,8 @@ impl Connection {
         }
     }
 
-    /// Serves the client until it disconnects or violates the protocol, or the backend closes.
+    /// Serves the client until it disconnects or violates the protocol, or until the backend (the
+    /// SMB library behind the proxy) closes its connection.
     pub(super) async fn serve(mut self) -> io::Result<()> {
         let ended = Arc::clone(&self.ended);
         while self.sessions.is_empty() {
@@ -149,8 +150,9 @@ impl Connection {
         }
     }
 
-    /// Returns whether an ECHO without a session is answered. It is after negotiation, as on
-    /// servers up to 2008 R2; later ones may end the connection (MS-SMB2 3.3.5.17, note 405).
+    /// Returns whether a request is an ECHO without a session that may be answered. The proxy
+    /// answers after negotiation, as servers up to 2008 R2 do; later servers may end the connection
+    /// (MS-SMB2 3.3.5.17, note 405).
     fn may_echo(&self, request: &[u8]) -> bool {
         let is_signed = Header::Flags.read(request) & u64::from(FLAG_SIGNED) != 0;
         self.negotiated.is_some() && Header::SessionId.read(request) == 0 && !is_signed
@@ -358,8 +360,8 @@ impl Connection {
 }
 
 impl SmbSession {
-    /// Verifies the signatures of a frame and clears the signed flags. Returns `None` if one is
-    /// wrong, or is missing although the session requires signing.
+    /// Verifies the signatures of a frame and clears the signed flags. Returns `None` if a
+    /// signature is wrong, or is missing although the session requires signing.
     fn unwrap(&self, frame: &mut [u8], is_sealed: bool) -> Option<Vec<Waiting>> {
         let mut waits = Vec::new();
         for place in chain(frame)? {

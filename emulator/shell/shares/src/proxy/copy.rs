@@ -26,7 +26,8 @@ const CHUNK_BYTES: usize = 24;
 /// Length of the answer that has a resume key.
 pub(super) const RESUME_KEY_BYTES: u64 = 32;
 
-/// An open file at the SMB backend: its file id, and the tree id of its share.
+/// An open file at the backend (the SMB library behind the proxy): its file id, and the tree id of
+/// its share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct File {
     id: FileId,
@@ -70,7 +71,7 @@ pub(super) struct Copied {
 }
 
 impl Copied {
-    /// Length of the answer.
+    /// The length of the encoded progress in a response.
     pub(super) const BYTES: u64 = 12;
     /// The server's limits, which are returned to a client that exceeds them.
     pub(super) const LIMITS: Self = Self {
@@ -108,7 +109,8 @@ impl CopyRequest {
         })
     }
 
-    /// Copies chunk by chunk; the status is that of the first that failed.
+    /// Copies chunk by chunk. Returns the status of the first chunk that fails, or success, and the
+    /// progress.
     pub(super) async fn carry_out(&self, way: &Way) -> io::Result<(u32, Copied)> {
         let mut copied = Copied::default();
         for chunk in &self.chunks {

@@ -19,7 +19,7 @@ type Aes128Ccm = Ccm<Aes128, U16, U11>;
 /// First octets of an encrypted message.
 const TRANSFORM: &[u8; 4] = b"\xfdSMB";
 const TRANSFORM_HEADER: usize = 52;
-/// The offset in the transform header from which it is authenticated, but not encrypted.
+/// The offset in the transform header from which the header is authenticated, but not encrypted.
 const SIGNED_FROM: usize = 20;
 
 /// The preauthentication integrity hash of SMB 3.1.1, over all messages until the keys are derived.

@@ -151,7 +151,7 @@ impl Errand {
             }
             match self.attempt().await? {
                 (status::LOCK_NOT_GRANTED, _) => {}
-                // Its file was closed while it waited (smbtorture's `smb2.lock.cancel`).
+                // The file was closed while the lock waited (smbtorture's `smb2.lock.cancel`).
                 (status::FILE_CLOSED, body) => break (status::RANGE_NOT_LOCKED, body),
                 last => break last,
             }

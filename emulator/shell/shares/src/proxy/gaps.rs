@@ -69,8 +69,8 @@ fn allow_append(create: &mut [u8]) {
     }
 }
 
-/// Returns the patch for a QUERY_INFO. The library lacks FileAttributeTagInformation, so that is
-/// queried as FileBasicInformation, which suffices because there are no reparse points.
+/// Returns the patch for a QUERY_INFO. The library lacks FileAttributeTagInformation, so such a
+/// query is changed to FileBasicInformation, which suffices because there are no reparse points.
 fn ask_for_information(query: &mut [u8]) -> Gap {
     match query.get(ASKED..ASKED + 2) {
         Some([FILE, BASIC | ALL]) => Gap::Archive(CONTENTS + ATTRIBUTES),
@@ -101,8 +101,8 @@ pub(super) fn fill(gap: Gap, answer: &mut [u8], dialect: Dialect) {
     }
 }
 
-/// Sets ARCHIVE in a file's attributes, as every new file has it (MS-FSA 2.1.5.1.1). The library
-/// stores only READONLY, and otherwise reports NORMAL.
+/// Sets ARCHIVE in a file's attributes, because every new file has that attribute (MS-FSA
+/// 2.1.5.1.1). The library stores only READONLY, and otherwise reports NORMAL.
 fn archive(answer: &mut [u8], place: usize) {
     const DIRECTORY: u64 = 0x10;
     const ARCHIVE: u64 = 0x20;

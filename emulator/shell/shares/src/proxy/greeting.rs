@@ -1,4 +1,5 @@
-//! The proxy's handshake with the SMB backend: negotiates a dialect and logs on.
+//! The proxy's handshake with the backend, the SMB library behind it: negotiates a dialect and logs
+//! on.
 
 use std::io;
 
@@ -11,7 +12,7 @@ use super::link::{FRAME_BYTES_MAX, prefix, read_frame};
 use super::message::{HEADER_BYTES, Header, command, request, status};
 use crate::random::Random;
 
-/// Dialect between proxy and server.
+/// The dialect between the proxy and the backend: SMB 3.0.2.
 const DIALECT: u16 = 0x0302;
 const LARGE_TRANSFERS: u32 = 0x4;
 

@@ -1,5 +1,5 @@
-//! The proxy's connections to the SMB backend: one per client session, logged on as the proxy, and
-//! neither signed nor encrypted.
+//! The proxy's connections to the backend, the SMB library behind it: one per client session,
+//! logged on as the proxy, and neither signed nor encrypted.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -216,7 +216,7 @@ impl Destination {
 }
 
 impl Link {
-    /// Logs on at the server, with the hash of the proxy's password.
+    /// Connects and logs on to the backend, with the hash of the proxy's password.
     pub(super) async fn open(
         at: SocketAddr,
         hash: &[u8],

@@ -52,7 +52,8 @@ const ENCRYPTION: u32 = 0x40;
 /// The wildcard dialect, with which the response to SMB 1 asks for an SMB 2 NEGOTIATE.
 const ANY_SMB_2: u16 = 0x02ff;
 
-/// The result of a negotiation, with the request that the client later repeats to detect tampering.
+/// The result of a negotiation. It keeps the client's request, which the client later repeats to
+/// detect tampering.
 #[derive(Clone, Debug)]
 pub(super) struct Negotiated {
     pub(super) protection: Protection,

@@ -54,7 +54,7 @@ pub(crate) struct Leaving {
     pub cause: StateChangeCause,
     /// The flags of the move.
     pub rules: MoveRules,
-    /// Whether the new owner was proposed and the proposal has not failed.
+    /// Whether the update that names the new owner was proposed, and has not failed.
     pub proposed: bool,
 }
 
@@ -71,11 +71,13 @@ pub(crate) struct Group {
     pub leaving: Option<Leaving>,
     /// The migration of its virtual machine, while that still runs here.
     pub migration: Option<Migrating>,
-    /// Its queued move has failed, and the update that removes it is not yet applied.
+    /// The group's queued move has failed, and the update that takes the move off the queue is not
+    /// yet applied.
     pub is_unqueuing: bool,
     /// Another node owns it: its resources are terminated, then the record is removed.
     pub foreign: bool,
-    /// A resource has used up its restarts; the group fails over as soon as the view is open.
+    /// A resource has used up its restarts; the group fails over as soon as the view is open
+    /// (agreed on, and with quorum).
     pub failover_wanted: bool,
     /// Whether a node outside the view may still run the group, so that it must wait; see
     /// `owners::fence`.
@@ -220,7 +222,7 @@ impl Supervisor {
         }
     }
 
-    /// Returns the group's resources that are ready, as the module head defines it.
+    /// Returns the group's resources that are ready, as the module documentation defines the word.
     pub(crate) fn ready(
         &self,
         model: &Model,
@@ -319,8 +321,8 @@ impl Supervisor {
         }
     }
 
-    /// Returns whether a failed resource may become Offline: it is not wanted here, and it and its
-    /// dependents are down.
+    /// Returns whether a failed resource may become Offline: the resource is not wanted here, and
+    /// it and its dependents are down.
     fn may_forget_failure(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
         let down = |id| {
             self.resources
@@ -414,8 +416,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Returns whether every item of a resource's dependencies has a ready provider online, other
-    /// than `without`.
+    /// Returns whether every item of a resource's dependencies has a provider that is ready and
+    /// online, not counting the provider `without`.
     fn has_online_providers(
         &self,
         model: &Model,

@@ -30,7 +30,7 @@ use crate::rcm::turn::Turn;
 /// The reason why a group does not start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hold {
-    /// Its cold-start setting; an administrator's Online ends it.
+    /// The group's ColdStartSetting keeps it offline, until an administrator brings it online.
     ColdStart,
     /// A group of the same anti-affinity class runs on this node, and anti-affinity is enforced.
     AntiAffinity { with: GroupId },
@@ -93,8 +93,8 @@ impl Supervisor {
             .or_else(|| self.groups.waits_for(turn, id))
     }
 
-    /// Returns a group on this node that excludes this one by enforced anti-affinity, because it is
-    /// active already or comes earlier in the start order.
+    /// Returns another group on this node that excludes the group `id` by enforced anti-affinity.
+    /// That other group is active already, or comes earlier in the start order.
     fn conflict(&self, model: &Model, id: GroupId) -> Option<GroupId> {
         let beside = self
             .groups
@@ -285,7 +285,8 @@ impl Groups {
         self.wake_contended(|group| is_by_others(group.hold) || group.lacking.is_some());
     }
 
-    /// Marks the contended groups that `wanted` selects for settling.
+    /// Marks for settling the groups that `wanted` selects, among those that other groups or a lack
+    /// of system resources have kept offline here.
     pub(crate) fn wake_contended(&mut self, wanted: impl Fn(&Group) -> bool) {
         let is_wanted = |id: &&GroupId| self.records.get(id).is_some_and(&wanted);
         self.unsettled

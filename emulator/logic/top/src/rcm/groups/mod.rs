@@ -21,8 +21,8 @@ use super::storage::volumes::Volumes;
 use super::storage::witness::WitnessResource;
 use group::Group;
 
-/// The groups that this node owns, and the state that decides where groups may run. Its methods
-/// choose owners and mark groups as leaving; they never call a resource.
+/// The groups that this node owns, and the state that decides where groups may run. The methods
+/// choose owners and mark groups as leaving; they never call a resource's entry points.
 #[derive(Clone, Debug)]
 pub(crate) struct Groups {
     /// The groups that this node owns, or has just lost.
@@ -33,7 +33,8 @@ pub(crate) struct Groups {
     /// The groups that, since they came here, have been kept offline by other groups or have lacked
     /// system resources. Nearly always empty.
     pub contended: BTreeSet<GroupId>,
-    /// Whether the view is open, so that decisions and proposals may be made.
+    /// Whether the view is open (agreed on, and with quorum), so that this node may decide and
+    /// propose updates.
     pub open: bool,
     /// When this node saw the cluster form.
     pub formed_at: Option<Timestamp>,

@@ -35,8 +35,8 @@ pub(crate) fn cold_start(group: GroupId, setting: ColdStart) -> Change {
     })
 }
 
-/// Returns the changes that keep resources online. If a resource's group is kept online, the
-/// resource's own value is removed instead.
+/// Returns the changes that keep resources online. A resource gets a PersistentState of 1, or loses
+/// its own value if its group is kept online anyway.
 pub(crate) fn online(hive: &Hive, model: &Model, resources: &[ResourceId]) -> Vec<Change> {
     let starts = |id: &ResourceId| {
         let group = model.resources.get(id).map(|settings| settings.group);

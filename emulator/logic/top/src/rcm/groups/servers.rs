@@ -1,11 +1,12 @@
 //! Notifies the log and the plug-ins of every member when a virtual server comes, goes or changes.
 //!
-//! Clauses: PLUG-3: a product of another vendor notifies its service on each physical node of
-//! changes of a virtual server. A virtual server is a network name with its group. Every member
-//! derives its node and resources from the object table and the cluster database. Plug-ins are
-//! notified through their hosts (docs/protocol/resource-plug-in.md).
+//! A virtual server is a network name with its group. Every member finds out for itself where a
+//! virtual server runs and which resources it has, from the cluster database and the object table
+//! (the cluster's replicated record of owners and states). Plug-ins are notified through their
+//! resource hosts (docs/protocol/resource-plug-in.md).
 //!
-//! The object table is the cluster's replicated record of owners and states.
+//! Clauses: PLUG-3, by which a third-party product's service on each physical node learns of such
+//! changes. Here a plug-in plays that service.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +43,8 @@ impl Supervisor {
         }
     }
 
-    /// Reviews the open plug-ins, and reports every virtual server that has changed.
+    /// Updates which plug-ins are open on this node, and reports every virtual server that has
+    /// changed.
     pub(crate) fn review_servers(&mut self, turn: &mut Turn<'_, '_>) {
         self.resources.review_plug_ins(turn);
         let groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();

@@ -1,9 +1,9 @@
-//! Multi-subnet groups: of the addresses in a name's OR dependency, only those on this node's
-//! networks come online.
+//! Multi-subnet groups: of the IP addresses in a network name's OR dependency, only those on this
+//! node's networks come online.
 //!
 //! Facts: reference section 9, event 1045 ("no matching interface for an IP resource (normal across
-//! subnets)"). That such an address stays Offline and does not count for the state of its group is
-//! unsourced.
+//! subnets)"). No source confirms that an address of another subnet stays Offline and does not
+//! count for the state of its group.
 //!
 //! The object table is the cluster's replicated record of owners and states.
 
@@ -64,8 +64,8 @@ pub(crate) fn is_not_for_clients(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
         && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
 }
 
-/// Returns the provider addresses of a name that has an OR dependency and publishes only its online
-/// addresses. Empty for other names.
+/// Returns the IP addresses that a network name depends on, if the name has an OR dependency and
+/// publishes only its online addresses in DNS. Empty for other names.
 pub(crate) fn alternatives(model: &Model, name: ResourceId) -> Vec<String> {
     let resources = &model.resources;
     let name = resources

@@ -1,10 +1,10 @@
 //! Cluster-wide properties that resource control reads, at the root of the cluster database (the
-//! hive).
+//! hive). A generation is a release of Windows Server.
 //!
 //! Facts: reference sections 1.5, 3 and 3.1; spelling of the values as in section 7.
 //! `VerifySignalledFailures` is our own setting, because two of Microsoft's pages disagree on what
-//! follows a signalled event handle. `SwapNameAndAddressChecks` is our own too (see
-//! `restype::check`).
+//! follows when a resource signals its failure through its event handle. `SwapNameAndAddressChecks`
+//! is our own too (see `restype::check`).
 
 use std::time::Duration;
 
@@ -21,8 +21,8 @@ pub struct ClusterPolicy {
     /// ClusterEnforcedAntiaffinity (2012 and later): a group stays offline rather than share a node
     /// with one of the same anti-affinity class. Default 0.
     pub enforced_anti_affinity: bool,
-    /// DisableGroupPreferredOwnerRandomization (2003 to 2008 R2): node order instead of a random
-    /// node. Default 0.
+    /// DisableGroupPreferredOwnerRandomization (2003 to 2008 R2): a new owner is chosen in node
+    /// order instead of at random. Default 0.
     pub in_node_order: bool,
     /// ClusterGroupWaitDelay; `None` means the default of the generation.
     pub group_wait_delay: Option<Duration>,
@@ -41,13 +41,15 @@ pub struct ClusterPolicy {
     /// 60 s.
     pub add_evict_delay: Duration,
     /// EnableResourceDllDeadlockDetection: whether calls of entry points have a timeout. Always
-    /// true from 2008 on; before that only if it is set.
+    /// true from 2008 on; before that, only if the property is set.
     pub deadlock_detection: bool,
-    /// ResourceDllDeadlockTimeout (2003). Default 240 s. From 2008 on each resource has its own.
+    /// ResourceDllDeadlockTimeout (2003). Default 240 s. From 2008 on each resource has a timeout
+    /// of its own.
     pub resource_dll_deadlock_timeout: Option<Duration>,
     /// Whether a signalled event handle is verified by IsAlive before the resource fails.
     pub verify_signalled_failures: bool,
-    /// Whether network names and addresses of 2003 have each other's health checks.
+    /// Whether, in 2003, Network Name resources get the health checks of IP Address resources, and
+    /// the other way round.
     pub swapped_checks: bool,
 }
 

@@ -53,9 +53,9 @@ pub enum Failback {
     /// 0: the group stays where it is.
     #[default]
     Never,
-    /// 1 without a window: as soon as a better preferred owner is up.
+    /// 1 without a window: the group returns as soon as a more preferred owner is up.
     Immediate,
-    /// 1 with a window of full hours, 0 to 23, that may wrap around midnight; equal hours are the
+    /// 1 with a window of full hours, 0 to 23, that may wrap around midnight; equal hours mean the
     /// whole day.
     Window { from_hour: u8, to_hour: u8 },
 }
@@ -68,7 +68,7 @@ pub enum ColdStart {
     Always,
     /// 1 (CLUS_GROUP_DO_NOT_START): stays offline until an administrator brings it online.
     DoNotStart,
-    /// 2 (CLUS_GROUP_START_ALLOWED): starts, until the next cold start makes it 1 again.
+    /// 2 (CLUS_GROUP_START_ALLOWED): starts, until the next cold start resets the setting to 1.
     Allowed,
 }
 
@@ -127,7 +127,7 @@ pub struct GroupSettings {
     pub persistent_state: bool,
     /// ColdStartSetting.
     pub cold_start: ColdStart,
-    /// DefaultOwner: the node that it was last moved to or activated on (2008 R2 and later).
+    /// DefaultOwner: the node that the group was last moved to or activated on (2008 R2 and later).
     pub default_owner: Option<NodeId>,
     /// LockedFromMoving: an administrator's move is refused.
     pub locked: bool,
@@ -136,7 +136,8 @@ pub struct GroupSettings {
 }
 
 impl GroupSettings {
-    /// Creates a group that starts with the cluster, with the defaults of its generation.
+    /// Creates a group that starts with the cluster, with the `defaults` of a Windows Server
+    /// release (a generation).
     #[must_use]
     pub fn new(name: impl Into<String>, defaults: &Defaults) -> Self {
         Self {

@@ -3,7 +3,7 @@
 //! Facts: reference sections 1.1, 2.1, 3 and 7. Group 0 is the core group: cluster IP address,
 //! cluster name and the witness. The model has only configuration; states are kept elsewhere.
 //!
-//! The hive is the content of the cluster database.
+//! The hive is the content of the cluster database. A generation is a release of Windows Server.
 
 mod cluster;
 mod group;
@@ -49,7 +49,7 @@ pub struct Model {
     pub groups: SharedMap<GroupId, GroupSettings>,
     /// Resources by number.
     pub resources: SharedMap<ResourceId, ResourceSettings>,
-    /// Types whose timing differs from the generation's, by name.
+    /// The types whose timing differs from the generation's defaults, by name.
     pub types: BTreeMap<String, TypeSettings>,
     /// Types that are not built in, by name.
     pub registered: BTreeMap<String, Registration>,
@@ -75,7 +75,8 @@ pub enum ModelError {
         resource: ResourceId,
         required: &'static [ResourceKind],
     },
-    /// A group has two resources of a type that allows one (reference section 2.1, Print Spooler).
+    /// A group has two resources of a type that allows only one per group (reference section 2.1,
+    /// Print Spooler).
     SecondOfGroup {
         resource: ResourceId,
         kind: ResourceKind,
@@ -87,7 +88,7 @@ pub enum ModelError {
     },
     /// A group depends on a group that does not exist, or on a cycle of groups.
     StartOrder { group: GroupId },
-    /// A group and a resource disagree on whether one is in the other.
+    /// A group and a resource disagree on whether the resource belongs to the group.
     Membership {
         group: GroupId,
         resource: ResourceId,
@@ -302,7 +303,8 @@ impl Model {
         found.split_off(1)
     }
 
-    /// Returns whether a resource is a disk, or cannot be online without one.
+    /// Returns whether a resource is a disk, or depends on disks so that it cannot be online
+    /// without any.
     #[must_use]
     pub fn is_fenced_by_disk(&self, id: ResourceId) -> bool {
         let Some(settings) = self.resources.get(&id) else {

@@ -92,7 +92,8 @@ fn account_values(account: &NameAccount) -> [(&'static str, Value); 3] {
     ]
 }
 
-/// Returns the changes that store a report's new values below the resource's key.
+/// Returns the changes that store, below the resource's key, those values of a host's report that
+/// differ from the stored ones.
 pub(in crate::rcm) fn reported(hive: &Hive, key: &str, report: &NameReport) -> Vec<Change> {
     let key = format!("{key}\\Parameters");
     let status = |name, status: Option<u32>| Some((name, Value::Dword(status?)));

@@ -1,5 +1,5 @@
 //! Private properties of a resource, under the `Parameters` subkey of its key (reference section
-//! 2.1; value names from the same rows).
+//! 2.1, which also gives the names of the values).
 //!
 //! `Disk`, `Program` and the subkey `Parameters\\Properties` of plug-ins are our names.
 

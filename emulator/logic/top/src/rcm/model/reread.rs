@@ -8,8 +8,9 @@ use super::{ClusterPolicy, GroupSettings, Model, ModelError, ResourceSettings, g
 
 const DEFAULT_OWNER: &str = "DefaultOwner";
 
-/// Returns the changed DefaultOwner values, or `None` if anything else has changed too. Every move
-/// changes this value, and it cannot make a model invalid.
+/// Returns the changed DefaultOwner values, or `None` if anything else has changed too. This
+/// shortcut pays because every move changes DefaultOwner, and it is safe because no DefaultOwner
+/// can make a model invalid.
 pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId, NodeId)>> {
     let is_other = |it: &(&str, &Value)| it.0 != DEFAULT_OWNER;
     let owner = |key: &str| {
@@ -67,8 +68,8 @@ impl Model {
         Some(model)
     }
 
-    /// Rereads the object of one key. Returns `None` if the key may affect several objects or is
-    /// invalid.
+    /// Rereads the group, resource, types or cluster properties that a changed key holds. Returns
+    /// `None` if the key may affect several objects or is invalid.
     fn reread_key(&mut self, hive: &Hive, key: &str) -> Option<()> {
         if key.is_empty() {
             self.cluster = ClusterPolicy::read(hive, generation(hive));

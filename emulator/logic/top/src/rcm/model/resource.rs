@@ -42,7 +42,7 @@ pub struct ResourceSettings {
     pub possible_owners: Option<NodeSet>,
     /// RestartAction.
     pub restart_action: RestartAction,
-    /// RestartThreshold: restarts on one node within the period.
+    /// RestartThreshold: the most restarts on one node within RestartPeriod.
     pub restart_threshold: u32,
     /// RestartPeriod.
     pub restart_period: Duration,
@@ -62,12 +62,13 @@ pub struct ResourceSettings {
     pub separate_monitor: bool,
     /// PersistentState; `None`: the group's applies.
     pub persistent_state: Option<bool>,
-    /// The checkpoints that follow it from node to node.
+    /// The checkpoints that follow the resource from node to node.
     pub checkpoints: Vec<CheckpointKey>,
 }
 
 impl ResourceSettings {
-    /// Creates a resource without dependencies, with the defaults of its generation.
+    /// Creates a resource without dependencies, with the `defaults` of a Windows Server release (a
+    /// generation).
     #[must_use]
     pub fn new(
         name: impl Into<String>,
@@ -96,7 +97,8 @@ impl ResourceSettings {
         }
     }
 
-    /// Creates a resource of a type with empty parameters, which the caller has to fill in.
+    /// Creates a resource of the type `type_name`. Its parameters are empty, and the caller has to
+    /// fill them in.
     #[must_use]
     pub fn bare(
         name: impl Into<String>,

@@ -12,7 +12,7 @@ use super::{DEADLOCK_TIMEOUT, Model, PENDING_TIMEOUT};
 use crate::restype::{Hosted, ResourceKind};
 
 const MAXIMUM_MONITORS: &str = "MaximumMonitors";
-/// Stored only for registered types.
+/// The name of a value that only registered types have.
 const DLL_NAME: &str = "DllName";
 pub(crate) const DISPLAY_NAME: &str = "DisplayName";
 
@@ -21,10 +21,11 @@ pub(crate) const DISPLAY_NAME: &str = "DisplayName";
 pub struct Registration {
     /// The display name.
     pub display_name: String,
-    /// The DllName that administrators see. If it names a DLL that is really loaded, `program`
-    /// refers to that DLL too.
+    /// The DllName that administrators see. If a resource host really loads the named DLL,
+    /// `program` refers to that DLL too.
     pub dll: String,
-    /// The command line of the plug-in that runs its resources; without one they are simulated.
+    /// The command line of the plug-in that runs the type's resources; without a plug-in, the
+    /// resources are simulated.
     pub program: Option<String>,
 }
 
@@ -48,8 +49,9 @@ impl Registration {
     }
 }
 
-/// Timing of a resource type, under `ResourceTypes\<type>` (reference section 1.1). That a resource
-/// without timeouts of its own takes those of its type is inferred from its poll intervals.
+/// Timing of a resource type, under `ResourceTypes\<type>` (reference section 1.1). A resource
+/// without timeouts of its own takes those of its type; we infer that from the way poll intervals
+/// are inherited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TypeSettings {
     /// LooksAlivePollInterval.

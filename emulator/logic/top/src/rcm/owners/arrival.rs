@@ -1,8 +1,9 @@
 //! Move flags: ignore the lock, return on failure, or ignore anti-affinity.
 //!
 //! Facts: reference section 3.1 (flags 1, 2 and 32 of a move). The old owner puts the flags into
-//! the update that names the new owner. Our reading of flag 2: a group returns at its first failure
-//! on the target, before any restart, or as soon as it is clear that it cannot start there.
+//! the update that names the new owner. Our reading of flag 2 (return on failure): a group returns
+//! at its first failure on the target, before any restart, or as soon as it is clear that the group
+//! cannot start there.
 
 use base::{Feature, GroupId, GroupState, NodeId, StateChangeCause};
 use middle::database::Change;
@@ -22,9 +23,9 @@ use crate::rcm::turn::Turn;
 /// The flags of the move that brought a group to its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Arrival {
-    /// The node that it returns to if it does not come online.
+    /// The node that the group returns to if it does not come online here.
     pub back: Option<NodeId>,
-    /// Whether it ignores anti-affinity on this node.
+    /// Whether the group ignores anti-affinity on this node.
     pub beside: bool,
 }
 
@@ -64,7 +65,8 @@ impl Groups {
         }
     }
 
-    /// Returns the change that passes the flags of a move to the next owner, if it needs them.
+    /// Returns the change that passes the flags of a move to the next owner; empty if no flag
+    /// concerns that owner.
     pub(crate) fn move_rule_changes(&self, turn: &Turn<'_, '_>, group: GroupId) -> Vec<Change> {
         let leaving = self.records.get(&group).and_then(|it| it.leaving);
         let rules = leaving.map(|it| it.rules).unwrap_or_default();

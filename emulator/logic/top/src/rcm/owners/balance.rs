@@ -1,7 +1,8 @@
 //! Load balancing: virtual machines by free memory, shared volumes by their number per node.
 //!
-//! Facts: reference section 16. Windows asks each node for its free memory; here a lab's `memory`
-//! of nodes and resources is in the cluster database, so that every member can compute it.
+//! Facts: reference section 16. Windows asks each node for its free memory. Here the cluster
+//! database holds the `memory` that a lab's description gives to nodes and resources, so every
+//! member can compute the free memory of all nodes.
 
 use std::collections::BTreeMap;
 
@@ -29,8 +30,8 @@ type Scores = BTreeMap<NodeId, i64>;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Planned {
     pub(super) owners: BTreeMap<GroupId, NodeId>,
-    /// The free memory after these placements. Cached from the first virtual machine on, because
-    /// recomputing it for each would be quadratic.
+    /// The free memory of each node after these placements. Cached once the first virtual machine
+    /// is placed, because recomputing it for each machine would take quadratic time.
     free_memory: Option<Scores>,
 }
 
@@ -72,7 +73,8 @@ impl Groups {
         let full = free.iter().filter(|(_, free)| **free < needed);
         let full: NodeSet = full.map(|(node, _)| *node).collect();
         match reason {
-            // A new virtual machine starts on the leader as long as that has the memory.
+            // A new virtual machine starts on the view's leader if that node has enough free
+            // memory.
             Reason::Start { leader } if !full.contains(leader) => (NodeSet::EMPTY, None),
             _ => (full, Some((free, PlacementRule::FreeMemory))),
         }
@@ -106,8 +108,8 @@ impl Groups {
         free
     }
 
-    /// Subtracts the memory of a group's resources from its node, unless they are kept offline or
-    /// have failed.
+    /// Subtracts the memory of a group's resources from the free memory of the group's destination.
+    /// Resources that are kept offline or have failed do not count.
     fn take_memory(&self, turn: &Turn<'_, '_>, group: GroupId, free: &mut Scores) {
         let Some(free) = self
             .destination(turn, group)

@@ -2,8 +2,9 @@
 //!
 //! Facts: reference section 1.3 (NodeDrainStatus; bits 4, 8 and 16 of a node's StatusInformation)
 //! and section 9 (events 1137 and 1677); the cmdlet reference on Resume-ClusterNode -Failback.
-//! Drained groups are marked in the cluster database, so they return after a reboot too. That
-//! `Policy` does not wait for a failback window that opens later is unsourced.
+//! Drained groups are marked in the cluster database, so they return after a reboot too. With
+//! `-Failback Policy`, a group does not wait for a failback window that opens later; no source
+//! confirms that.
 
 use base::{GroupId, NodeId, NodeSet, Notice, StateChangeCause};
 use middle::database::{Change, HiveChange, Value};
@@ -57,8 +58,8 @@ impl DrainStatus {
     }
 }
 
-/// Returns the name of the value that marks a group as drained from a node. Each node has its own,
-/// so that the updates of two nodes never overwrite each other.
+/// Returns the name of the value that marks a group as drained from a node. Each node has its own
+/// value, so that the updates of two nodes never overwrite each other.
 pub(crate) fn drained_from(node: NodeId) -> String {
     format!("DrainedFrom{node}")
 }
@@ -120,8 +121,8 @@ impl Groups {
         Ok(changes)
     }
 
-    /// Returns the update that resumes this node. Failback queues moves, which the owners carry
-    /// out.
+    /// Returns the update that resumes this node. With `failback`, the update also queues moves of
+    /// the drained groups back here, which their present owners carry out.
     pub(crate) fn resume_changes(
         &self,
         turn: &Turn<'_, '_>,
@@ -163,8 +164,9 @@ impl Groups {
         (drains && turn.middle().hive.dword(&key, &name).is_none()).then(|| mark(group, turn.me()))
     }
 
-    /// Resets the drain status once this node is not paused. This follows the object table and not
-    /// the command, because a regroup may complete the update that resumes the node.
+    /// Resets the drain status once this node is not paused. This goes by the replicated set of
+    /// paused nodes and not by the resume command, because a regroup may complete the update that
+    /// resumes the node.
     pub(crate) fn end_drain_if_resumed(&mut self, turn: &Turn<'_, '_>) {
         if !turn.middle().objects.paused.contains(turn.me()) {
             self.drain = DrainStatus::NotInitiated;
@@ -210,8 +212,8 @@ pub(crate) fn space_degraded(degraded: bool) -> Change {
     Change::Hive(HiveChange::Set { key, name, value })
 }
 
-/// Refuses a pause while a virtual disk is degraded, because the node may hold its last current
-/// copy (reference section 16).
+/// Refuses a pause while a virtual disk is degraded, because the node may hold the disk's last
+/// current copy (reference section 16).
 fn refuse_degraded(turn: &Turn<'_, '_>) -> Result<(), Refusal> {
     if turn.middle().hive.dword("", SPACE_DEGRADED) != Some(1) {
         return Ok(());

@@ -1,4 +1,5 @@
-//! Failback: a group returns to a more preferred owner that joins, at once or in its window.
+//! Failback: when a more preferred owner joins, a group returns to that node, at once or in the
+//! group's failback window.
 //!
 //! Facts: reference section 3 (AutoFailbackType, FailbackWindowStart and End, failback procedure).
 //! After an administrator's move, a group does not fail back until a preferred owner joins again.

@@ -17,8 +17,8 @@ use crate::rcm::resources::resource::Timer;
 use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
 
-/// The minimum delay before a restart, also without RestartDelay (before 2012). Without it a
-/// resource that fails at once would restart for ever at the same instant.
+/// The minimum delay before a restart, even where there is no RestartDelay (before 2012). Without
+/// this minimum, a resource that fails at once would restart for ever at the same instant.
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(1);
 
 impl Resources {
@@ -86,7 +86,7 @@ impl Resources {
     }
 
     /// Returns whether the resource has dependents, and other online providers satisfy them all.
-    /// Its failure then does not move the group (reference section 13).
+    /// The resource's failure then does not move the group (reference section 13).
     fn has_alternative(&self, model: &Model, groups: &Groups, id: ResourceId) -> bool {
         let Some(group) = self.records.get(&id).map(|record| record.group) else {
             return false;
@@ -100,7 +100,7 @@ impl Resources {
     }
 
     /// Fails a group over after a resource has used up its restarts, if FailoverThreshold allows.
-    /// If no view is open, the failover waits for the next one.
+    /// During a regroup, the failover waits until the next view opens.
     pub(crate) fn fail_over(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
         let wanted = groups
             .records

@@ -1,15 +1,16 @@
 //! Fencing by time: a node without quorum stops its resources by a deadline that the other nodes
-//! know. If the cluster is set up so, they wait for that deadline before they take over (RCM-8).
+//! know. If the setting `awaits_lost_owner` is on, the other nodes wait for that deadline before
+//! they take over (RCM-8).
 //!
-//! Disks start at once, because only one node gets their reservation, and so do the resources that
-//! depend on a disk. With the wait, everything else starts at the deadline that the module `lost`
-//! computes. A disk does not protect an address in the same group: the old owner may have lost the
-//! path to the disk and still answer clients.
+//! On the new owner, disks start at once, because only one node gets their reservation, and so do
+//! the resources that depend on a disk. With the wait, everything else starts at the deadline that
+//! the module `lost` computes. A disk does not protect an address in the same group: the old owner
+//! may have lost the path to the disk and still answer clients.
 //!
 //! A node fences itself by terminating the resources in its resource hosts. It does so at once if
 //! it reaches too few others to have quorum even with the witness; when it has been without quorum
 //! for as long as a regroup and an arbitration may take; and when its view has lost the witness
-//! that it needs. It restarts everything once quorum is certain.
+//! that the view needs. The node restarts everything once quorum is certain.
 
 use std::time::Duration;
 
@@ -41,8 +42,8 @@ pub(crate) struct SelfFence {
 }
 
 impl SelfFence {
-    /// Returns whether nothing may run in hosts, because the cluster may be going on without this
-    /// node.
+    /// Returns whether nothing may run in resource hosts, because the cluster may be going on
+    /// without this node.
     pub(crate) fn is_active(&self) -> bool {
         self.is_active
     }
@@ -57,9 +58,9 @@ impl SelfFence {
 }
 
 impl Supervisor {
-    /// Terminates the resources of a group that run in hosts. Disks and the witness stay, because
-    /// their reservation or lock decides who owns them. Virtual machines stay too if the cluster
-    /// isolates lost nodes; the node that starts them later takes over their files.
+    /// Terminates the resources of a group that run in resource hosts. Disks and the witness stay,
+    /// because their reservation or lock decides who owns them. Virtual machines stay too if the
+    /// cluster isolates lost nodes; the node that starts them later takes over their files.
     pub(crate) fn terminate_hosted(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
         let isolates = turn.middle().settings.resiliency.isolates();
         for id in order.iter().rev() {
@@ -93,8 +94,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Shortens the timeouts of a resource's calls, so that a hung call cannot keep it running past
-    /// the deadline that the other nodes rely on.
+    /// Shortens the timeouts of a resource's calls, so that a hung call cannot keep the resource
+    /// running past the deadline that the other nodes rely on.
     fn shorten_call_timeouts(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let by = turn.now() + turn.middle().settings.regroup.halt / 2;
         if let Some(resource) = self.records.get_mut(&id) {
@@ -105,7 +106,8 @@ impl Resources {
 }
 
 impl Groups {
-    /// Allows decisions again, computes when each lost node has stopped, and lifts the self-fence.
+    /// Allows decisions again, computes by when each lost node will have stopped, and lifts the
+    /// self-fence.
     pub(crate) fn view_opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         self.open = true;
         self.shutdown.view_opened();
@@ -141,7 +143,7 @@ impl Groups {
         }
     }
 
-    /// Handles a node's announcement that its service ends, which caps the wait for that node.
+    /// Handles the announcement of `node` that its service ends, which caps the wait for that node.
     pub(crate) fn ended(&mut self, turn: &mut Turn<'_, '_>, node: NodeId) {
         let by = turn.now() + turn.middle().settings.regroup.halt;
         self.lost.announces_end(node, by);
@@ -151,7 +153,7 @@ impl Groups {
         }
     }
 
-    /// Logs by when each node outside the view has stopped.
+    /// Logs by when each node outside the view will have stopped.
     pub(crate) fn log_stop_deadlines(&self, turn: &mut Turn<'_, '_>) {
         let nodes = self.lost.deadlines(turn.now());
         if !nodes.is_empty() {
@@ -202,7 +204,8 @@ impl Groups {
         }
     }
 
-    /// Starts the self-fence timer, because this node has left its view and seeks one with quorum.
+    /// Starts the self-fence timer, because this node has left its view and seeks a new view with
+    /// quorum.
     pub(crate) fn undecided(&mut self, turn: &mut Turn<'_, '_>) {
         let (settings, now) = (&turn.middle().settings, turn.now());
         self.lost.regroup_began(settings);
@@ -223,8 +226,8 @@ impl Groups {
     }
 
     /// Fences this node at once if, without `peer`, it reaches too few nodes for quorum; the other
-    /// nodes rely on that. During a regroup the loss of a joining node counts too, because its vote
-    /// may have been needed.
+    /// nodes rely on that. During a regroup the loss of a joining node counts too, because that
+    /// node's vote may have been needed.
     pub(crate) fn peer_lost(&mut self, turn: &Turn<'_, '_>, peer: NodeId) {
         let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
         let counts = facts.members().contains(peer) || self.lost.is_regrouping();

@@ -36,11 +36,13 @@ impl Groups {
     }
 }
 
-/// Returns until when a group of virtual machines stays with its isolated owner, if it does.
+/// Returns until when a group of virtual machines stays with its isolated owner; `None` if the
+/// group does not stay.
 pub(crate) fn isolated_until(turn: &Turn<'_, '_>, group: GroupId) -> Option<Timestamp> {
     let facts = turn.middle();
     let owner = facts.objects.groups.get(&group)?.owner;
-    // The node's isolation lasts as long as the longest resiliency period of its groups.
+    // The node's isolation lasts as long as the longest resiliency period of its groups, so a group
+    // with a shorter period leaves earlier by the difference.
     let last = facts.isolated.get(&owner).copied()?;
     let early = longest_period(facts, owner).saturating_sub(period_of(facts, group));
     let until = last - early;

@@ -1,9 +1,9 @@
-//! Computes by when a node outside the view has certainly stopped, and which groups have to wait
-//! for that (RCM-8).
+//! Computes by when a node outside the view (a lost node) has certainly stopped, and which groups
+//! have to wait for that (RCM-8).
 //!
 //! In the worst case a lost node takes the full detection time, regroups, perhaps arbitrates for
-//! the witness, and then stops for lack of votes. `fence` makes that node keep the same deadlines;
-//! docs/protocol/regroup.md has a table of them.
+//! the witness, and then stops for lack of votes. The module `fence` makes the lost node itself
+//! keep these deadlines; docs/protocol/regroup.md has a table of them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,9 +29,9 @@ struct Lost {
     node: NodeId,
     /// All nodes outside the view.
     missing: NodeSet,
-    /// The latest time at which a member may have received its heartbeat.
+    /// The latest time at which a member may have received a heartbeat from the lost node.
     heard: Timestamp,
-    /// No member reaches it.
+    /// Whether no member reaches the lost node.
     is_silent: bool,
 }
 
@@ -89,9 +89,9 @@ impl LostNodes {
         self.last_settings.is_some()
     }
 
-    /// Computes the stop deadlines for a new view; `before` are the members of the previous one. An
-    /// eviction does not change a node's deadline. Returns whether a group's wait may have become
-    /// shorter.
+    /// Computes the stop deadlines for a new view; `before` are the members of the previous view.
+    /// An eviction does not change a node's deadline. Returns whether a group's wait may have
+    /// become shorter.
     pub(crate) fn view_opened(
         &mut self,
         facts: &Facts,
@@ -130,7 +130,7 @@ impl LostNodes {
         self.stopped_by.retain(|node, by| may_run(*node, *by));
         for (node, estimate) in &estimates {
             // Vote weights change with each view, but a node that was away already still uses the
-            // old ones.
+            // old weights, so its earlier deadline still counts.
             let known = earlier.get(node).filter(|_| !before.contains(*node));
             let by = *known.map_or(estimate, |known| estimate.max(known));
             let announced = self.announced.get(node).copied();
@@ -157,8 +157,9 @@ impl LostNodes {
     }
 
     /// Extends the deadlines by the rest of the hang timeout if the cluster formed with the
-    /// witness, which it may have taken from a node whose service hangs. That node answers
-    /// heartbeats until its watchdog acts, so the members of its view keep running until then.
+    /// witness, because the witness may have been taken from a node whose service hangs. The hung
+    /// node answers heartbeats until its watchdog acts, so the members of its view keep running
+    /// until then.
     fn allow_for_a_hang(&mut self, facts: &Facts) {
         if let Some(age) = facts.formed_by_witness() {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
@@ -219,8 +220,8 @@ impl LostNodes {
         Some((*node, *until))
     }
 
-    /// Returns the stop deadline of one of the `missing` nodes: the latest over all versions of the
-    /// settings that it may have.
+    /// Returns the stop deadline of `node`, which is one of the `missing` nodes: the latest
+    /// deadline over all versions of the settings that `node` may be using.
     fn latest_estimate(
         &self,
         facts: &Facts,
@@ -241,7 +242,7 @@ impl LostNodes {
         estimates.max().unwrap_or(now)
     }
 
-    /// Returns the stop deadline of a lost node that has this version of the settings.
+    /// Returns the stop deadline of a lost node that uses the version `by` of the settings.
     fn estimate(&self, now: Timestamp, lost: Lost, by: Version<'_>, formed: bool) -> Timestamp {
         let Lost { missing, heard, .. } = lost;
         let (settings, times) = (by.timers, by.timers.regroup);
@@ -262,7 +263,8 @@ impl LostNodes {
     }
 
     /// Returns whether the `missing` nodes cannot have quorum together, and so stop as soon as they
-    /// detect the loss. False on a node that has just joined, which does not know their settings.
+    /// detect the loss. False if this node has just joined, because it then does not know their
+    /// settings.
     fn cannot_have_quorum(&self, settings: &Settings, missing: NodeSet) -> bool {
         let too_few = |settings: &Settings| {
             let known = missing.is_subset(settings.configured());
@@ -271,9 +273,10 @@ impl LostNodes {
         self.last_settings.as_deref().is_some_and(too_few) && too_few(settings)
     }
 
-    /// Returns how long the `missing` nodes may arbitrate for the witness, if it could give them
-    /// quorum by the current votes or by the last votes that they received. A node that has just
-    /// joined does not know those last votes, and assumes that the witness could give quorum.
+    /// Returns how long the `missing` nodes may arbitrate for the witness, if the witness could
+    /// give them quorum by the current votes or by the last votes that they received. If this node
+    /// has just joined, it does not know those last votes, and assumes that the witness could give
+    /// quorum.
     fn arbitration_time(
         &self,
         settings: &Settings,
@@ -300,8 +303,8 @@ impl LostNodes {
 }
 
 /// Returns whether `nodes` could have quorum with the witness, by the current votes or by the
-/// configured ones, because weights may have been adjusted meanwhile. True if one of them was
-/// evicted: its vote is unknown here, and its partition may still count it.
+/// configured ones, because weights may have been adjusted meanwhile. True if one of `nodes` was
+/// evicted: its vote is unknown here, and its partition may still count that vote.
 fn may_win_with_witness(settings: &Settings, nodes: NodeSet) -> bool {
     if settings.witness == Witness::None {
         return false;

@@ -1,9 +1,9 @@
-//! Migrations of virtual machines: moves that the resource has to approve first.
+//! Migrations of virtual machines: moves that the virtual machine's resource has to approve first.
 //!
 //! Facts: reference section 16. During a live migration the group stays online while memory is
-//! copied. Then the virtual machine's resource is asked whether the target can take the guest: if
-//! so the group moves like any other, and if not it stays as it is. A quick migration is a plain
-//! move, because Offline saves the guest.
+//! copied. Then the resource is asked whether the target can take the guest: if so the group moves
+//! like any other, and if not the group stays where it is. A quick migration is a plain move,
+//! because Offline saves the guest.
 
 use std::time::Duration;
 
@@ -190,8 +190,9 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Live-migrates a virtual machine whose node has no link on its protected network to a node
-    /// that has one, if there is any. That this check is part of IsAlive is unsourced.
+    /// Live-migrates a virtual machine if this node has no link on the machine's protected network
+    /// and another available node has such a link. This check runs as part of IsAlive, which no
+    /// source confirms.
     pub(crate) fn check_protected_network(
         &mut self,
         turn: &mut Turn<'_, '_>,

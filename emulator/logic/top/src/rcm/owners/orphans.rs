@@ -1,7 +1,8 @@
-//! Finding owners: for groups that never had one, for those of lost nodes, and for moves.
+//! Finds owners for groups that move, and for orphans: groups that never had an owner, or whose
+//! owner is lost.
 //!
 //! Facts: reference section 3.1, and section 3 for ClusterGroupWaitDelay and the core group. The
-//! view's leader decides for groups without a living owner; an owner decides for its own.
+//! view's leader decides for orphans; an owner decides for its own groups.
 
 use base::limits::CHANGES_MAX;
 use base::{
@@ -23,11 +24,11 @@ use crate::rcm::owners::queue::unqueue_on_arrival;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// The maximum number of changes that placing one group makes.
+/// The maximum number of changes that the placement of one group adds to an update.
 const CHANGES_OF_GROUP: usize = 3;
 
 impl Groups {
-    /// On the leader, finds owners for groups that never had one and for those of lost nodes.
+    /// Finds owners for the orphans, if this node is the view's leader.
     pub(crate) fn place_orphans(&mut self, turn: &mut Turn<'_, '_>) {
         let view = turn.middle().view.as_ref();
         let leads = view.is_some_and(|view| view.leader() == turn.me());
@@ -130,7 +131,7 @@ impl Groups {
         self.choose_among(turn, group, reason, available)
     }
 
-    /// As [`Self::choose`], among the `available` nodes.
+    /// Works like [`Self::choose`], but only among the `available` nodes.
     pub(crate) fn choose_among(
         &self,
         turn: &mut Turn<'_, '_>,
@@ -189,7 +190,8 @@ impl Groups {
         turn.model.possible_owners(group, up)
     }
 
-    /// Returns the nodes that own a group which shares an anti-affinity class with this one.
+    /// Returns the nodes that own, or are about to get, a group which shares an anti-affinity class
+    /// with `group`.
     pub(crate) fn avoided(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
         if turn
             .model
@@ -274,7 +276,7 @@ pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> boo
 }
 
 /// Returns whether a group of virtual machines stays with its isolated owner (reference section
-/// 6.3). Sets `wake` to the end of the isolation, if that is earlier.
+/// 6.3). Moves `wake` to the end of the isolation, unless `wake` is earlier.
 fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Timestamp>) -> bool {
     let until = isolated_until(turn, group);
     let until = until.filter(|until| *until > turn.now());

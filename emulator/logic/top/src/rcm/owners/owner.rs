@@ -1,8 +1,8 @@
 //! Takes groups when an update assigns them to this node, and hands them over to other nodes.
 //!
-//! Facts: RCM-7, RCM-8, reference sections 3 and 3.1. The object table decides who
-//! owns a group; an owner leaves a group only after everything in it is offline. The view's leader
-//! finds owners for groups that never had one and for those of nodes outside the view.
+//! Facts: RCM-7, RCM-8, reference sections 3 and 3.1. The object table (the replicated record of
+//! owners and states) decides who owns a group; an owner hands a group over only when all of it is
+//! offline. The view's leader places orphans: groups without an owner in the view.
 
 use std::collections::BTreeSet;
 
@@ -80,7 +80,7 @@ impl Supervisor {
         self.groups.witness.send_witness_state(turn);
     }
 
-    /// Acts on the changes of an update. `is_reconfigured` is true if it has changed the model.
+    /// Acts on the changes of an update. `is_reconfigured`: the update has changed the model.
     pub(crate) fn follow_update(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -232,7 +232,7 @@ impl Supervisor {
         }
     }
 
-    /// Proposes the new owner of a leaving group, or forgets a lost one, once it is fully offline.
+    /// Once a group is fully offline, proposes its new owner, or forgets it if it has one already.
     pub(crate) fn leave_when_down(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         let Some(group) = self.groups.records.get(&id) else {
             return;
@@ -276,8 +276,8 @@ impl Supervisor {
         }
     }
 
-    /// Moves a group to the best possible node; if there is none, it stays, or goes offline when
-    /// the service stops.
+    /// Moves a group to the best possible node. If there is no such node, the group stays, or goes
+    /// offline if the service is stopping.
     pub(crate) fn send_away(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if !self.groups.is_stopping() {
             if let Some(to) = self.groups.best_target(turn, id) {
@@ -295,8 +295,8 @@ impl Supervisor {
 }
 
 impl Resources {
-    /// Keeps a resource offline, unless its group was moved here, if the group's priority is
-    /// NoAutoStart or the cluster forms without its quorum disk (except its name and address).
+    /// Keeps a resource offline if its group's priority is NoAutoStart, or if the cluster forms
+    /// without its quorum disk (except the cluster's name and address). Moved groups are exempt.
     fn suppress_auto_start(
         &mut self,
         turn: &Turn<'_, '_>,
@@ -371,7 +371,7 @@ impl Groups {
         }
     }
 
-    /// Chooses another target after the first has become unavailable. Without one the group stays.
+    /// Chooses another target, as the first is unavailable. If there is none, the group stays.
     fn leave_elsewhere(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, cause: StateChangeCause) {
         let owner = turn.me();
         let to = self.choose(turn, id, Reason::BestPossible { owner });

@@ -34,7 +34,7 @@ impl Ownership {
         self.arrivals.insert(group, arrival);
     }
 
-    /// Records the owner. Returns the previous one, and the flags of the move.
+    /// Records a group's owner. Returns the previous owner, and the flags of the move.
     pub(crate) fn set_owner(&mut self, group: GroupId, owner: NodeId) -> (Option<NodeId>, Arrival) {
         self.unplaceable.remove(&group);
         let arrival = self.arrivals.remove(&group).unwrap_or_default();
@@ -55,7 +55,7 @@ impl Ownership {
         self.failovers.clear();
     }
 
-    /// Records that no node can own a group. Returns whether that is new.
+    /// Records that no node can own a group. Returns whether that was not recorded yet.
     pub(crate) fn set_unplaceable(&mut self, group: GroupId) -> bool {
         self.unplaceable.insert(group)
     }

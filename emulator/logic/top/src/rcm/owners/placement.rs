@@ -12,7 +12,7 @@ use base::{NodeId, NodeSet, Placement, PlacementRule, Rng};
 /// The reason why a group needs a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
-    /// The cluster forms, led by this node.
+    /// The cluster forms, led by the node `leader`.
     Start { leader: NodeId },
     /// A resource of the group has used up its restarts on `owner`.
     ResourceFailed { owner: NodeId },
@@ -34,7 +34,7 @@ impl Reason {
     }
 }
 
-/// The inputs of the choice.
+/// The inputs of the choice of a node for a group.
 #[derive(Clone, Debug)]
 pub(crate) struct Question<'a> {
     /// Why an owner is needed.
@@ -50,7 +50,7 @@ pub(crate) struct Question<'a> {
     pub enforced: bool,
     /// DisableGroupPreferredOwnerRandomization: node order instead of a random node.
     pub in_node_order: bool,
-    /// DefaultOwner, if the generation has it.
+    /// The group's DefaultOwner, if the cluster's release has that property.
     pub default_owner: Option<NodeId>,
     /// Nodes that are known to lack the memory for the group.
     pub full: NodeSet,
@@ -110,7 +110,8 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
 }
 
 /// Narrows the candidates by memory and, unless a preferred owner is left, by sites and load. A
-/// rule that would leave none is skipped. Also returns the last rule that ruled any out.
+/// rule that would leave no candidate is skipped. Also returns the last rule that removed a
+/// candidate, unless a preferred owner is left.
 fn narrow(question: &Question<'_>, candidates: NodeSet) -> (NodeSet, Option<PlacementRule>) {
     let mut best = (candidates, None);
     let mut keep = |nodes: NodeSet, rule| {
@@ -205,8 +206,8 @@ fn in_order(preferred: &[NodeId]) -> Vec<NodeId> {
     preferred.iter().copied().chain(others).collect()
 }
 
-/// Returns the first candidate in `list` after `current` (or at it, if `inclusive`), wrapping
-/// around. Without a `current` the search starts at the top.
+/// Returns the first candidate in `list` after `current` (or `current` itself, if `inclusive`),
+/// wrapping around. Without a `current` the search starts at the top.
 fn next_in(
     list: &[NodeId],
     current: Option<NodeId>,

@@ -47,13 +47,14 @@ pub(crate) struct Lacking {
     pub from: Option<GroupId>,
     /// When Online failed.
     pub since: Timestamp,
-    /// Whether this node has stopped waiting for the update which records that it has no room for
-    /// the group.
+    /// Whether this node has stopped waiting for the update which records that the node has no room
+    /// for the group.
     pub told: bool,
 }
 
 impl Supervisor {
-    /// Returns the group that has preempted this one, as long as it is here and needs the room.
+    /// Returns the group that has preempted the group `id`, as long as the preempting group is on
+    /// this node and needs the room.
     pub(crate) fn preemptor(&mut self, id: GroupId) -> Option<GroupId> {
         let by = self.groups.records.get(&id)?.preempted_by?;
         let stays = self.groups.records.get(&by).is_some_and(|other| {
@@ -182,7 +183,7 @@ impl Resources {
 }
 
 impl Groups {
-    /// Marks the groups that `by` has preempted for settling, after it has left.
+    /// Marks for settling the groups that `by` has preempted, after `by` has left this node.
     pub(crate) fn wake_preempted(&mut self, by: GroupId) {
         self.wake_contended(|group| group.preempted_by == Some(by));
     }

@@ -1,8 +1,8 @@
 //! The site preferences of a group (2016 and later).
 //!
-//! Facts: reference section 16. A virtual machine goes to the site of its storage first. A failover
-//! or a drain stays inside the site next. Then, and at a cold start, the group's PreferredSite
-//! comes before the cluster's.
+//! Facts: reference section 16. The order of preference is: the site of a virtual machine's
+//! storage; for a failover or a drain, the site of the old owner; the group's PreferredSite; the
+//! cluster's PreferredSite. The last two also apply at a cold start.
 
 use base::{Feature, GroupId, NodeId, NodeSet, PlacementRule};
 
@@ -10,8 +10,8 @@ use super::placement::Reason;
 use crate::rcm::model::GroupSettings;
 use crate::rcm::turn::Turn;
 
-/// Returns the nodes of each site that this choice favours, best site first. `storage` is the
-/// coordinator of the group's shared volume.
+/// Returns the nodes of each site that is favoured for placing a group, best site first. `storage`
+/// is the coordinator of the group's shared volume.
 pub(super) fn sites(
     turn: &Turn<'_, '_>,
     group: GroupId,

@@ -3,6 +3,13 @@
 //! Facts: reference section 3.1 (move flag 4), section 3 (bit 4 of StatusInformation) and section 9
 //! (error 5959, event 1155). A move waits while its target is down, paused, or ruled out by
 //! enforced anti-affinity. It is cancelled when the owner hands the group to another node. Queued
+//! moves are in the object table, so if a group's owner is lost, the next owner still carries the
+//! move out; no source confirms that. Queued moves are not in the cluster database, so they end
+//! when the cluster stops.
+//!
+//! Facts: reference section 3.1 (move flag 4), section 3 (bit 4 of StatusInformation) and section 9
+//! (error 5959, event 1155). A move waits while its target is down, paused, or ruled out by
+//! enforced anti-affinity. It is cancelled when the owner hands the group to another node. Queued
 //! moves are in the object table, so the next owner still carries one out after the loss of a node,
 //! which is unsourced. They are not in the cluster database, so they end when the cluster stops.
 //!
@@ -132,7 +139,7 @@ impl Groups {
 }
 
 /// Returns the change that ends a queued move when the group is handed to `owner`. Logs a failure
-/// if that is not the queued target.
+/// if `owner` is not the queued target.
 pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) -> Option<Change> {
     let wanted = queued(turn, group)?;
     if wanted.is_some_and(|to| to != owner) {
@@ -141,7 +148,8 @@ pub(crate) fn unqueue(turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) ->
     Some(Change::State(StateChange::MoveUnqueued { group }))
 }
 
-/// Returns the change that ends an orphaned group's queued move, if `owner` is its target.
+/// Returns the change that ends the queued move of a group without a living owner, if its new
+/// `owner` is the move's target.
 pub(crate) fn unqueue_on_arrival(
     turn: &Turn<'_, '_>,
     group: GroupId,

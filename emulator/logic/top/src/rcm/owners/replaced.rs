@@ -10,10 +10,12 @@ use std::sync::Arc;
 use base::{NodeId, Timestamp};
 use middle::settings::{ReadWriteMode, Settings};
 
-/// The maximum number of old versions. Only those replaced within the last detection time matter.
+/// The maximum number of old versions that are kept. Only versions that were replaced within the
+/// time that it takes to detect a lost node matter.
 const KEPT_MAX: usize = 32;
 
-/// The settings from which a lost node may take its timeouts, and its vote counts.
+/// The settings from which a lost node may take its timeouts, and those from which it may take its
+/// vote counts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version<'a> {
     pub(super) timers: &'a Settings,
@@ -57,8 +59,8 @@ impl Replaced {
     /// Returns the versions that a node may be using, including `present`, given that its last
     /// heartbeat arrived at `heard`.
     ///
-    /// A node that still sends heartbeats one detection time after an update has received it. A
-    /// node that has acknowledged an update counts the new votes as well as the old ones.
+    /// A node that still sends heartbeats one detection time after an update has received the
+    /// update. A node that has acknowledged an update counts the new votes as well as the old ones.
     pub(super) fn versions<'a>(
         &'a self,
         present: &'a Settings,

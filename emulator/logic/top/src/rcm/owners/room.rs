@@ -22,8 +22,8 @@ use crate::rcm::groups::Groups;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// The minimum time on a node before the next try, so that two waiting groups do not move
-/// endlessly. Unsourced: a setting of this emulator.
+/// The minimum time that a group spends on a node before its next try, so that two waiting groups
+/// do not move endlessly. Unsourced: a setting of this emulator.
 const PAUSE: Duration = Duration::from_secs(10);
 
 impl Groups {
@@ -36,7 +36,7 @@ impl Groups {
     }
 
     /// Stops waiting for the updates that record a lack of room, when a view opens. The object
-    /// table then shows which of them were committed.
+    /// table then shows which of those updates were committed.
     pub(crate) fn try_for_room_again(&mut self) {
         let records = self.records.values_mut();
         let lacking = records.filter_map(|record| record.lacking.as_mut());

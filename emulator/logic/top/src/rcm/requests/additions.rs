@@ -1,8 +1,8 @@
-//! Delays the addition of a node after another one was evicted.
+//! Delays the addition of a node after another node was evicted.
 //!
 //! Facts: reference section 3 (AddEvictDelay, 60 seconds, 2008 R2 and later). Every member sees an
-//! eviction, so any of them can apply the delay, except one that has joined since. The reply is
-//! sent once the node is added.
+//! eviction, so any member can apply the delay, unless it has joined since. The reply is sent once
+//! the node is added.
 
 use std::time::Duration;
 

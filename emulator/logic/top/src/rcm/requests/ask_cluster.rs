@@ -1,8 +1,9 @@
 //! Control codes of the cluster as a whole, which any member answers locally.
 //!
-//! Facts: reference sections 4.3 (CHECK_VOTER_DOWN, CHECK_VOTER_EVICT) and 6.2 (the lock's owner
-//! can be asked for). Numbers and layouts are those of Windows Server's documentation: a voter is
-//! named by the id of its node or, for the witness, of its resource, as UTF-16 with a final zero.
+//! Facts: reference sections 4.3 (CHECK_VOTER_DOWN, CHECK_VOTER_EVICT) and 6.2 (a client can ask
+//! which node owns the global update lock). Numbers and layouts are those of Windows Server's
+//! documentation: a voter is named by the id of its node or, for the witness, of its resource, as
+//! UTF-16 with a final zero.
 
 use base::{Feature, NodeId, ResourceState};
 use middle::settings::Witness;

@@ -8,7 +8,8 @@ use crate::api::Task;
 
 /// The maximum number of requests that wait for a reply from another node.
 const FORWARDED_MAX: usize = 1_024;
-/// The maximum number of tasks that clients wait for at one node.
+/// The maximum number of tasks that clients wait for at one node. A task is the work that continues
+/// after a command was accepted.
 const AWAITED_MAX: usize = 1_024;
 
 /// The open requests, in two bounded tables.
@@ -21,15 +22,16 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// Records that a request goes to `node`. Returns false if there are too many.
+    /// Records that a request is forwarded to `node`. Returns false if too many are forwarded
+    /// already.
     pub(crate) fn forward(&mut self, request: RequestId, node: NodeId) -> bool {
         let has_room = self.forwarded.len() < FORWARDED_MAX;
         self.forwarded.extend(has_room.then_some((request, node)));
         has_room
     }
 
-    /// Removes a forwarded request when its reply has come `from` a node. Returns whether a client
-    /// waits for it.
+    /// Removes a forwarded request when its reply has come from the node `from`. Returns whether a
+    /// client waits for that reply.
     pub(crate) fn replied(&mut self, request: RequestId, from: NodeId) -> bool {
         self.forwarded.get(&request) == Some(&from) && self.forwarded.remove(&request).is_some()
     }
@@ -39,7 +41,7 @@ impl Clients {
         std::mem::take(&mut self.forwarded)
     }
 
-    /// Records that a request waits for a task. Returns false if there are too many.
+    /// Records that a request waits for a task. Returns false if too many wait already.
     pub(crate) fn wait(&mut self, request: RequestId, task: Task) -> bool {
         let has_room = self.awaited.len() < AWAITED_MAX;
         self.awaited.extend(has_room.then_some((request, task)));

@@ -1,9 +1,9 @@
 //! Administrators' commands: sent to the node that can carry them out, validated there, answered
 //! once.
 //!
-//! A command that changes the cluster database takes effect when the change is committed, so that a
-//! definite refusal means no effect and an answer means effect. Numbers are Windows Server's (see
-//! `api::code`).
+//! A command that changes the cluster database takes effect when the change is committed. So a
+//! refusal marked `definite` means that the command had no effect, and a positive answer means that
+//! it had. Error numbers are Windows Server's (see `api::code`).
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, RequestId, ResourceId};
 use middle::database::Change;
@@ -149,8 +149,8 @@ impl Admin {
 }
 
 impl Supervisor {
-    /// Starts a command: queues a write for validation under the lock, and validates any other
-    /// command at once.
+    /// Starts a command: queues a write for validation under the global update lock, and validates
+    /// any other command at once.
     fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
         let (changes, then) = match command.writes() {
             true => (Vec::new(), Then::Validate { origin, command }),
@@ -303,8 +303,8 @@ pub(crate) fn handler(
         | AdminCommand::RemovePossibleOwner { resource, .. } => {
             owner_of(turn, group_of(turn.model, *resource)?)
         }
-        // A group without an owner may need a new possible owner to get one, so any node may add
-        // it.
+        // A group without an owner may only get an owner after a possible owner is added, so any
+        // node may carry out this command for such a group.
         AdminCommand::AddPossibleOwner { resource, .. } => {
             match owner_of(turn, group_of(turn.model, *resource)?) {
                 Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(turn.me()),
@@ -376,7 +376,7 @@ pub(crate) fn live_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeId, R
     Ok(node)
 }
 
-/// Queues the changes of a command for the cluster, or refuses it if the queue is full.
+/// Queues the changes of a command as a proposal, or refuses the command if the queue is full.
 pub(super) fn submit(turn: &mut Turn<'_, '_>, origin: Origin, changes: Vec<Change>, then: Then) {
     if turn.report.is_full() {
         let reason = "too many changes wait for the cluster".to_owned();
@@ -385,7 +385,7 @@ pub(super) fn submit(turn: &mut Turn<'_, '_>, origin: Origin, changes: Vec<Chang
     turn.report.push(changes, then);
 }
 
-/// Validates a command and returns its changes. Refuses it if another node is responsible.
+/// Validates a command and returns its changes. Refuses the command if another node is responsible.
 pub(crate) fn validate(
     turn: &mut Turn<'_, '_>,
     supervisor: &Supervisor,

@@ -24,7 +24,8 @@ use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// Returns the changes that add a node to the configuration. It joins when its service starts.
+/// Returns the changes that add a node to the configuration. The node joins when its service
+/// starts.
 pub(crate) fn validate_add(
     turn: &Turn<'_, '_>,
     node: NodeId,
@@ -104,8 +105,8 @@ pub(crate) fn validate_quorum(
 }
 
 /// Returns the dynamic vote adjustments, if any, that must accompany a `change` of votes so that
-/// the members keep quorum; refuses the change if none suffice. Without quorum they could commit no
-/// further update, not even one that reverts the change.
+/// the members keep quorum; refuses the change if no adjustment suffices. Without quorum the
+/// members could commit no further update, not even one that reverts the change.
 pub(crate) fn votes_after(
     turn: &Turn<'_, '_>,
     groups: &Groups,

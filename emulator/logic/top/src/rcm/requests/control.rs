@@ -1,10 +1,11 @@
 //! Control codes of resources and types: the resource handles a code first, and the cluster service
-//! handles those that it declines.
+//! handles the codes that the resource declines.
 //!
 //! Facts: reference sections 1.3 (characteristics, classes), 1.4 (ERROR_INVALID_FUNCTION asks for
-//! default handling) and 1.5 (a control code that does not return is a deadlock as well). Numbers
-//! are those of Windows Server's metadata (source RS). Numbers in answers are little-endian DWORDs
-//! and texts UTF-16 with a final zero, as in Windows Server; property lists are not built.
+//! default handling) and 1.5 (a control code that does not return is a deadlock as well). The
+//! codes' numbers are those of Windows Server's API metadata (source RS). In answers, numbers are
+//! little-endian DWORDs and texts are UTF-16 with a final zero, as in Windows Server; property
+//! lists are not implemented.
 
 use base::migration::PREPARE_MOVE;
 use base::{CallId, NodeId, ResourceId};

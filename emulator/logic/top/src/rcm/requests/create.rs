@@ -23,7 +23,7 @@ use crate::rcm::requests::validate::refuse_moving;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
-/// The value that stores the last ID assigned below a key.
+/// The name of the database value that stores the last ID assigned below a key.
 const LAST_NUMBER: &str = "LastNumber";
 
 /// Returns the changes that create an offline group, on this node if that is a possible owner.
@@ -121,8 +121,8 @@ fn claim(
         .map_or(Ok(()), |disk| claim_disk(turn, draft, disk))
 }
 
-/// Returns the changes that lead to `hive`, if its groups and resources are valid and within the
-/// limits.
+/// Returns the changes that turn the cluster database into `hive`, if the groups and resources in
+/// `hive` are valid and within the limits.
 pub(crate) fn changes_to(turn: &Turn<'_, '_>, hive: &Hive) -> Result<Vec<Change>, Refusal> {
     let model = Model::read(hive).map_err(|error| {
         let reason = error.to_string();

@@ -36,7 +36,8 @@ impl Supervisor {
     }
 }
 
-/// Returns the changes that delete a group and all references to it. Its disks stay in the cluster.
+/// Returns the changes that delete a group and all references to it. The group's disks stay in the
+/// cluster, if the release has Available Storage.
 pub(crate) fn validate_deleted_group(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,
@@ -153,7 +154,8 @@ pub(super) fn change_group(
     Ok(())
 }
 
-/// Returns a resource with all that are connected to it by dependencies, in either direction.
+/// Returns a resource and all resources that are connected to it by dependencies, in either
+/// direction.
 pub(super) fn connected(
     model: &Model,
     group: GroupId,

@@ -1,9 +1,10 @@
 //! Dependency expressions as administrators write them: `[name] and ([name] or [name])`.
 //!
-//! Facts: reference section 3.2 (SetClusterResourceDependencyExpression): an item is one name or id
-//! in brackets or a list in parentheses, setting an expression replaces all dependencies, an empty
-//! one clears them; all are of the same group. The database has ids, so names are translated in
-//! both directions. The model's rules (no cycles, required providers) are checked with the change.
+//! Facts: reference section 3.2 (SetClusterResourceDependencyExpression). An item is one name or id
+//! in brackets, or a list in parentheses. Setting an expression replaces all dependencies, and an
+//! empty expression clears them. All providers are in the resource's own group. The database has
+//! ids, so names are translated in both directions. The rules for dependencies (no cycles, required
+//! providers) are checked with each change.
 
 use base::{ResourceId, ResourceState};
 use middle::database::{Change, Value};
@@ -18,8 +19,8 @@ use crate::rcm::requests::create::changes_to;
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 
-/// The property under which the expression is set and read; our name, as Windows Server has calls
-/// of its own for it.
+/// The property under which the expression is set and read. The name is ours, because Windows
+/// Server uses separate API calls instead of a property.
 pub(crate) const EXPRESSION: &str = "DependencyExpression";
 
 /// Converts an expression with resource names to the stored form, which has IDs.
@@ -50,7 +51,8 @@ pub(crate) fn expression_by_ids(
     Ok(Value::Text(ids + rest))
 }
 
-/// Returns the changes that add or remove one dependency. A provider is also removed from OR lists.
+/// Returns the changes that add or remove one dependency. A removal also takes the provider out of
+/// OR lists.
 pub(crate) fn validate_dependency(
     turn: &Turn<'_, '_>,
     resources: &Resources,

@@ -1,7 +1,7 @@
 //! Derived properties, which are computed from the cluster's state when they are read.
 //!
 //! Facts: reference sections 1.1 (StatusInformation of a resource), 3 (GroupType) and 4.1
-//! (QuorumType, QuorumTypeValue). Numbers are those of Windows Server's metadata (source RS).
+//! (QuorumType, QuorumTypeValue). Numbers are those of Windows Server's API metadata (source RS).
 
 use base::{Feature, GroupId, QuorumModel, ResourceId};
 use middle::database::Value;
@@ -115,7 +115,8 @@ fn quorum_type(settings: &Settings) -> &'static str {
     }
 }
 
-/// Returns QuorumTypeValue: -1 unknown, 1 nodes, 2 file share witness, 3 storage, 4 none.
+/// Returns QuorumTypeValue: -1 unknown, 1 nodes, 2 file share witness, 3 storage, 4 none (used here
+/// for a disk-only quorum).
 fn quorum_type_value(settings: &Settings) -> u32 {
     match (settings.model, settings.witness) {
         (QuorumModel::DiskOnly, _) => 4,

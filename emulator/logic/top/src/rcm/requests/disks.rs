@@ -1,9 +1,9 @@
 //! Adds disks to the cluster, and moves them between Available Storage and Cluster Shared Volumes.
 //!
-//! Source: the cmdlet reference on Add-ClusterDisk, Add- and Remove-ClusterSharedVolume. Available
-//! Storage is created when it is first needed, so a cluster that never uses it has no group to
-//! place. Unsourced: a disk that loses its role or its vote returns offline, and the group of a
-//! shared volume is named after its disk.
+//! Source: the cmdlet reference on Add-ClusterDisk, Add- and Remove-ClusterSharedVolume. The group
+//! Available Storage is created when it is first needed, so a cluster that never uses it need not
+//! find an owner for it. Unsourced: a disk whose role is deleted, or that stops being the witness,
+//! returns to Available Storage offline; and the group of a shared volume is named after its disk.
 
 use base::{DiskId, Feature, GroupId, NodeId, ResourceId, ResourceState};
 use middle::database::{Change, Value};
@@ -45,8 +45,8 @@ pub(crate) fn add_disk(turn: &Turn<'_, '_>, disk: DiskId) -> Result<Vec<Change>,
     draft.finish(turn)
 }
 
-/// Returns the changes that create Available Storage on a node. Until then it is shown on the core
-/// group's owner.
+/// Returns the changes that create Available Storage on a node. Until the group exists, it is shown
+/// as owned by the core group's owner.
 pub(crate) fn place_available_storage(
     turn: &Turn<'_, '_>,
     to: Option<NodeId>,
@@ -128,7 +128,8 @@ pub(crate) fn remove_shared_volume(
     draft.finish(turn)
 }
 
-/// Deletes resources, except disks, which return to Available Storage if the release has that.
+/// Deletes resources, except disks, which return to Available Storage if the release has that
+/// group.
 pub(super) fn retire(
     turn: &Turn<'_, '_>,
     draft: &mut Draft,

@@ -40,8 +40,8 @@ impl Caller {
 }
 
 impl Resources {
-    /// Passes a SetPrivate command to the resource's DLL, if that is open here. Returns whether it
-    /// has handled the command.
+    /// Passes a SetPrivate command to the resource's DLL, if the resource is open here. Returns
+    /// whether the command is thereby taken care of.
     pub(super) fn offer_to_dll(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -83,7 +83,7 @@ impl Draft {
     }
 
     /// Puts a resource into another group, where it is kept online or offline. `state` is what the
-    /// object table shows until that group's owner reports another.
+    /// object table shows for the resource until that group's owner reports a new state.
     pub(super) fn move_resource(
         &mut self,
         resource: ResourceId,
@@ -111,7 +111,7 @@ impl Draft {
         });
     }
 
-    /// As `move_resource`, for a disk that gets another use: it is remounted, loses its
+    /// Moves a disk that gets another use, like `move_resource`. The disk is remounted, loses its
     /// dependencies, and is renamed if its name is taken in the group.
     pub(super) fn reassign_disk(&mut self, disk: ResourceId, group: GroupId, online: bool) {
         let key = ResourceSettings::key(disk);

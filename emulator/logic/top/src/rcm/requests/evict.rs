@@ -1,10 +1,10 @@
 //! Evicts a node.
 //!
 //! Facts: reference sections 4.3 (evict) and 9 (event 1011). The membership manager stops the
-//! evicted member. A node that has quorum alone, or without which the others have none, is evicted
-//! in two updates, of which the first hands over its vote. The first update also marks the node, so
-//! that the next view completes an eviction that a regroup has interrupted, or rolls it back if no
-//! member could take the vote.
+//! evicted member. A node that has quorum alone, or without which the others lack quorum, is
+//! evicted in two updates, of which the first hands over its vote. The first update also marks the
+//! node. If a regroup interrupts the eviction, the next view thus completes it, or rolls it back if
+//! no member could take the vote.
 
 use base::{NodeId, NodeSet};
 use middle::database::{Change, Hive, HiveChange, Value};
@@ -22,7 +22,7 @@ use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
-/// The value that marks a node between the two updates of its eviction.
+/// The name of the database value that marks a node between the two updates of its eviction.
 const EVICTING: &str = "Evicting";
 
 /// Completes or rolls back half-done evictions when a view opens.
@@ -57,8 +57,8 @@ pub(crate) fn evicting_member(turn: &Turn<'_, '_>, node: NodeId) -> Result<NodeI
 }
 
 /// Returns the changes that remove a node: its key, its entries in owner lists, and its pause. Its
-/// vote passes to the remaining members. If that has to happen first, only that first update is
-/// returned.
+/// vote passes to the remaining members. If the vote has to be handed over in an update of its own,
+/// only that first update is returned.
 pub(crate) fn validate_evict(
     turn: &Turn<'_, '_>,
     groups: &Groups,
@@ -135,9 +135,10 @@ fn vote_recipients(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
 }
 
 /// Returns the first update of a two-step eviction, which hands the node's vote to the others as if
-/// its service stopped. It is needed if, counting the witness, the node has quorum alone or the
-/// others have none without it. Otherwise, if the others were lost during the eviction, the node
-/// would commit it and stop, and the remaining nodes could not form a cluster.
+/// its service stopped. That update is needed if, counting the witness, the node has quorum alone
+/// or the others lack quorum without the node. Otherwise, if the others were lost during the
+/// eviction, the node would commit its own eviction and stop, and the remaining nodes could not
+/// form a cluster.
 fn votes_before_eviction(
     turn: &Turn<'_, '_>,
     node: NodeId,
@@ -152,8 +153,8 @@ fn votes_before_eviction(
     if known || facts.settings.fix_quorum || !(has_quorum_alone || is_needed) {
         return None;
     }
-    // Mark the node as a newcomer, which has no vote. Dynamic quorum would otherwise keep its vote
-    // if it is one of the last two nodes beside the witness.
+    // Mark the node as a newcomer (a node that was added and has no vote yet). Dynamic quorum would
+    // otherwise keep its vote if it is one of the last two nodes beside the witness.
     let mut hive = (*facts.hive).clone();
     NodeSettings::mark_newcomer(&mut hive, node);
     hive.set(&NodeSettings::key(node), EVICTING, Value::Dword(1));

@@ -13,7 +13,7 @@ pub(super) fn list(turn: &Turn<'_, '_>) -> Vec<(u32, FaultDomain)> {
     tree.flat_map(|it| it.domains).collect()
 }
 
-/// Returns the update that changes the tree.
+/// Returns the update that applies a change to the tree of fault domains.
 pub(super) fn change(
     turn: &Turn<'_, '_>,
     change: &FaultDomainChange,

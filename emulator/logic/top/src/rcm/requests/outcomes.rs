@@ -223,7 +223,7 @@ fn stop_outcome(turn: &Turn<'_, '_>, resources: &Resources, ids: &[ResourceId]) 
 }
 
 /// Returns the resources of a group that should be online: those that are wanted, and whose
-/// providers are too.
+/// dependencies are satisfied by such resources.
 fn meant_to_run(model: &Model, resources: &Resources, group: &Group) -> Vec<ResourceId> {
     let mut meant = BTreeSet::new();
     for id in group.order.iter().filter(|_| !group.cold) {

@@ -1,8 +1,8 @@
 //! Changes the possible owners of a resource while the cluster runs.
 //!
-//! Facts: MS-CMRP (results of ApiAddResourceNode and ApiRemoveResourceNode). It does not specify
-//! when a removal is refused with ERROR_INVALID_STATE; here that happens if the resource runs on
-//! the node, so that a resource only ever runs on a possible owner.
+//! Facts: MS-CMRP (results of ApiAddResourceNode and ApiRemoveResourceNode). MS-CMRP does not
+//! specify when a removal is refused with ERROR_INVALID_STATE; here that happens if the resource
+//! runs on the node to be removed, so that a resource only ever runs on a possible owner.
 
 use base::{NodeId, ResourceId, ResourceState};
 use middle::database::{Change, Value};

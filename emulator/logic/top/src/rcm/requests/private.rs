@@ -1,7 +1,8 @@
 //! Reads, sets, creates and deletes private properties.
 //!
 //! Facts: reference section 2.1 (names); the cmdlet reference on Set-ClusterParameter (a new
-//! property has to be created explicitly). The maximum number per object is our limit.
+//! property has to be created explicitly). The limit on the number of properties per object is our
+//! own.
 
 use middle::database::{Change, HiveChange, Value};
 
@@ -70,7 +71,8 @@ pub(crate) fn validate_private(
     }
 }
 
-/// As [`validate_private`], for a user-defined property, which the type does not declare.
+/// Works like [`validate_private`], for a user-defined property, which the resource type does not
+/// declare.
 fn validate_named(
     turn: &Turn<'_, '_>,
     object: &Object,

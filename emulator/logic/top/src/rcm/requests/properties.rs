@@ -1,6 +1,6 @@
 //! Reads, validates and sets the properties of objects, and lists all objects.
 //!
-//! Clauses: OM-1 to OM-6, TM-3 (network and interface requests), SEC-4 (the level can be
+//! Clauses: OM-1 to OM-6, TM-3 (network and interface requests), SEC-4 (the security level can be
 //! changed). Facts: reference sections 1.3, 3, 4.2, 6.1 and 7.
 
 use std::net::Ipv4Addr;
@@ -253,8 +253,8 @@ pub(crate) fn validate_known(
     Ok(changes.into_iter().map(Change::Hive).collect())
 }
 
-/// Returns all properties of an object with their values. Those that only the owner knows, such as
-/// StatusInformation, have their stored or default value.
+/// Returns all properties of an object with their values. Properties that only the object's owner
+/// knows, such as StatusInformation, have their stored or default value.
 pub(crate) fn properties_of(
     turn: &Turn<'_, '_>,
     supervisor: &Supervisor,

@@ -1,7 +1,7 @@
-//! Availability groups: planned and forced failover, and the record of their replicas.
+//! SQL Server availability groups: planned and forced failover, and the record of their replicas.
 //!
-//! Facts: reference section 16. Whether a replica comes online is for SQL Server to decide, by the
-//! record in its node's copy of the cluster database. The error numbers are our choice.
+//! Facts: reference section 16. SQL Server decides whether a replica comes online, by the record in
+//! the copy of the cluster database on the replica's node. The error numbers are our choice.
 
 use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState};
 use middle::database::{Change, HiveChange, Value};
@@ -96,8 +96,8 @@ pub(super) fn validate_resumed_replica(
     Ok(vec![record.stored(resource)])
 }
 
-/// Returns the changes that store a primary's report. Only the owner may write the record, so that
-/// a replaced primary cannot continue on its own.
+/// Returns the changes that store a primary's report. Only the group's owner may write the record,
+/// so that a replaced primary cannot continue on its own.
 pub(super) fn validate_replica_report(
     turn: &Turn<'_, '_>,
     resource: ResourceId,
@@ -146,7 +146,7 @@ fn replica_record(
     Ok((group, record))
 }
 
-/// Records that a failover to `me` has ended. A forced one suspends all other replicas.
+/// Records that a failover to `me` has ended. A forced failover suspends all other replicas.
 fn take_over(record: &mut ReplicaRecord, me: NodeId, replicas: NodeSet) {
     if record.target.take_if(|it| *it == me).is_some() && record.is_forced {
         record.suspended = replicas;

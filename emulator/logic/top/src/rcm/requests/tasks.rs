@@ -1,4 +1,5 @@
-//! Determines the tasks that remain of an accepted command, and detects repeated requests.
+//! Determines the tasks of a command (the work that continues after it was accepted), and detects
+//! repeated requests.
 
 use base::{GroupId, NodeId, ResourceId, ResourceState};
 use middle::database::Change;
@@ -138,7 +139,8 @@ pub(crate) fn is_committed(turn: &Turn<'_, '_>, origin: Origin) -> bool {
 /// creating a group. Other commands are simply carried out again.
 pub(crate) fn is_repeated(turn: &Turn<'_, '_>, origin: Origin, command: &AdminCommand) -> bool {
     let is_done = match command {
-        // An eviction may take two updates, so a committed one does not prove that it is done.
+        // An eviction may take two updates, so one committed update does not prove that the
+        // eviction is done.
         AdminCommand::EvictNode { node } => !turn.middle().settings.nodes.contains_key(node),
         _ => command.changes_objects(),
     };

@@ -2,9 +2,9 @@
 //!
 //! Facts: the vendor's pages on ClusterFunctionalLevel, NodeHighestVersion, Version Compatibility
 //! and Update-ClusterFunctionalLevel; reference section 9 (events 1548 and 1594). A cluster behaves
-//! like the release that its functional level names; only an administrator raises it, once every
-//! node runs the next one. Which node logs the events is unsourced. The host manager validates the
-//! version of a joining node.
+//! like the release that its functional level names; only an administrator raises the level, once
+//! every node runs the next release. Which node logs the events is unsourced. The host manager
+//! validates the version of a joining node.
 
 use base::{Generation, NodeId, Notice, ServiceEvent};
 use middle::database::{Change, HiveChange, Update, Value};
@@ -21,8 +21,8 @@ const LEVEL: &str = "Generation";
 /// Cluster properties that a newer node reports even before the functional level is raised.
 const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"];
 
-/// Records this node's release in the database, if it has changed. Logs once per incarnation if
-/// other nodes run a different one.
+/// Records this node's release in the database, if the release has changed. Logs once per run of
+/// the cluster service if other nodes run a different release.
 pub(crate) fn propose_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
     let (me, facts) = (turn.me(), turn.middle());
     let nodes = &facts.settings.nodes;

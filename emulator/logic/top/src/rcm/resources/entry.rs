@@ -161,8 +161,8 @@ impl Resources {
         }
     }
 
-    /// Returns the specification that Open and Online pass to the host: the settings, completed
-    /// from the online providers, or from all direct ones for a name with RegisterAllProvidersIP.
+    /// Returns what Open and Online pass to the host: the resource's settings, completed from its
+    /// online providers, or from all direct providers for a name with RegisterAllProvidersIP.
     pub(crate) fn spec(&self, turn: &Turn<'_, '_>, id: ResourceId) -> Option<ResourceSpec> {
         let settings = turn.model.resources.get(&id)?;
         let shown = match settings.parameters.publishes_all() {
@@ -435,7 +435,7 @@ impl Resources {
     }
 }
 
-/// Returns whether a resource is an address with a NetBT device.
+/// Returns whether a resource is an IP address that binds NetBIOS over TCP/IP (NetBT).
 fn has_netbios(turn: &Turn<'_, '_>, id: ResourceId) -> bool {
     let kind = turn.model.resources.get(&id).map(ResourceSettings::kind);
     let facts = turn.middle();

@@ -1,9 +1,11 @@
-//! Injected faults of entry points that resource hosts cannot emulate, and that work alike on every
-//! backend: faults in the calls of disks and witnesses, which run in this manager, and I/O that is
-//! stuck in a driver and keeps its host from ending.
+//! Injected faults of entry points that resource hosts cannot emulate. They work alike on every
+//! backend, and are of two kinds: faults in the calls of disks and witnesses, which run inside
+//! resource control and not in a host; and I/O that is stuck in a driver and keeps its host from
+//! ending.
 //!
 //! Facts: reference section 1.5 (a host that cannot be ended stops the machine with bug check 0x9E,
-//! after 1,200 s in published dumps). That this time follows DeadlockTimeout is unsourced.
+//! after 1,200 s in published dumps). Here that time is a multiple of DeadlockTimeout, which no
+//! source confirms.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +24,8 @@ const WATCHDOG_TIMEOUTS: u32 = 4;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
     scripts: EntryScripts,
-    /// Resources whose stuck call keeps a host from ending, with the expiry of its watchdog.
+    /// Resources whose stuck call keeps a host from ending, each with the host and the time at
+    /// which the host's watchdog expires.
     blocking: BTreeMap<ResourceId, (Place, Option<Timestamp>)>,
 }
 
@@ -122,7 +125,8 @@ impl Resources {
         self.begin_call(turn, id, entry);
     }
 
-    /// Carries out a delayed call, once its delay is over and it does not hang.
+    /// Carries out a delayed call of a disk or witness, once its delay is over and no injected
+    /// fault makes it hang.
     pub(crate) fn resume_device(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -43,7 +43,8 @@ pub(crate) struct Host {
     pub state: HostState,
     /// The resources that are open in this run of the process.
     pub opened: BTreeSet<ResourceId>,
-    /// The scripts that it refuses to run, because one of their calls has timed out.
+    /// The Generic Script resources that this host refuses to run, because one of their calls has
+    /// timed out.
     pub refused: BTreeSet<ResourceId>,
     /// Deleted network names, whose entries in Active Directory and DNS are cleaned up once the
     /// process runs.
@@ -139,7 +140,7 @@ impl Resources {
     }
 
     /// Handles the end of a host process: its resources have ended too, and the restart policy
-    /// applies to each. A host with stuck I/O counts as ended only when that completes.
+    /// applies to each. A host with stuck I/O counts as ended only when the I/O completes.
     pub(crate) fn host_exited(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -164,7 +165,7 @@ impl Resources {
     }
 
     /// Handles the loss of a resource's host. A resource that was only waiting for a killed host to
-    /// end starts a new one instead of failing.
+    /// end starts a new host instead of failing.
     fn resource_lost_host(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -274,7 +275,7 @@ impl Resources {
         }
     }
 
-    /// Kills a host that has not finished starting, so that the next attempt starts a new one.
+    /// Kills a host that has not finished starting, so that the next attempt starts a new host.
     pub(crate) fn kill_if_starting(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
         let is_starting =
             |it: &Host| it.state == HostState::Starting || it.standby.opening.is_some();

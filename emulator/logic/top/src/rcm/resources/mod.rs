@@ -25,8 +25,8 @@ use faults::Faults;
 use hosts::Hosts;
 use resource::Resource;
 
-/// The resources of this node's groups, and the hosts that run them. Its methods call entry points
-/// and apply the restart policy; they pass a failure that moves a group on to
+/// The resources of this node's groups, and the hosts that run them. The methods call entry points
+/// and apply the restart policy. If a failure moves a group, they leave the move to
 /// [`Groups`](super::groups::Groups).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Resources {
@@ -40,7 +40,7 @@ pub(crate) struct Resources {
     /// The number of entry points called so far.
     pub calls: u64,
     pub networks: Networks,
-    /// The plug-ins and resource DLLs that this node may own.
+    /// The resources that a plug-in or a resource DLL runs, and that this node may own.
     pub plug_ins: BTreeSet<ResourceId>,
     /// Whether each health check is logged.
     pub trace_polls: bool,

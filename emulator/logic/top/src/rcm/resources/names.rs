@@ -36,9 +36,9 @@ impl Resources {
         }
     }
 
-    /// Starts to remove from Active Directory and DNS this node's network names that the new
-    /// configuration `next` lacks, each in the name's resource host. If that host ends first, the
-    /// entries stay.
+    /// Starts to clean up after this node's network names that the new configuration `next` lacks.
+    /// Each name's resource host removes the name's entries from Active Directory and DNS. If that
+    /// host ends first, the entries stay.
     pub(crate) fn delete_names(&mut self, turn: &mut Turn<'_, '_>, next: &Model) {
         let is_name = |id: &ResourceId| {
             let known = turn.model.resources.get(id);

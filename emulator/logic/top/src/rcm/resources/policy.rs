@@ -68,7 +68,7 @@ pub(crate) enum Verdict {
     FailOver,
 }
 
-/// Counts a failure and returns the reaction. It escalates once the count in the window exceeds
+/// Counts a failure and returns the reaction. Restarts end once the count in the window exceeds
 /// RestartThreshold.
 pub(crate) fn on_failure(
     settings: &ResourceSettings,

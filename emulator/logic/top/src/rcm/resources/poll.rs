@@ -109,8 +109,9 @@ impl Resources {
         }
     }
 
-    /// Returns whether a failed interface makes a resource's health checks fail: those of an
-    /// address, or of its name if SwapNameAndAddressChecks is set.
+    /// Returns whether a failed interface makes a resource's health checks fail. It fails the
+    /// checks of an IP address on that interface or, if SwapNameAndAddressChecks is set, those of
+    /// the network name that depends on the address.
     fn is_cut_off(&self, model: &Model, id: ResourceId) -> bool {
         if !model.cluster.swapped_checks {
             return self.networks.interface_is_down(model, id);
@@ -227,7 +228,8 @@ impl Resources {
         self.records.get(&id).is_some_and(|it| it.maintenance)
     }
 
-    /// Records an interface's state. From 2012 R2 on, fails its online addresses when it goes down.
+    /// Records an interface's state. From 2012 R2 on, an interface that goes down fails the online
+    /// IP Address resources on its network.
     pub(crate) fn interface_changed(
         &mut self,
         turn: &mut Turn<'_, '_>,

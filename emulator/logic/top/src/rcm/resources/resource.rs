@@ -64,7 +64,7 @@ pub(crate) enum Phase {
     Begin,
     /// The entry point was called and has not returned.
     Called,
-    /// The entry point returned; a worker goes on.
+    /// The entry point has returned "pending", and the operation goes on in the background.
     Working,
 }
 
@@ -109,7 +109,8 @@ pub(crate) struct Resource {
     /// Whether the resource has failed or lacks system resources, and may not start until a timer
     /// or an administrator releases it.
     pub held: bool,
-    /// The one retry after giving up is under way; if that fails, the resource stays failed.
+    /// The restarts are used up, and the one retry after RetryPeriodOnFailure is under way; if that
+    /// fails, the resource stays failed.
     pub last_try: bool,
     pub phase: Phase,
     /// The call in flight, unless it is Terminate.
@@ -121,14 +122,15 @@ pub(crate) struct Resource {
     /// The call in flight is of a disk or witness, and a fault keeps it from being carried out.
     pub is_delayed: bool,
     pub place: Place,
-    /// It made its host hang, so it runs in a host of its own.
+    /// The resource made its host hang, so it runs in a host of its own.
     pub isolated: bool,
     pub polls: PollsDue,
-    /// Online gave an event handle: LooksAlive is never asked (reference section 1.2).
+    /// Online returned an event handle, so LooksAlive is never called (reference section 1.2).
     pub watched: bool,
-    /// It is an unreadable share, tolerated because another share of its file server is readable.
+    /// The resource is an unreadable share, tolerated because another share of its file server is
+    /// readable.
     pub unreadable: bool,
-    /// It is a virtual machine, and the loss of its protected network has been logged.
+    /// The resource is a virtual machine, and the loss of its protected network has been logged.
     pub disconnected: bool,
     /// Maintenance mode: the results of health checks are ignored (reference section 1.1).
     pub maintenance: bool,

@@ -14,8 +14,8 @@ use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Resources {
-    /// Returns whether a resource's failed IsAlive is tolerated. Logs that once, until the share is
-    /// readable again.
+    /// Returns whether a share's failed IsAlive is tolerated. The failure is logged only once,
+    /// until the share is readable again.
     pub(crate) fn tolerates_share_failure(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -1,10 +1,9 @@
 //! Keeps plug-ins and resource DLLs open on every possible owner, so that each is notified of
-//! virtual servers.
+//! changes of virtual servers (network names with their groups).
 //!
-//! Clauses: PLUG-3. A host that ends is started again by the next view, change of configuration or
-//! notification. An Open that fails is repeated only when the resource is to come online here.
-//!
-//! A host is a resource host: the process in which resources run.
+//! Clauses: PLUG-3. A host is a resource host: the process in which resources run. A host that ends
+//! is started again by the next view, change of configuration or notification. An Open that fails
+//! is repeated only when the resource is to come online here.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -74,7 +73,7 @@ impl Resources {
             .is_some_and(|it| it.standby.opening == Some(call))
     }
 
-    /// Handles the result of a standby Open, which an Online may have waited for.
+    /// Handles the result of an Open that was called in advance. An Online may have waited for it.
     pub(crate) fn standby_opened(
         &mut self,
         turn: &mut Turn<'_, '_>,

@@ -92,8 +92,8 @@ impl Resources {
         }
     }
 
-    /// Returns whether a fault delays a resource's call, so that no report of the device can be its
-    /// result.
+    /// Returns whether an injected fault delays a resource's call. If so, no report from the device
+    /// can be the result of that call.
     fn is_delayed(&self, id: ResourceId) -> bool {
         self.records.get(&id).is_some_and(|it| it.is_delayed)
     }
@@ -188,8 +188,8 @@ impl Resources {
         }
     }
 
-    /// Handles an event of the witness manager. The resource of a witness disk otherwise follows
-    /// the disk driver's reports, like any disk.
+    /// Handles an event of the witness manager. Apart from `Failed`, the resource of a witness disk
+    /// follows the disk driver's reports, like any disk.
     pub(crate) fn witness_event(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -207,7 +207,8 @@ impl Resources {
             turn.middle().settings.witness.is_file(),
             self.state_of(id),
         ) {
-            // The copy of the database cannot be written: the resource fails, the node does not.
+            // The witness disk's copy of the database cannot be written: the resource fails, the
+            // node does not.
             (Event::Failed, false, ResourceState::Online) => self.fail(turn, groups, id),
             _ if self.is_delayed(id) => {}
             (Event::Acquired, true, ResourceState::OnlinePending) => {

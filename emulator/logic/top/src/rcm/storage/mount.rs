@@ -1,7 +1,7 @@
 //! Decides whether the volume of a disk is checked before it is mounted.
 //!
 //! Facts: reference section 2.1. In 2003 SkipChkdsk and ConditionalMount decide, since 2008
-//! DiskRunChkDsk. The effect of its value 3, a check without repair, on a corrupt volume is
+//! DiskRunChkDsk. The effect of DiskRunChkDsk 3, a check without repair, on a corrupt volume is
 //! unsourced: here the volume is mounted as it is.
 
 use base::{Feature, ResourceId};

@@ -28,9 +28,10 @@ use crate::rcm::turn::Turn;
 
 /// The maximum number of concurrent reads and writes.
 const REQUESTS_MAX: usize = 64;
-/// The value by which an administrator redirects all I/O through the coordinator; our name.
+/// The name of the database value by which an administrator redirects all I/O through the
+/// coordinator; the name is our own.
 pub(crate) const REDIRECTED: &str = "RedirectedAccess";
-/// The value that stores a volume's maintenance mode; our name.
+/// The name of the database value that stores a volume's maintenance mode; the name is our own.
 pub(crate) const MAINTENANCE: &str = "MaintenanceMode";
 
 /// The shared volumes, and the I/O requests in flight.
@@ -41,7 +42,7 @@ pub(crate) struct Volumes {
     /// The version of the cluster database that the flags in `told` were read from; `None` after
     /// `disks` has been reread.
     flags_source: Option<Arc<Hive>>,
-    /// The roles that were last sent to csvfs.
+    /// The owner, state and flags of each shared volume, as they were last sent to csvfs.
     told: BTreeMap<DiskId, Role>,
     requests: BTreeMap<u64, Origin>,
     tickets: u64,

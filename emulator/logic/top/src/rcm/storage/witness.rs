@@ -17,7 +17,8 @@ use crate::restype::{ResourceKind, ResourceParameters};
 pub(crate) struct WitnessResource {
     /// The resource, while it has failed or is kept offline.
     out_of_service: Option<ResourceId>,
-    /// The member that has claimed the core group, until the move can begin.
+    /// The member that holds the witness and has therefore claimed the core group, until the move
+    /// can begin.
     claimed_by: Option<NodeId>,
 }
 
@@ -28,8 +29,8 @@ impl WitnessResource {
     }
 
     /// Notifies the quorum manager when the witness resource fails or is kept offline, and when it
-    /// is online again. In between the witness has no vote (reference section 13). It keeps its
-    /// vote during a move.
+    /// is online again. In between the witness has no vote (reference section 13). During a move
+    /// the witness keeps its vote.
     pub(crate) fn send_witness_state(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = witness_resource(turn);
         let rows = &turn.middle().objects.resources;
@@ -111,9 +112,9 @@ pub(crate) fn witness_resource(turn: &Turn<'_, '_>) -> Option<ResourceId> {
     witness_in(turn.model, turn.middle().settings.witness)
 }
 
-/// Returns whether the witness share is used on demand, as in 2003. There it is a property of a
-/// resource that stays online; it is contacted when its vote is needed, and counts if it is
-/// reachable (reference section 13).
+/// Returns whether the witness share is used on demand, as in 2003. In that release the share is a
+/// property of a resource that stays online. The share is contacted when its vote is needed, and
+/// counts if it is reachable (reference section 13).
 pub(crate) fn is_asked_on_demand(turn: &Turn<'_, '_>) -> bool {
     turn.middle()
         .settings
