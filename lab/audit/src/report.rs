@@ -1,4 +1,7 @@
 //! The results of an audit, as plain data for text, JSON and HTML.
+//!
+//! An audit plays (simulates) failures on a copy of a cluster. The copy of a real cluster is built
+//! from its listing, the PowerShell output that describes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,15 +26,15 @@ const VERSION: u32 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// No failure of the kinds that count takes a role down.
+    /// No failure of the kinds in [`Report::fail_on`] takes a role down.
     Passed,
-    /// A failure of the kinds that count takes a role down.
+    /// A failure of the kinds in [`Report::fail_on`] takes a role down.
     Failed,
     /// The input is not sufficient for a verdict.
     Inconclusive,
 }
 
-/// An audit.
+/// The results of an audit.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Report {
@@ -50,7 +53,7 @@ pub struct Report {
     /// The differences between the simulated and the listed cluster. If there are any, no failure
     /// is played.
     pub differences: Vec<String>,
-    /// One for each cause of harm, those that decide the verdict first.
+    /// One finding for each cause of harm, those that decide the verdict first.
     pub findings: Vec<Finding>,
     /// The failures that do not decide the verdict and that no cluster design survives, such as
     /// that of the only array, by position in [`Self::failures`].
@@ -117,7 +120,7 @@ pub struct Played {
     pub failure: String,
     /// The kind of the failure.
     pub kind: FailureKind,
-    /// False if it has the outcome of an equivalent failure, and was not played itself.
+    /// False if the failure was not played itself, but given the outcome of an equivalent one.
     pub played: bool,
     /// Whether no node has quorum afterwards.
     pub stops_cluster: bool,
@@ -129,12 +132,13 @@ pub struct Played {
     pub only_if: Option<String>,
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
-    /// The longest time in which two nodes ran the same thing; only of a failure that was played.
+    /// The longest time in which two nodes ran the same thing; set only if `played` is true.
     pub overlap: Option<play::report::Finding>,
-    /// The position of the equivalent failure that was played; its own if it was played itself.
+    /// The position in [`Report::failures`] of the equivalent failure that was played; this
+    /// failure's own position if `played` is true.
     #[serde(skip)]
     pub(crate) like: usize,
-    /// The events with their times in seconds; only of a failure that was played.
+    /// The events with their times in seconds; empty unless `played` is true.
     #[serde(skip)]
     pub(crate) timeline: Vec<(u64, String)>,
     /// The number of events after the end of `timeline`.
@@ -146,7 +150,8 @@ pub struct Played {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Outage {
-    /// How long it was down in all, to a tenth of a second; until the run ends if it stays so.
+    /// The role's total downtime, to a tenth of a second. If the role stays down, the time counts
+    /// until the run ends.
     pub seconds: f64,
     /// Whether it is still down ten minutes after the cluster has given up the failed part.
     pub stays_down: bool,
@@ -162,7 +167,7 @@ impl Played {
     }
 }
 
-/// A failure with the outcome of the one that was played for it.
+/// A failure with its outcome, which may come from playing an equivalent failure.
 pub(crate) struct Case<'a> {
     pub(crate) failure: &'a Failure,
     pub(crate) outcome: &'a Outcome,
@@ -317,7 +322,7 @@ impl Report {
     }
 
     /// Removes the fix from findings about roles that the audit cannot judge (they have an
-    /// inconclusive note). Also removes the advice sentence from findings that have a fix.
+    /// inconclusive note). Also clears [`Finding::change`] in findings that have a fix.
     fn withhold_fixes(&mut self) {
         let doubts = self
             .notes

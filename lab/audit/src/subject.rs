@@ -1,4 +1,5 @@
-//! The cluster to audit: a listed real cluster, or that of a lab file.
+//! The cluster to audit: a real cluster, known from its listings (PowerShell output), or the
+//! cluster of a lab file.
 
 use admin::Snapshot;
 use admin::snapshot::ResourceInfo;
@@ -70,8 +71,8 @@ impl Subject {
         Self::of_model(model, listed.clone(), *generation).ok()
     }
 
-    /// Creates the subject for a lab's cluster. Of the scenario only a first step `as-listed` is
-    /// played, which imported labs have.
+    /// Creates the subject for a lab's cluster. The lab's scenario is dropped, except for a first
+    /// step named `as-listed`, which labs imported from listings have.
     ///
     /// # Errors
     /// The lab cannot be written without its scenario.

@@ -11,12 +11,12 @@ use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind, Part};
 
-/// Classes of nodes, and which of their roles correspond.
+/// Classes of interchangeable nodes, and which of their roles correspond.
 #[derive(Debug, Default)]
 pub(crate) struct Symmetry {
     /// The class of each node.
     classes: BTreeMap<String, usize>,
-    /// The groups of each node; those of nodes of one class correspond by position.
+    /// The groups of each node. Between nodes of one class, groups at the same position correspond.
     groups: BTreeMap<String, Vec<GroupId>>,
     /// For each role, its group id and the name of the first role with an equal `shape`.
     roles: BTreeMap<String, (GroupId, String)>,
@@ -87,7 +87,8 @@ impl Symmetry {
         (distinct, classes)
     }
 
-    /// Returns the entry of the role whose resource fails, if `part` is a resource failure.
+    /// Returns the entry in `roles` of the role whose resource fails, if `part` is a resource
+    /// failure.
     fn role(&self, part: &Part) -> Option<&(GroupId, String)> {
         self.roles
             .get(&part.object)
@@ -190,7 +191,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .collect()
 }
 
-/// Returns the groups of each node, each with its `shape`, sorted by that.
+/// Returns the groups of each node, each paired with its `shape` and sorted by shape.
 fn groups_by_owner(
     baseline: &Baseline,
     snapshot: &Snapshot,

@@ -33,7 +33,7 @@ pub(crate) type Section = (&'static str, Vec<Line>);
 /// A line of a section.
 pub(crate) struct Line {
     pub(crate) text: String,
-    /// The address of the publication that supports it.
+    /// The URL of the publication that supports the line.
     pub(crate) source: Option<String>,
 }
 

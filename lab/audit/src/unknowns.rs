@@ -1,5 +1,6 @@
-//! Checks whether the verdict depends on facts that the listings of the real cluster lack. Each
-//! doubtful fact is played with its worst value, and then all of them together.
+//! Checks whether the verdict depends on facts that the listings (PowerShell output) of the real
+//! cluster lack. Each doubtful fact is played (simulated) with its worst value. If none changes the
+//! verdict alone, all of them are played together.
 
 use import::{Fact, Note, NoteKind, Unknown};
 use serde::Serialize;
@@ -21,7 +22,7 @@ pub struct UnknownFact {
     pub command: &'static str,
     /// The objects that it is about; none if it is about the cluster.
     pub about: Vec<String>,
-    /// True if its worst value changes the verdict; false if that was not played.
+    /// True if the fact's worst value changes the verdict; false if that value was not played.
     pub decides: bool,
 }
 
@@ -102,8 +103,8 @@ pub(crate) fn assess(
         .collect())
 }
 
-/// Returns whether a failure that counts does harm if these unknowns have their worst values. That
-/// includes the case in which the cluster cannot reach its listed state with them.
+/// Returns whether a failure of the kinds in `options.fail_on` does harm if these unknowns have
+/// their worst values. Also true if the cluster cannot reach its listed state with those values.
 fn does_harm(
     (subject, original): (&Subject, &Baseline),
     unknowns: &[Unknown],

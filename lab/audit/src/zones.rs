@@ -9,10 +9,11 @@ use import::Location;
 use crate::Error;
 use crate::subject::Subject;
 
-/// The option value for a witness or array that fails with no node or site.
+/// The value of `--witness-at` or `--array-at` for a witness or array that does not fail together
+/// with any node or site.
 const OUTSIDE: &str = "outside";
 
-/// Groups of members that fail together. There are none, or at least two.
+/// Zones: groups of members that fail together. A cluster has either no zones or at least two.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Zones {
     pub(crate) members: BTreeMap<String, Vec<String>>,
@@ -68,7 +69,7 @@ impl Zones {
         self.members.values().filter(|_| !self.are_racks)
     }
 
-    /// Returns the location that an option names.
+    /// Returns the location that `name`, the value of `--witness-at` or `--array-at`, stands for.
     pub(crate) fn find(
         &self,
         name: &str,

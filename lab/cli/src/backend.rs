@@ -25,13 +25,13 @@ impl Backend {
         flag.or(asked).unwrap_or(default)
     }
 
-    /// Returns the backend of `swarm`, `replay` and `shrink` for a lab, unless that is the
+    /// Returns the backend on which `swarm`, `replay` and `shrink` run a lab; `None` for the
     /// simulator.
     pub(crate) fn live(lab: &Lab, flag: Option<Self>) -> Option<Self> {
         Some(Self::of(lab, flag, Self::Sim)).filter(|it| *it != Self::Sim)
     }
 
-    /// Converts it to the type that lab files use.
+    /// Converts the backend to the type that lab files use.
     pub(crate) fn kind(self) -> BackendKind {
         match self {
             Self::Sim => BackendKind::Sim,
@@ -40,14 +40,14 @@ impl Backend {
         }
     }
 
-    /// Returns its name.
+    /// Returns the backend's name.
     pub(crate) fn label(self) -> &'static str {
         self.kind().label()
     }
 }
 
-/// Makes `--backend local` and `docker` require the argument `file`, because the labs that are
-/// generated without one run only in the simulator.
+/// Makes `--backend local` and `docker` require the argument `file`. Without a file the labs are
+/// generated, and generated labs run only in the simulator.
 pub(crate) fn needs_file(file: clap::Arg) -> clap::Arg {
     file.required_if_eq_any([("backend", "local"), ("backend", "docker")])
 }

@@ -41,7 +41,8 @@ impl ClusterName {
         found.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
     }
 
-    /// Finds the cluster like [`Self::find`], but returns a failed discovery as a finding.
+    /// Finds the cluster like [`Self::find`], but returns a failure to discover its nodes as a
+    /// [`Finding`] instead of an error.
     pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
         let computer = match self {
             Self::ThisNode => sessions::THIS_NODE,
@@ -53,8 +54,8 @@ impl ClusterName {
                 return Ok(Ok(cluster));
             }
         };
-        // Allow only creating the suite's own groups; a run asks the user before doing so. Any
-        // other permission needs a subject file.
+        // Allow only that the conformance suite creates groups of its own; a run asks the user
+        // before doing so. Any other permission needs a subject file.
         let may = vec![May::OwnGroups];
         Ok(sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
     }

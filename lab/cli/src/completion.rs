@@ -1,6 +1,7 @@
 //! `looksalive completion SHELL`: prints a shell's completion script.
 //!
-//! Commands and flags are listed in the script. For names it calls the program at every Tab.
+//! Commands and flags are listed in the script. For the names of labs, nodes and other objects, the
+//! script calls `looksalive` at every Tab.
 
 mod names;
 

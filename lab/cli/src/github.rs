@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 
 use crate::output;
 
-/// The most lines of one command in a summary; GitHub refuses summaries above one MiB.
+/// The most lines that one `looksalive` command adds to a summary; GitHub refuses summaries above
+/// one MiB.
 const SUMMARY_LINES_MAX: usize = 500;
 /// The most characters of each such line.
 const SUMMARY_COLUMNS_MAX: usize = 500;
@@ -32,7 +33,8 @@ pub(crate) enum Level {
 #[derive(Debug, Clone)]
 pub(crate) struct Finding {
     pub(crate) level: Level,
-    /// The file as this process names it, with line and column; absent if it has no location.
+    /// The file as this process names it, with line and column; `None` if the finding has no
+    /// location.
     pub(crate) place: Option<(PathBuf, u32, u32)>,
     pub(crate) title: String,
     pub(crate) message: String,

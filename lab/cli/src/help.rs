@@ -56,7 +56,7 @@ pub(crate) fn grouped(program: Command) -> Command {
     ))
 }
 
-/// Iterates over the commands of the whole program, of which this build may lack some.
+/// Iterates over the command names in both tables. This build may lack some of the commands.
 pub(crate) fn commands() -> impl Iterator<Item = &'static str> {
     FIRST_DAY.iter().chain(&OTHERS).flat_map(|it| it.1).copied()
 }

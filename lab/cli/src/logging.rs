@@ -6,8 +6,8 @@ use tracing::Level;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
 
-/// The variable that passes the filter to a lab's processes. `RUST_LOG` would also reach users'
-/// programs.
+/// The environment variable that passes the log filter to a lab's processes. `RUST_LOG` is not used
+/// for that, because it would also reach users' programs.
 const INHERITED: &str = "LOOKSALIVE_LOG";
 
 static FILTER: OnceLock<String> = OnceLock::new();

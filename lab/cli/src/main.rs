@@ -113,7 +113,7 @@ fn main() -> ExitCode {
     guarded(run).into()
 }
 
-/// Runs a command; a panic in it is our bug and ends in an exit code of its own.
+/// Runs a command. A panic in it is a bug of looksalive, and is reported as [`Exit::Bug`].
 fn guarded(command: impl FnOnce() -> Exit + UnwindSafe) -> Exit {
     panic::catch_unwind(command).unwrap_or_else(|_| {
         output::error(
@@ -165,8 +165,9 @@ fn run() -> Exit {
 }
 
 impl Command {
-    /// Installs the Ctrl-C handler that takes down what the command has brought up and exits with
-    /// 130. Commands without it stop gracefully by themselves.
+    /// Installs, for the commands that need it, a Ctrl-C handler that takes down what the command
+    /// has brought up and exits with 130. The other commands handle Ctrl-C themselves or have
+    /// nothing to clean up.
     fn end_on_interrupt(&self) {
         let ends = match self {
             Self::Run(_)
@@ -190,7 +191,8 @@ impl Command {
     }
 }
 
-/// Rolls back what this process has done to real clusters, removes its labs, and ends it.
+/// Rolls back what this process has done to real clusters, removes the labs that it has started,
+/// and exits.
 fn end() {
     suite::roll_back();
     real::take_all_down();

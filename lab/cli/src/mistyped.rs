@@ -3,7 +3,7 @@
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-/// Commands of other tools, each with the one that does the same here.
+/// Commands of other tools, each with its equivalent in `looksalive`.
 const HABITS: [(&[&str], &str); 8] = [
     (&["help", "/?", "-?", "?", "/h", "/help"], "--help"),
     (&["version"], "--version"),
@@ -41,7 +41,8 @@ pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
     }
 }
 
-/// Returns the arguments that `word` probably meant, after those that were understood.
+/// Returns the arguments that the user probably meant by the unknown `word`. `understood` are the
+/// arguments before it.
 pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> Option<String> {
     let command = understood
         .iter()

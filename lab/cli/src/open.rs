@@ -1,7 +1,8 @@
 //! `looksalive open`: shows labs on a local web page, where they can be watched, broken and
 //! rewound.
 //!
-//! The page requests recordings of runs. They are played here, which is faster than in the page.
+//! The page requests recordings of simulated runs. This process runs the simulations, which is
+//! faster than running them in the browser.
 
 mod http;
 mod live;

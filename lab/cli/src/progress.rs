@@ -8,7 +8,8 @@ use crate::output;
 /// How long work runs before its progress is shown.
 const SILENCE: Duration = Duration::from_secs(1);
 
-/// Runs `work`, which reports what it does, how much of it is done, and how much there is.
+/// Runs `work` and shows its progress. `work` gets a callback, to which it reports its current
+/// task, how many items are done, and how many there are.
 pub(crate) fn with_progress<T>(work: impl FnOnce(::audit::Progress<'_>) -> T) -> T {
     let start = Instant::now();
     let show = |line: &str| {

@@ -1,8 +1,10 @@
-//! `looksalive replay`: replays a scenario or a swarm seed for debugging, with breakpoints, steps
-//! forward and back, extra faults, and diffs between two moments.
+//! `looksalive replay`: replays a scenario, or a seed of `looksalive swarm` (a run with random
+//! faults), for debugging. It offers breakpoints, steps forward and back, extra faults, and diffs
+//! between two moments.
 //!
 //! A simulated run is determined by its seed, so any moment is reached by running it again. On real
-//! processes the same faults are injected again, and the run is reported as by `run`.
+//! processes the same faults are injected again, and the outcome is reported as by `looksalive
+//! run`.
 
 mod again;
 mod crash_state;

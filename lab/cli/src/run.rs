@@ -180,7 +180,8 @@ impl Run {
         Ok(exit(report.verdict))
     }
 
-    /// Returns a hint with the command that tests the failed crash state again.
+    /// Returns a hint with the command that tests the failed crash state (the saved disk contents
+    /// of a simulated crash) again.
     fn how_to_replay(&self, file: &Path, backend: Backend, seed: u64) -> String {
         let Some(folder) = &self.report else {
             return "--report DIR keeps a failing crash state, for `replay --crash-state`"
@@ -231,8 +232,8 @@ fn warn_of_steps(report: &RunReport) {
     }
 }
 
-/// Runs a lab on real processes without printing its report. If it does not pass, the report is
-/// written into `folder`, with a page.
+/// Runs a lab on real processes without printing its report. If the run does not pass, the report
+/// is written into `folder`, including its web page.
 pub(crate) fn trial(
     lab: Lab,
     seed: u64,

@@ -1,6 +1,7 @@
-//! Generates a seed's faults for a lab of real processes, numbered so that `shrink` can omit any.
+//! Generates the schedule of a seed: its random faults for a lab of real processes, numbered so
+//! that `looksalive shrink` can omit any.
 //!
-//! All are drawn before the run, so a seed always gives the same schedule regardless of real
+//! All faults are drawn before the run, so a seed always gives the same schedule regardless of real
 //! timing.
 
 mod rounds;
@@ -18,7 +19,8 @@ use play::session::Drawn;
 const FILE: &str = "schedule";
 /// The default duration of fault injection.
 const LENGTH: Duration = Duration::from_secs(120);
-/// How long a `random` step goes on after the last fault that was kept has healed.
+/// How long a shrunk `random` step goes on after the last of its remaining faults has healed, in
+/// addition to the failure detection time.
 const TAIL: Duration = Duration::from_secs(8);
 
 /// A lab whose scenario has the faults of one seed.
@@ -26,7 +28,8 @@ const TAIL: Duration = Duration::from_secs(8);
 pub(crate) struct Schedule {
     pub(crate) lab: Lab,
     seed: u64,
-    /// The faults that were kept: their numbers, from one, and their lines.
+    /// The faults that were not omitted: the number of each, from one, and its line in the printed
+    /// schedule.
     faults: Vec<(usize, String)>,
 }
 
@@ -58,9 +61,9 @@ impl Schedule {
         Ok(Self { lab, seed, faults })
     }
 
-    /// Returns the value of `--for` in the commands that replay a seed. Returns `None` if none is
-    /// given and the scenario's `random` step uses the run's seed, so that the scenario is played
-    /// unchanged.
+    /// Returns the value of `--for` in the commands that replay a seed. Returns `None` if no length
+    /// is `given` and the scenario's `random` step has no seed of its own: the run's seed then
+    /// reproduces the faults without `--for`.
     pub(crate) fn length(lab: &Lab, given: Option<Duration>) -> Option<Duration> {
         given.or(match first_random(&lab.scenario) {
             Some(random) => random.seed.map(|_| random.lasts),
@@ -68,7 +71,7 @@ impl Schedule {
         })
     }
 
-    /// Returns the numbers of its faults.
+    /// Returns the numbers of the schedule's faults.
     pub(crate) fn numbers(&self) -> Vec<usize> {
         self.faults.iter().map(|it| it.0).collect()
     }

@@ -12,8 +12,8 @@ struct Numbering {
     index: &'static str,
     /// The variable with the number of tasks. Kubernetes has none; our manifest sets it.
     count: &'static str,
-    /// The variables with the first index, the last index and the step; or else the fixed first
-    /// index.
+    /// `Ok`: the variables with the first index, the last index and the step. `Err`: the first
+    /// index itself, for an engine in which it is fixed.
     first: Result<[&'static str; 3], u64>,
 }
 
@@ -42,7 +42,8 @@ const ENGINES: [Numbering; 3] = [
 /// The variable that holds the number of completions of an Indexed Job.
 pub(crate) const COMPLETIONS: &str = "JOB_COMPLETIONS";
 
-/// Returns this process's shard: the flag's, else the job engine's, which is also printed.
+/// Returns this process's shard: the flag's, else the job engine's. A shard from the engine is
+/// announced on standard error.
 pub(crate) fn own(flag: Option<Shard>) -> Option<Shard> {
     if flag.is_some() {
         return flag;

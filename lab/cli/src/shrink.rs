@@ -143,8 +143,8 @@ impl Shrink {
         if let Some(path) = &self.save {
             save(&whole.only(&shrunk.acts), path)?;
         }
-        // Keep each act's number in the whole plan, because `--only` takes those. The plan's lines
-        // are sorted by time, so a line's position is not its number.
+        // Keep each act's number from the whole plan, because `--only` takes those numbers. The
+        // plan's lines are sorted by time, so a line's position is not its number.
         for (place, line) in whole.to_string().lines().enumerate() {
             let number = line
                 .split_whitespace()
@@ -223,7 +223,8 @@ pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the options with which another command reproduces a seed; on `sim` always with `--for`.
+/// Returns the options with which another command reproduces a seed. For the simulator they always
+/// include `--for`.
 pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec<String> {
     let is_simulated = backend.is_none_or(|it| it == Backend::Sim);
     let length = length.or(is_simulated.then_some(SIMULATED_LENGTH));

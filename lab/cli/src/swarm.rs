@@ -86,7 +86,8 @@ pub(crate) struct Attack {
 }
 
 impl Attack {
-    /// Copies the backend and the length from the lab, so that the arguments alone define the run.
+    /// For a lab on real processes, fills in the backend and the length from the lab file, so that
+    /// the arguments alone define the run.
     pub(crate) fn resolve(&mut self, lab: &Lab) {
         if let Some(backend) = Backend::live(lab, self.backend) {
             self.backend = Some(backend);
@@ -94,7 +95,7 @@ impl Attack {
         }
     }
 
-    /// Returns its backend, unless that is the simulator.
+    /// Returns the backend; `None` for the simulator.
     fn live(&self) -> Option<Backend> {
         self.backend.filter(|it| *it != Backend::Sim)
     }
@@ -131,7 +132,7 @@ impl Attack {
         )
     }
 
-    /// Returns the seeds that the tally does not include yet.
+    /// Returns the seeds that `tally`, the results so far, does not include yet.
     fn seeds(
         &self,
         lab: Option<Lab>,
@@ -216,7 +217,8 @@ impl Swarm {
         Ok((tally, Some(journal)))
     }
 
-    /// Returns the JSON output. It has traces only of the seeds that this process ran.
+    /// Returns the JSON output. It has the trace (a hash of a run's events) only of the seeds that
+    /// this process ran.
     fn json(&self, tally: &Tally, outcomes: &[Outcome]) -> String {
         let trace = |it: &Outcome| json!({ "seed": it.seed, "trace": it.trace });
         let mut document = tally.json(&self.attack);

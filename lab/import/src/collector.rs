@@ -1,6 +1,7 @@
 //! Assembles the collector, a PowerShell script that lists a real cluster.
 
-/// The function of `collect.ps1` and its call, without a line end, so that a pipe can follow.
+/// Expands to the function of `collect.ps1` and its call, without a line end, so that a pipe can
+/// follow.
 macro_rules! listing {
     () => {
         concat!(

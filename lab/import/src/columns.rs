@@ -11,12 +11,14 @@ use crate::notes::Notes;
 use crate::record::{Record, may_be_same};
 use crate::snapshot::replicas;
 
-/// Columns that PowerShell adds to any object, and those that only describe one.
+/// The columns that any listing may have: those that PowerShell adds to every object, and those
+/// that only describe the object.
 const OF_ALL: &str = "Caption CimClass CimInstanceProperties CimSystemProperties Cluster \
     Description HasErrors Id ItemArray Length PSComputerName PSShowComputerName RowError RowState \
     RunspaceId Table";
 
-/// The known columns of one kind of listing, in addition to [`OF_ALL`] and the properties of labs.
+/// The known columns of one kind of listing, in addition to [`OF_ALL`] and the cluster properties
+/// that labs support.
 struct Columns {
     /// The columns that the import reads, separated by spaces.
     read: &'static str,
@@ -87,8 +89,8 @@ const RESOURCES: Columns = Columns {
     limited: &[("MaintenanceMode", "False 0")],
 };
 
-/// The columns of shared volumes. A listing of them may be taken for one of groups if its command
-/// is not known.
+/// The columns of shared volumes. A listing of shared volumes may be mistaken for a listing of
+/// groups if its command is not known.
 const VOLUMES: Columns = Columns {
     read: "Name Node OwnerGroup OwnerNode Path PercentFree State StateRemark",
     ignored: "FreeSpace FriendlyVolumeName RedirectedAccess SharedVolumeInfo Size UsedSpace",

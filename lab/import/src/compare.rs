@@ -32,8 +32,8 @@ impl Differences {
     fn properties(&mut self, object: &str, listed: &Properties, simulated: &Properties) {
         let shown =
             |it: Option<&Value>| it.map_or("absent".to_owned(), |it| it.to_string().to_lowercase());
-        // Skip the volume and the network: a lab reports them in another form, and they follow from
-        // the compared properties.
+        // Skip the properties that name the volume and the network: a lab reports them in another
+        // form, and they follow from the properties that are compared.
         for (name, value) in listed
             .iter()
             .filter(|it| it.0 != Hosted::VOLUME && it.0 != "Network")

@@ -87,8 +87,8 @@ fn is_of_all_resources(listing: &Listing) -> bool {
         && stages.all(only_prints)
 }
 
-/// Returns whether a list of owners covers all resources: the command shows that, or the list
-/// includes the core resources, which a user who filters the list would leave out.
+/// Returns whether a list of owners covers all resources. Either the command shows that, or the
+/// list includes the core resource `Cluster Name`, which a user who filters would leave out.
 fn has_all_owners(listing: &Listing) -> bool {
     let mut objects = listing
         .records

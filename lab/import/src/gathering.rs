@@ -32,7 +32,8 @@ pub fn logs_script(span: Duration) -> String {
     )
 }
 
-/// Returns the zip in the output of [`logs_script`], and the logs that could not be gathered.
+/// Returns the zip in the output of [`logs_script`], and a message for each log that could not be
+/// gathered.
 ///
 /// # Errors
 /// The output has another form.

@@ -1,4 +1,5 @@
-//! Collects the listed objects by kind, and merges objects that are listed more than once.
+//! Collects the objects in PowerShell listings of a cluster by kind, and merges objects that are
+//! listed more than once.
 
 use std::collections::BTreeMap;
 
@@ -170,7 +171,7 @@ impl Inventory {
     }
 
     /// Marks a section of the collector script's output as failed if it has fewer rows than the
-    /// file's count.
+    /// script has counted for it.
     fn check_counts(&mut self) {
         let counts = self.objects.remove(&Kind::Counts).unwrap_or_default().0;
         for (section, count) in counts.iter().flat_map(|it| &it.fields) {
@@ -181,7 +182,8 @@ impl Inventory {
         }
     }
 
-    /// Adds a note for each error of the collector. Returns the first error in a required listing.
+    /// Adds a note for each error that the collector script has reported. Returns the first error
+    /// in a listing of [`NEEDED`].
     fn note_errors(&mut self, notes: &mut Notes) -> Option<String> {
         let mut fatal = None;
         for error in self.objects.remove(&Kind::Error).unwrap_or_default().0 {
@@ -239,7 +241,7 @@ fn note_unrelated(listing: &Listing, notes: &mut Notes) {
 }
 
 /// Returns the kind of each listing. A bare table of names and states is taken for networks, and
-/// not nodes, if none of its names is the owner of anything.
+/// not nodes, if none of its names appears as an `OwnerNode` in any listing.
 fn kinds(listings: &[Listing]) -> Vec<Option<Kind>> {
     let mut kinds: Vec<Option<Kind>> = listings.iter().map(Kind::of).collect();
     let records = listings.iter().flat_map(|it| &it.records);

@@ -19,7 +19,7 @@ pub(crate) enum Kind {
     VolumeState,
     Dependency,
     Parameter,
-    /// The owners of groups or of resources; the listing does not show which.
+    /// The owners of groups or of resources, if the listing does not show which of the two.
     Owners,
     PreferredOwners,
     PossibleOwners,
@@ -82,7 +82,8 @@ const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf 
     Date Disk EventLog HotFix Location Module NetAdapter NetIPAddress NetIPConfiguration Partition \
     PhysicalDisk Process Service StorageJob StoragePool VMSwitch Volume WindowsFeature WinEvent";
 
-/// Sets of columns that identify a kind of listing. The first set that a listing has decides.
+/// Sets of columns that identify a kind of listing. The first set of which a listing has all
+/// columns decides.
 const MARKS: [(&[&str], Kind); 41] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
@@ -202,7 +203,8 @@ fn split_remark(state: &str) -> (&str, Option<&str>) {
         })
 }
 
-/// Returns the label for a number, for another spelling of it, or for an unambiguous truncation.
+/// Returns the label that `text` stands for: `text` may be its number, another spelling of it, or
+/// an unambiguous truncation.
 fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
     let text = text.replace(' ', "");
     let fits =
@@ -270,7 +272,7 @@ impl Kind {
     }
 
     /// Distinguishes nodes from networks in a listing of only names and states: node names have no
-    /// spaces. The inventory corrects the remaining mistakes.
+    /// spaces. The module `inventory` corrects the remaining mistakes.
     fn by_states(listing: &Listing) -> Option<Self> {
         let all = |labels| {
             listing.records.iter().all(|it| {

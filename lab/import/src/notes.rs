@@ -8,15 +8,15 @@ use serde::Serialize;
 /// The number of names that a sentence lists before it counts the rest.
 const NAMES_SHOWN: usize = 4;
 
-/// The way in which a note limits a verdict.
+/// The way in which a note limits the verdict of an audit of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoteKind {
     /// The lab lacks something that can take a role down, so the audit cannot pass.
     Inconclusive,
-    /// A value was not listed, and the lab has the usual one.
+    /// The listings of the real cluster lack a value, and the lab has the usual one.
     Assumed,
-    /// A value was listed, and the lab does not model it.
+    /// The listings have a value that the lab does not model.
     NotModelled,
 }
 

@@ -1,10 +1,10 @@
 //! Splits the collector (the PowerShell script that lists a real cluster) into parts, for remote
 //! sessions that cannot log on to other nodes.
 //!
-//! One node lists the cluster, and notes as an error each object that only its own node can
-//! describe: hosts, virtual machines and availability groups. Then every node lists those of its
-//! own, and [`merge`] replaces the errors by their rows. An object that no node has described keeps
-//! its error, so the audit knows what is missing.
+//! One node lists the cluster. It notes an error for each object that only the node hosting it can
+//! describe: hosts, virtual machines and availability groups. Then every node lists its own such
+//! objects, and [`merge`] replaces the errors by these rows. An object that no node has described
+//! keeps its error, so the audit knows what is missing.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::collector::LISTING;
 pub enum Part {
     /// The objects that any member can list.
     Cluster,
-    /// The objects that only their own node can list.
+    /// The objects that only the node hosting them can list.
     Node,
 }
 
@@ -81,7 +81,8 @@ pub fn needs_nodes(cluster: &str) -> bool {
     !part["Errors"].as_array().is_some_and(Vec::is_empty)
 }
 
-/// Returns why the part about the cluster lists no nodes, as that of a stopped node does.
+/// Returns why the output of [`Part::Cluster`] lists no nodes, as happens on a node whose cluster
+/// service is stopped; `None` if it lists some.
 #[must_use]
 pub fn why_no_cluster(cluster: &str) -> Option<String> {
     let part: Value = serde_json::from_str(cluster).unwrap_or_default();

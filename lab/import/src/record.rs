@@ -79,7 +79,8 @@ impl Listing {
         }
     }
 
-    /// Adds an empty value for each decisive setting that one object lacks and others have.
+    /// Adds an empty value for each setting of [`NEVER_EMPTY`] that one object lacks and others
+    /// have.
     pub(crate) fn mark_lost_settings(&mut self) {
         for name in NEVER_EMPTY {
             if self.records.iter().any(|it| it.has(name)) {
@@ -101,7 +102,8 @@ impl Listing {
     }
 }
 
-/// Settings that decide verdicts. They always have a value, so an empty one means lost data.
+/// Settings that decide the verdict of an audit. On Windows they always have a value, so an empty
+/// one means lost data.
 pub(crate) const NEVER_EMPTY: [&str; 6] = [
     "ClusterEnforcedAntiaffinity",
     "DynamicQuorum",

@@ -10,7 +10,7 @@ use top::api::Object;
 
 use crate::model::properties::{GROUP, NETWORK, NODE, READ, RESOURCE};
 
-/// Properties that are read, and that labs do not have.
+/// Properties that the import reads, but that labs do not have.
 const OTHERS: [&str; 7] = [
     "AutoMetric",
     "MigrationExcludeNetworks",
@@ -38,7 +38,7 @@ static NAMES: LazyLock<BTreeMap<String, &str>> = LazyLock::new(|| {
     names.map(|it| (it.to_ascii_lowercase(), it)).collect()
 });
 
-/// Changes the case of a known name to that of the tables of properties.
+/// Changes the letter case of a known property name to that in the emulator's property tables.
 pub(crate) fn correct(name: &mut String) {
     if let Some(known) = NAMES.get(&name.to_ascii_lowercase()) {
         (*known).clone_into(name);

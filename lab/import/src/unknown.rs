@@ -1,4 +1,5 @@
-//! Facts that can decide a verdict, and that a listing may lack.
+//! Facts that can decide the verdict of an audit, and that the PowerShell listings of a cluster may
+//! lack.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -133,18 +134,20 @@ impl Fact {
 pub struct Unknown {
     /// The fact.
     pub fact: Fact,
-    /// True if the input should have included the fact, or it has no usual value. False if its
-    /// command was not run and its usual value is a safe guess.
+    /// True if the input should have included the fact, or if the fact has no usual value. False if
+    /// the command that lists it was not run and the usual value is a safe guess.
     pub is_doubtful: bool,
 }
 
-/// Collects the unknown facts, and knows which of them get their unfavourable value.
+/// Collects the unknown facts, and knows for which of them the model is to assume the worst
+/// (unfavourable) value.
 #[derive(Clone, Debug)]
 pub(crate) struct Unknowns {
     /// The unknown facts, each with the objects that it concerns.
     pub(crate) found: BTreeMap<Unknown, BTreeSet<String>>,
     unfavourable: Vec<Unknown>,
-    /// `None` for the snapshot of a lab, which lacks nothing.
+    /// Which listings the input has; `None` if the input is the snapshot of a lab, which lacks
+    /// nothing.
     coverage: Option<Coverage>,
 }
 

@@ -11,7 +11,7 @@ use chrono::DateTime;
 
 const STYLE: &str = include_str!("report.css");
 
-/// A report. Displaying it reads the clock, for its date.
+/// A report. Its `Display` reads the system clock to print the current date.
 #[derive(Debug, Clone)]
 pub struct Page {
     /// The subject, such as `Conformance of CLU1`.
@@ -147,7 +147,8 @@ fn list_under(tag: &str, heading: &str, lines: &[String]) -> String {
     }
 }
 
-/// Returns a lab file that the reader can unfold and copy. It is not printed.
+/// Returns a section with a lab file that the reader can unfold and copy. The section is hidden
+/// when the page is printed.
 #[must_use]
 pub fn lab_file(text: &str) -> String {
     let summary = "<summary>The lab file that replays it</summary>";

@@ -1,8 +1,9 @@
 //! Puts the times of all facts (recognised log rows) on one clock.
 //!
-//! Cluster.log is in UTC unless its head says otherwise, and printed events are in a local time
-//! that they do not name. Where no head gives the offset, it is the multiple of a quarter of an
-//! hour at which most rows coincide with rows of the same kind whose time is known.
+//! Cluster.log is in UTC unless its header says otherwise, and printed events are in a local time
+//! whose zone they do not name. Where no header gives the offset from UTC, the offset is taken to
+//! be the multiple of a quarter of an hour at which most rows coincide with similar rows whose time
+//! is known.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,8 @@ const MINUTE: i64 = 60_000;
 const QUARTER: i64 = 15 * MINUTE;
 /// The largest offset from UTC, in quarters of an hour.
 const QUARTERS_MAX: i64 = 56;
-/// The maximum time between two rows about the same event in milliseconds, plus their resolution.
+/// The maximum time between two rows about the same event, in milliseconds. The resolution of a
+/// row's clock is added to it.
 const SAME_HAPPENING: i64 = 5_000;
 /// The maximum time between rows of different kinds about the same incident, in milliseconds.
 const SAME_INCIDENT: i64 = 90_000;
@@ -37,7 +39,7 @@ pub struct Options {
 enum Clock {
     /// A known offset from UTC, in minutes.
     Known(i32),
-    /// A cluster log without its head.
+    /// The clock of a cluster log without its header.
     ProbablyUtc,
     Local,
     LocalWithoutYear,
@@ -57,7 +59,9 @@ impl Clock {
     }
 }
 
-/// Returns the class of a fact. Rows of one class in different logs describe the same event.
+/// Returns the class of a fact; `None` if it is of no use for aligning. Rows of one class that are
+/// close in time in different logs describe the same event, except in class 3, which holds all the
+/// remaining kinds.
 fn class(fact: &Fact) -> Option<u8> {
     match fact.kind {
         Kind::QuorumLost => Some(0),
@@ -129,7 +133,8 @@ fn is_ambiguous(row: &Unaligned) -> bool {
     matches!(row.date, DateForm::Ambiguous | DateForm::AmbiguousAmPm)
 }
 
-/// Aligns the facts of `store`, and returns them in order of time and whether that is UTC.
+/// Aligns the facts of `store`. Returns them in order of time, and whether their times are known to
+/// be UTC.
 pub(crate) fn align(store: &mut Store, options: Options) -> (Vec<Fact>, bool) {
     let mut rows = std::mem::take(&mut store.facts);
     let mut clocks: BTreeMap<Clock, Vec<&mut Unaligned>> = BTreeMap::new();
@@ -227,7 +232,7 @@ impl Aligner<'_> {
         self.settled.add(rows);
     }
 
-    /// Returns the possible readings, the most plausible first.
+    /// Returns the possible interpretations of a clock's times, the most plausible first.
     fn readings(&self, clock: Clock, sample: &[&Unaligned], is_ambiguous: bool) -> Vec<Reading> {
         let zones = (1..=QUARTERS_MAX).flat_map(|quarters| [-quarters, quarters]);
         let zones = [0]

@@ -45,7 +45,8 @@ impl Reader {
                 .and_then(Result::ok)
                 .unwrap_or_default();
             let name = format!("{name}/{own}");
-            // A wrong checksum or a password concerns one file, and the others are still of use.
+            // A wrong checksum or a missing password affects only one file, so go on with the
+            // others.
             let result = archive
                 .by_index(index)
                 .map_err(io::Error::from)
@@ -114,7 +115,8 @@ fn record(nodes: &[Node], number: u64) -> Record {
     builder.finish()
 }
 
-/// Passes the XML nodes of a record to `builder`. The library bounds the depth of the tree.
+/// Passes the XML nodes of a record to `builder`. The recursion is bounded, because the `.evtx`
+/// parser limits the depth of the tree.
 fn visit(nodes: &[Node], builder: &mut EventBuilder) {
     for node in nodes {
         match node {

@@ -1,4 +1,5 @@
-//! The result of reading logs.
+//! The result of reading logs: the recognised rows (log lines or events) as facts, and statistics
+//! of the files.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,7 +20,7 @@ pub type Name = Arc<str>;
 pub struct Time(pub i64);
 
 impl Time {
-    /// Returns the seconds from `earlier` to this time, negative if that is later.
+    /// Returns the seconds from `earlier` to this time; negative if `earlier` is in fact later.
     #[must_use]
     pub fn since(self, earlier: Self) -> f64 {
         (self.0 - earlier.0) as f64 / 1_000.0
@@ -57,7 +58,7 @@ pub struct Fact {
     pub kind: Kind,
     /// Where the row's phrase or number is published.
     pub source: Source,
-    /// The number of its event, if it is one.
+    /// The event ID, if the row is an event.
     pub event: Option<u16>,
     /// When it was written. A row without a time has that of its neighbour in the file.
     pub at: Time,
@@ -73,7 +74,8 @@ pub struct Fact {
     pub subject: Option<Name>,
     /// A second object, such as the local end of a route.
     pub object: Option<Name>,
-    /// The role that it is about, also where only other rows tie its resource to a role.
+    /// The role that the row is about. If the row names only a resource, the role may come from
+    /// other rows.
     pub role: Option<Name>,
     /// A state, status or count.
     pub detail: Option<Name>,
@@ -86,8 +88,8 @@ pub struct File {
     pub name: String,
     /// The node that wrote it, if the file says so.
     pub node: Option<String>,
-    /// Whether it is a cluster log as Get-ClusterLog wrote it, so that a missing row means
-    /// something.
+    /// Whether it is a complete cluster log as Get-ClusterLog wrote it, so that the absence of a
+    /// row is evidence too.
     pub is_whole: bool,
     /// Its rows and events.
     pub rows: u64,
@@ -97,7 +99,7 @@ pub struct File {
     pub errors_not_understood: u64,
     /// The rows not understood that are in no log format at all.
     pub other_text: u64,
-    /// The time of its last row of a cluster log.
+    /// The time of the file's last row in the format of a cluster log.
     #[serde(skip)]
     pub last_row: Option<Time>,
 }

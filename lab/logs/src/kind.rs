@@ -1,4 +1,4 @@
-//! The kinds of facts, each with its text template for a timeline.
+//! The kinds of facts (recognised log rows), each with its text template for a timeline.
 
 use serde::Serialize;
 
@@ -16,7 +16,8 @@ macro_rules! kinds {
         }
 
         impl Kind {
-            /// Returns whether a healthy cluster never logs this by itself.
+            /// Returns whether this kind of fact is a sign of trouble: a healthy cluster that
+            /// nobody acts on never logs it.
             #[must_use]
             pub fn is_trouble(self) -> bool {
                 match self {

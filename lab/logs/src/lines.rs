@@ -4,12 +4,13 @@ use std::io::{self, Read};
 
 /// Bytes that are read at once.
 const CHUNK: usize = 64 << 10;
-/// A longer line is passed on in pieces. Event Viewer saves XML as a single line.
+/// The maximum length of a line in bytes. A longer line is passed on in pieces; Event Viewer saves
+/// XML as a single line.
 const LINE_MAX: usize = 64 << 10;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Encoding {
-    /// UTF-8, or a code page for each line that is not valid UTF-8.
+    /// UTF-8; a line that is not valid UTF-8 is read as Windows-1252.
     Bytes,
     Utf16Le,
     Utf16Be,
@@ -43,7 +44,7 @@ impl Encoding {
         if units.clone().fold(0, |all, unit| all | unit) < 0x80 {
             return utf8.extend(units.map(|unit| unit.to_le_bytes()[0]));
         }
-        // A surrogate pair that a chunk divides becomes two replacement characters.
+        // A surrogate pair that is split between two chunks becomes two replacement characters.
         for letter in char::decode_utf16(units) {
             let letter = letter.unwrap_or(char::REPLACEMENT_CHARACTER);
             utf8.extend_from_slice(letter.encode_utf8(&mut [0; 4]).as_bytes());
@@ -90,7 +91,8 @@ fn pass(number: u32, line: &[u8], each: &mut dyn FnMut(u32, &str)) {
     }
 }
 
-/// Decodes a byte of Windows-1252, except for the symbols that no phrase or name has.
+/// Decodes a byte of Windows-1252. Of the bytes 0x80 to 0x9F only the quotation marks are
+/// translated, because the other symbols occur in no name or message that is searched for.
 fn windows_1252(byte: &u8) -> char {
     match byte {
         0x91 | 0x92 => '\'',

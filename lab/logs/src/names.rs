@@ -1,7 +1,8 @@
 //! Gives each node one name, and each resource its role.
 //!
-//! Rows refer to a node by its name, its number or an address. Tables, heads and rows that have two
-//! of these link them. A node whose name is not known is called `node 2`, or by its address.
+//! Log rows refer to a node by its name, its number or an address. Wherever a table, a file header
+//! or a row has two of these, they are linked. A node whose name is not known is called `node 2`,
+//! or by its address.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -19,7 +20,7 @@ const ENTRIES_MAX: usize = 100_000;
 pub(crate) struct Names {
     /// From an address to a number or a name, and from a number to a name.
     aliases: BTreeMap<String, String>,
-    /// Each node's name as it was first spelt, by its lower case.
+    /// Each node's name as it was first spelt, keyed by the name in lower case.
     nodes: BTreeMap<String, Name>,
     roles: BTreeMap<Name, Name>,
     pub(crate) types: BTreeMap<Name, Name>,
@@ -33,12 +34,13 @@ enum Rank {
     Name,
 }
 
-/// Removes the port from an endpoint, the domain from a name, and the number from `name(2)`.
+/// Returns the form of a reference to a node, and the reference without the port of an endpoint,
+/// the domain of a name, or the number in `name(2)`.
 fn classify(text: &str) -> (Rank, &str) {
     let text = text.split(":~").next().unwrap_or(text);
     let text = text.strip_suffix(":3343").unwrap_or(text);
     let address = text.split('%').next().unwrap_or(text);
-    // Authors hide parts of an address, as in XX.X.1.13.
+    // People who share logs may mask parts of an address, as in XX.X.1.13.
     let is_masked = text.matches('.').count() == 3 && text.split('.').all(|it| it.len() < 4);
     if is_masked || address.parse::<IpAddr>().is_ok() {
         (Rank::Address, address)
@@ -147,7 +149,8 @@ fn writer<'a>(fact: &'a Fact, input: &'a Input) -> Option<&'a str> {
 }
 
 /// Replaces numbers and addresses in `facts`, which are in order of time, by the names of the
-/// nodes, and fills in writers and roles. Returns the names of all nodes.
+/// nodes. Also fills in each fact's role and the node that wrote it. Returns the names of all
+/// nodes.
 pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
     let (names, inputs) = (&mut store.names, &mut store.inputs);
     for input in inputs.iter().filter(|input| !input.is_mixed) {

@@ -1,13 +1,13 @@
-//! Matches a row against a key phrase with placeholders.
+//! Matches a log row against a key phrase with placeholders.
 //!
-//! `{s}`, `{o}`, `{r}` and `{d}` take the subject, object, role and detail of a fact, and `{*}`
-//! takes anything. A placeholder ends where the text after it first occurs; one at the end of the
-//! phrase takes one word. Letter case is ignored.
+//! `{s}`, `{o}`, `{r}` and `{d}` capture the subject, object, role and detail of the fact that the
+//! row states, and `{*}` skips anything. A placeholder ends where the text after it first occurs; a
+//! placeholder at the end of the phrase captures one word. Letter case is ignored.
 
 /// The values of a row in the order subject, object, role, detail.
 pub(crate) type Values<'a> = [Option<&'a str>; 4];
 
-/// The maximum number of occurrences of one fixed text that are tried in a row.
+/// How many occurrences of one fixed text within a log row are tried at most.
 const STARTS_MAX: usize = 4;
 
 /// Returns the index in [`Values`] for the letter of a placeholder.
@@ -65,7 +65,7 @@ impl Pattern {
                     .map(|(at, _)| at);
                 let first = ends.next()?;
                 // A value such as `SQL Server (A)` may itself end in a parenthesis, so do not end
-                // it while one is open.
+                // the value while a parenthesis in it is open.
                 let is_closed = |end: &usize| {
                     let value = &tail[..*end];
                     !text.starts_with(')')

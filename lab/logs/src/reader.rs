@@ -1,4 +1,4 @@
-//! Reads files one after the other, and merges their facts.
+//! Reads log files one after the other, and merges their facts (the rows that are recognised).
 
 use std::io::{self, Read, Seek};
 
@@ -10,10 +10,10 @@ const ZIP: &[u8] = b"PK\x03\x04";
 const EVTX: &[u8] = b"ElfFile\0";
 /// The maximum total size of [`Logs::others`], in bytes.
 const OTHERS_BYTES_MAX: usize = 32 << 20;
-/// The bytes that [`is_log`] looks at.
+/// The number of bytes at the start of a file that [`is_log`] looks at.
 const START: usize = 256 << 10;
 
-/// Collects the facts of any number of files. Its memory is bounded whatever their size.
+/// Collects the facts of any number of files, in bounded memory however large the files are.
 #[derive(Debug, Default)]
 pub struct Reader {
     pub(crate) store: Store,

@@ -17,7 +17,7 @@ const OPERATIONS: [&str; 2] = ["Password change", "Resource post online"];
 pub(crate) enum Form {
     /// An event as XML or from an `.evtx` file, in UTC.
     Xml,
-    /// A row of cluster.log, in UTC unless the head says otherwise.
+    /// A row of cluster.log, in UTC unless the file's header says otherwise.
     ClusterLog,
     /// A printed event or a row of ERRORLOG, in local time.
     Printed,
@@ -85,7 +85,7 @@ impl Record {
     }
 
     /// Recognises the record by a key phrase. For a known event number only that event's phrases
-    /// count, because its text may contain other phrases as advice.
+    /// count, because an event's message may quote the phrases of other events in its advice.
     fn by_phrase(&self) -> Option<(&'static Rule, Values<'_>)> {
         let is_listed = self.rules_of_number().next().is_some();
         if self.provider == Provider::Other {

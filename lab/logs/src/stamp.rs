@@ -6,7 +6,7 @@ use crate::Time;
 
 /// Milliseconds of a day.
 pub(crate) const DAY: i64 = 86_400_000;
-/// The year of a date that has none. It is a leap year.
+/// The year given to a date without one. It is a leap year, so that February 29 is valid.
 pub(crate) const YEAR_UNKNOWN: i32 = 1972;
 
 const MONTHS: [&str; 12] = [
@@ -16,7 +16,8 @@ const MONTHS: [&str; 12] = [
 /// How a date was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum DateForm {
-    /// With the year first or the month's name, or with equal day and month.
+    /// Unambiguous in any locale: with the year first or the month's name, or with equal day and
+    /// month.
     Plain,
     /// Day, month, year.
     DayFirst,
@@ -24,7 +25,7 @@ pub(crate) enum DateForm {
     MonthFirst,
     /// Day first or month first; the date does not show which. It is parsed as month first.
     Ambiguous,
-    /// Ambiguous too, but with AM or PM, which few locales combine with the day first.
+    /// Like `Ambiguous`, but with AM or PM, which few locales combine with the day first.
     AmbiguousAmPm,
     /// Month and day.
     NoYear,
@@ -32,12 +33,12 @@ pub(crate) enum DateForm {
     NoDate,
 }
 
-/// A time as a row has it.
+/// A time as it is written in a log row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
     pub(crate) at: Time,
     pub(crate) date: DateForm,
-    /// The step of its clock, in milliseconds.
+    /// The smallest unit that the written time has, in milliseconds.
     pub(crate) resolution: u16,
 }
 
@@ -62,7 +63,7 @@ impl Stamp {
 }
 
 impl Time {
-    /// Returns this time with day and month exchanged, if that is a date.
+    /// Returns this time with day and month exchanged; unchanged if that gives no valid date.
     pub(crate) fn swapped(self) -> Self {
         self.with_date(|date| NaiveDate::from_ymd_opt(date.year(), date.day(), date.month()))
     }

@@ -18,7 +18,8 @@ const NAME_OVERHEAD: usize = 64;
 const VALUE_MAX: usize = 160;
 /// The maximum number of unrecognised errors whose text is kept.
 const ERRORS_MAX: usize = 20_000;
-/// The tags of the rows that the cluster service writes itself, and no resource host.
+/// The tags of the cluster.log rows that come from the cluster service itself, never from a
+/// resource host.
 const SERVICE_TAGS: [&str; 7] = [
     "[CORE]", "[RGP]", "[NODE]", "[GUM]", "[RCM]", "[DM]", "[NM]",
 ];
@@ -31,7 +32,7 @@ pub(crate) struct Unaligned {
     pub(crate) date: DateForm,
 }
 
-/// An input file, and the state of its clock and its writer.
+/// An input file, and what its rows have shown so far about its clock and the node that wrote it.
 #[derive(Debug, Default)]
 pub(crate) struct Input {
     pub(crate) file: File,
@@ -39,7 +40,7 @@ pub(crate) struct Input {
     pub(crate) utc_offset: Option<i32>,
     /// Whether the rows of its cluster log are in local time.
     pub(crate) is_local: Option<bool>,
-    /// Whether a date that is not ambiguous had its day first.
+    /// Whether the file's last unambiguous date had its day first.
     pub(crate) is_day_first: Option<bool>,
     /// The node number of the writer, from the last row that gave one.
     pub(crate) number: Option<Name>,
@@ -47,7 +48,7 @@ pub(crate) struct Input {
     pub(crate) is_mixed: bool,
     /// The process and the time of the last row of the cluster service.
     service: Option<(u32, Time)>,
-    /// The last time without a date, with the days that have been added to it.
+    /// The last time without a date, including the days added for each midnight that has passed.
     undated: Time,
 }
 
@@ -94,7 +95,8 @@ impl Store {
         Some(new)
     }
 
-    /// Counts a record of `rows` rows, and keeps the fact that it states.
+    /// Counts a record, and keeps the fact that it states. If it is not recognised, it counts as
+    /// `rows` rows.
     pub(crate) fn add(&mut self, mut record: Record, rows: u64) {
         self.follow_clock(&mut record);
         if record.form == Form::ClusterLog {
@@ -135,7 +137,8 @@ impl Store {
         }
     }
 
-    /// Records the file's date order, and advances times without a date by a day after midnight.
+    /// Records the file's date order. A time without a date is advanced by a day for each midnight
+    /// that the file has passed.
     fn follow_clock(&mut self, record: &mut Record) {
         let (input, Some(stamp)) = (self.input(), &mut record.stamp) else {
             return;

@@ -14,8 +14,8 @@ const CMDLETS: [(&str, &str, &str); 7] = [
     ("Resume-ClusterNode", "resume", "node"),
 ];
 
-/// Returns the step for a line, without its braces; `None` if the line does not start with a
-/// cmdlet.
+/// Returns the step for a line, as a YAML mapping without braces; `None` if the line does not start
+/// with a cmdlet.
 ///
 /// # Errors
 /// The cmdlet or one of its parameters is not known here.

@@ -77,7 +77,8 @@ fn state_word(state: GroupState) -> Option<&'static str> {
     })
 }
 
-/// Returns the key that names the object whose property an action sets. The report's row omits it.
+/// Returns the YAML key and value that name the object whose property an action sets. They are
+/// needed because the action's row in the run's report omits them.
 fn owner(action: &Action) -> Option<String> {
     let Operation::SetProperty { target, .. } = action.operation()? else {
         return None;
@@ -89,8 +90,9 @@ fn owner(action: &Action) -> Option<String> {
     })
 }
 
-/// Returns the `wait` key that makes a step wait as it did in the run. A manual action, which has
-/// no `ending`, did not wait; nor did a step that a manual action interrupted.
+/// Returns the `wait` key that makes a step wait as it did in the run. An action that the user
+/// added by hand, which has no `ending`, did not wait; nor did a step that such an action
+/// interrupted.
 fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
     let is_operation = !["heal", "exec"].iter().any(|it| row.text.starts_with(it));
     match ending.unwrap_or(Ending::Accepted) {

@@ -32,9 +32,9 @@ pub const LESSONS: [&str; 12] = lessons![
 /// The questions of the lessons as first released, one per line: lesson, line number and text.
 /// Further columns are later wordings with the same answer.
 ///
-/// Links and handed-in answers of format version 1 depend on this list: the answers identify a
-/// question by its text, and the links by its line number. So a lesson may be reworded, but must
-/// keep the order of its questions.
+/// Shared links to the page and students' handed-in answers, both of format version 1, depend on
+/// this list: the answers identify a question by its text, and the links by its line number. So a
+/// lesson may be reworded, but must keep the order of its questions.
 const RELEASED: &str = include_str!("released-questions.tsv");
 
 /// A question of a lesson, for links and stored answers.

@@ -1,4 +1,5 @@
-//! The summary of a run, with each line linked to a frame of the recording.
+//! The summary of a run, with each line linked to a frame (the changes of one moment) of the run's
+//! recording.
 
 use play::Backend;
 use play::report::RunReport;
@@ -20,8 +21,8 @@ pub(crate) struct Highlight {
     event: Option<usize>,
 }
 
-/// Summarises the story sentences of the frames. If the recording was cut short, later lines are
-/// left out.
+/// Returns the summary of the narrative sentences in the frames' events. If the recording was cut
+/// short, lines after its last frame are left out.
 pub(crate) fn all(
     frames: &[Frame],
     is_cut_short: bool,

@@ -139,7 +139,8 @@ pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
         ("/*DATA*/", data),
         ("/*SCRIPT*/", import_map()),
     ];
-    // Fill the placeholders in one pass from the top, so that user text is never searched for one.
+    // Fill the placeholders in one pass from the top, so that inserted user text is never searched
+    // for a placeholder.
     let mut page = String::new();
     let mut rest = PAGE;
     for (place, part) in parts {

@@ -1,4 +1,5 @@
-//! Records a running lab. The recording has no end, and a page fetches it incrementally.
+//! Records a running lab as frames, one for each moment with a change. The recording has no end,
+//! and a page fetches it incrementally.
 
 use play::{Backend, Session};
 use serde::Serialize;
@@ -35,7 +36,8 @@ impl Reel {
         shorten(&mut self.0.frames, FRAMES_MAX);
     }
 
-    /// Returns the frames after a time in milliseconds. The oldest frame holds the complete state.
+    /// Returns the frames after a time in milliseconds. The oldest kept frame holds the complete
+    /// state, and later frames only changes.
     #[must_use]
     pub fn since(&self, time: f64, session: &Session) -> News<'_> {
         let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);

@@ -1,5 +1,6 @@
-//! Tracks state that the log already shows and the nodes' snapshots lack, so that what the page
-//! draws for a moment agrees with the sentences that it shows for it.
+//! Tracks state that the run's log already shows, but the nodes' snapshots do not yet. The page
+//! draws the cluster from the snapshots and writes its sentences from the log, and both must agree
+//! at every moment.
 
 use std::collections::BTreeMap;
 
@@ -88,8 +89,8 @@ impl Logged {
         self.counts.get(&node) == Some(&Count::Open)
     }
 
-    /// Applies the logged owners and standings to an observation, until the cluster's table has
-    /// them too.
+    /// Applies the logged owners, isolations and quarantines to an observation of the cluster. Each
+    /// is forgotten once the observation shows it by itself.
     pub(crate) fn complete(&mut self, seen: &mut Observation) {
         let (nodes, groups) = (&mut seen.nodes, &mut seen.groups);
         self.moves.retain(|group, to| {
@@ -169,8 +170,8 @@ impl News {
     }
 }
 
-/// Returns whether an entry reports a group as online although a fault has already stopped the
-/// group, which its node has not detected yet.
+/// Returns whether an entry reports a group as online although a fault, which the group's node has
+/// not detected yet, has already stopped it.
 pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
     let What::Notice(_, Notice::GroupState { group, state }) = entry.what else {
         return false;

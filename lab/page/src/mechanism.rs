@@ -16,7 +16,7 @@ use crate::recording::millis;
 /// The maximum number of polls (health check calls) in a recording; later ones are left out.
 const POLLS_MAX: usize = 50_000;
 
-/// Members whose heartbeats do not arrive, and that have not been declared down yet.
+/// A silence: members whose heartbeats do not arrive, and that have not been declared down yet.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Silence {
     /// The nodes whose heartbeats are missed.
@@ -124,8 +124,9 @@ fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, 
 /// A wait that begins with an event.
 #[derive(Debug, Serialize)]
 pub(crate) struct Wait {
-    /// `challenge` for a disk, or `lost-owner` for a group. The latter is specific to this
-    /// emulator; Windows has no such wait.
+    /// `challenge` while a node challenges the reservation of a disk, or `lost-owner` while a group
+    /// waits for its lost owner to stop. The latter is specific to this emulator; Windows has no
+    /// such wait.
     kind: &'static str,
     /// The disk or the group.
     of: String,

@@ -145,7 +145,7 @@ fn cuts_among(
         let attached = networks.attached(network).iter();
         attached.filter(move |it| counts(*it) && networks.is_linked(*it, network))
     };
-    // A machine on both networks does not need the router.
+    // A machine on both networks does not need the router, so it is left out.
     let only_on =
         |one, other| linked(one).filter(move |it| !networks.attached(other).contains(*it));
     let are_joined = |one, other| {

@@ -26,8 +26,8 @@ use crate::{copy, length};
 const VERSION: u32 = 1;
 /// The maximum number of frames. A longer recording is cut short, to limit the page's memory.
 const FRAMES_MAX: usize = 20_000;
-/// The most nodes for which frames are kept at full time resolution. More nodes would fill a
-/// recording while they form their cluster.
+/// The most nodes for which frames are kept at full time resolution. With more nodes, forming the
+/// cluster alone would use up [`FRAMES_MAX`].
 const FINE_NODES_MAX: usize = 16;
 /// The interval within which frames are merged in a larger cluster.
 const GRAIN_MILLIS: f64 = 50.0;
@@ -37,7 +37,7 @@ const GRAIN_MILLIS: f64 = 50.0;
 const POLLED_MAX: u64 = 500_000;
 
 /// Returns the simulator's options for a recorded run, which lasts for its scenario and at least to
-/// `until`. They are the default options, plus tracing of polls.
+/// `until`. They are the default options, plus tracing of polls within `POLLED_MAX`.
 #[must_use]
 pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
     let resources: usize = lab.cluster.groups.iter().map(|it| it.resources.len()).sum();
@@ -154,8 +154,8 @@ pub struct Frame {
     /// The roles whose service to clients has changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     served: BTreeMap<String, Service>,
-    /// Whether only `served` has changed. The page's links of format version 2 refer to frames by
-    /// number, and skip such frames when they count.
+    /// Whether only `served` has changed. Shared links to the page, in their format version 2,
+    /// refer to frames by number and skip such frames when they count.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     only_served: bool,
     /// Whether the frame ends with a question, whose step begins in the next frame at the same
@@ -214,7 +214,7 @@ pub struct TimelineLine {
     /// The number of the fault that begins with this line; negative for a fault that ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fault: Option<i64>,
-    /// A wait that begins with it.
+    /// A wait of the cluster that begins with this line.
     #[serde(skip_serializing_if = "Option::is_none")]
     wait: Option<Wait>,
     #[serde(skip)]

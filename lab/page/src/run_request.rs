@@ -27,7 +27,7 @@ const ASKED_AFTER: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RunRequest {
-    /// The text of a lab file, which includes no other.
+    /// The text of a lab file that includes no other file.
     pub lab: String,
     /// The random seed, which overrides that of the lab file. It is text, because JavaScript rounds
     /// large numbers.
@@ -36,7 +36,8 @@ pub struct RunRequest {
     pub acts: Vec<RequestedAct>,
     /// The earliest end of the run, in milliseconds of virtual time.
     pub until: f64,
-    /// The line of a question that sets a task, and the user's commands for it.
+    /// The line of a question that sets a task (an exercise that is solved with commands), and the
+    /// user's commands for it.
     #[serde(rename = "deed")]
     pub task: Option<(u32, String)>,
 }

@@ -1,4 +1,5 @@
-//! The state that the page draws at one moment, and its changes since the previous moment.
+//! The scene (the state that the page draws at one moment), and its changes since the previous
+//! moment.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +53,8 @@ pub struct NodeScene {
     /// Whether its cluster runs with forced quorum.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     forced: bool,
-    /// Members of its view that it has declared down; it has not counted votes without them yet.
+    /// Members of its view that this node has declared down, before it has counted the votes
+    /// without them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<String>,
     /// The last count of votes, if its cluster service has stopped for lack of votes.
@@ -287,8 +289,8 @@ impl Scenery {
 }
 
 /// Clears the recorded owner of each group whose owner has left the cluster, and returns those
-/// owners. The cluster's group table names a lost owner until the role is placed again, but such a
-/// node should show only the roles that it actually runs.
+/// owners. The cluster's group table names a lost owner until the group is placed again, but the
+/// page should draw on such a node only the groups that it actually runs.
 fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<GroupId, NodeId> {
     let view = authority(world).and_then(|snapshot| snapshot.view);
     let members = view.map_or(NodeSet::EMPTY, |(_, members)| members);

@@ -1,6 +1,6 @@
-//! Checks a user's solution to a task in a lab. The lab runs up to the question, and the user's
-//! commands replace the rest of the scenario. After each command the run waits for the task's goal,
-//! up to the goal's timeout.
+//! Checks a user's solution to a task: a question in a lab that is answered with commands. The lab
+//! runs up to the question, and the user's commands replace the rest of the scenario. After each
+//! command the run waits for the task's goal, up to the goal's timeout.
 
 use file::Position;
 use file::model::{Action, Answer, Backends, Ending, Expectation, Lab, Step, StepKind};

@@ -115,9 +115,9 @@ struct Resource {
 pub(crate) struct Configuration {
     members: Vec<String>,
     witness: Option<WitnessPlace>,
-    /// The state of each network; none while no node has quorum.
+    /// The state of each network; empty while no node has quorum.
     networks: BTreeMap<String, &'static str>,
-    /// By array, the nodes that reach none of its disks while other nodes do.
+    /// For each array, the nodes that reach none of its disks while other nodes do.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pathless: BTreeMap<String, Vec<String>>,
 }

@@ -67,7 +67,8 @@ pub fn ignore_interrupt(command: &mut Command) -> &mut Command {
     command.creation_flags(CREATE_NEW_PROCESS_GROUP)
 }
 
-/// Creates a folder and its parents. Below `%LOCALAPPDATA%` it inherits access for this user alone.
+/// Creates a folder and its parents. No permissions are set: below `%LOCALAPPDATA%` a folder
+/// inherits access for this user alone.
 ///
 /// # Errors
 /// The folder cannot be created.

@@ -1,4 +1,4 @@
-//! Translates an incident into steps of a lab file.
+//! Translates an incident, a fault found in the logs of a real cluster, into steps of a lab file.
 
 use std::time::Duration;
 
@@ -102,8 +102,9 @@ impl<'a> Scene<'a> {
         Ok(faults.into_iter().map(Step::Fault).chain(after).collect())
     }
 
-    /// Returns the steps that put the roles on the node of the fault, once for each side that may
-    /// have had the witness or the deciding vote.
+    /// Returns alternative lists of steps that move the incident's roles to the first node of the
+    /// fault. There is one list for each side of the fault that may have had the witness or the
+    /// deciding vote.
     pub(super) fn placements(&self) -> Result<Vec<Vec<String>>, Error> {
         let (inside, outside) = self.sides()?;
         let (Some(first), Some(other)) = (inside.first(), outside.first()) else {

@@ -58,8 +58,8 @@ impl Search<'_> {
     }
 }
 
-/// Returns the GiB that each remaining host lacks for the roles of the `lost` ones, if each role,
-/// the largest first, goes to the host with the most free memory.
+/// Returns the most GiB that any remaining host lacks for the roles of the `lost` hosts, if each
+/// role, the largest first, goes to the host with the most free memory.
 fn shortfall_gib(hosts: &BTreeMap<&String, Host>, lost: &[String]) -> u64 {
     let (gone, left): (Vec<_>, Vec<_>) = hosts.iter().partition(|(node, _)| lost.contains(node));
     let mut sizes = Vec::from_iter(gone.iter().flat_map(|(_, host)| &host.1).copied());

@@ -23,8 +23,8 @@ pub(crate) use timers::Timer;
 pub(crate) struct Remedy {
     /// The weakness, as a clause for the report.
     pub(crate) cause: String,
-    /// The commands. Empty if no command makes the change, or the listing does not show that one
-    /// would work.
+    /// The commands that make the change. Empty if no command does, or if the listing of the real
+    /// cluster (its PowerShell output) does not show that a command would work.
     pub(crate) fix: Vec<Command>,
     /// What to change, as a sentence; empty if the commands say it.
     pub(crate) change: String,
@@ -33,12 +33,13 @@ pub(crate) struct Remedy {
     /// The scenario steps that make the change, as YAML lines.
     steps: String,
     pub(crate) effect: Effect,
-    /// The roles that it is for; `None` if it is for the whole cluster.
+    /// The roles that the remedy is for; `None` if it is for the whole cluster.
     pub(crate) roles: Option<BTreeSet<String>>,
 }
 
 impl Remedy {
-    /// Returns a lab file that makes the change when it is laid over the cluster's.
+    /// Returns an overlay: a lab file that makes the change when merged into the cluster's lab
+    /// file.
     pub(crate) fn overlay(&self) -> String {
         format!("{}+scenario:\n{}", self.keys, self.steps)
     }
@@ -79,7 +80,7 @@ struct Change<'a> {
 pub(crate) struct Search<'a> {
     subject: &'a Subject,
     baseline: &'a Baseline,
-    /// The cluster as it is played.
+    /// The cluster as it is simulated, with assumed values for what the listing lacks.
     snapshot: &'a Snapshot,
     /// The cluster as it was listed, under the lab's names. Commands are offered only for what this
     /// listing shows, not for assumed values.

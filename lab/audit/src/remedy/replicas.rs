@@ -1,5 +1,5 @@
-//! Remedies for availability groups. Automatic failover needs the primary and a partner to be
-//! synchronous and automatic, and the partner to be synchronized.
+//! Remedies for availability groups. Automatic failover needs the primary and a secondary, its
+//! partner, to be synchronous and automatic, and the partner to be synchronized.
 
 use admin::snapshot::{ReplicaInfo, ResourceInfo};
 use admin::{ReplicaState, Value};
@@ -14,7 +14,8 @@ enum Obstacle {
     NotSynchronized,
     NotPossibleOwner,
     Manual,
-    /// The replica is taken to fail over manually, because the listing does not name the replicas.
+    /// The replica is assumed to fail over manually, because the listing of the real cluster does
+    /// not name the replicas.
     Unlisted,
     /// The replica commits asynchronously at another site. That is a design choice, so no command
     /// is offered.
@@ -112,7 +113,7 @@ impl<'a> Search<'a> {
 
     fn partner(&self, group: &'a ResourceInfo, played: &'a ResourceInfo) -> Option<Partner<'a>> {
         let primary = played.owner.as_ref()?;
-        // SQL Server has no automatic failover to or from a replica in an instance.
+        // SQL Server has no automatic failover to or from a replica in a failover cluster instance.
         let is_in_instance = |node| replica(group, node).is_some_and(|it| it.instance.is_some());
         if is_in_instance(primary) {
             return None;
@@ -160,7 +161,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Returns a command for each of the two replicas that has to change.
+    /// Returns a command for the primary and one for the partner, each only if that replica has to
+    /// become synchronous and automatic.
     fn lines(&self, partner: &Partner<'_>) -> Vec<String> {
         let group = partner.group;
         let line = |node: &String| {
@@ -199,8 +201,8 @@ impl<'a> Search<'a> {
         format!(r"SQLSERVER:\SQL\{server}{instance}\AvailabilityGroups\{name}")
     }
 
-    /// Lowers the number of required secondaries to one less than a group has, so that it survives
-    /// the loss of a replica.
+    /// Lowers the number of required secondaries to one less than a group's synchronous
+    /// secondaries, so that the group survives the loss of a replica.
     pub(super) fn require_fewer_secondaries(&self) -> Option<Remedy> {
         let mut keys = String::new();
         let change = |group: &'a ResourceInfo| {

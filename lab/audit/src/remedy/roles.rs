@@ -33,8 +33,8 @@ impl<'a> Search<'a> {
         all
     }
 
-    /// Returns the listed roles with restricted possible owners. Availability groups are left out,
-    /// because SQL Server sets their owners.
+    /// Returns the roles whose possible owners are restricted in the listing of the real cluster.
+    /// Availability groups are left out, because SQL Server sets their owners.
     fn restricted(&self) -> impl Iterator<Item = Resources<'a>> {
         let count = self.snapshot.nodes.len();
         self.by_role(self.listed)
@@ -46,8 +46,8 @@ impl<'a> Search<'a> {
             })
     }
 
-    /// Returns the nodes that have the role's SQL Server installed; all nodes if the role has none,
-    /// or the listing does not show that.
+    /// Returns the nodes that have the role's SQL Server installed. Returns all nodes if the role
+    /// has no SQL Server, or if the listing does not show the server's possible owners.
     fn capable(&self, own: &[&ResourceInfo]) -> Vec<&'a String> {
         let servers = own.iter().filter(|it| {
             it.resource_type.starts_with("SQL Server") && !it.possible_owners.is_empty()

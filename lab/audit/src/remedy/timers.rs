@@ -6,7 +6,7 @@ use file::edit::quote;
 
 use super::{Remedy, Search, path, remedy, string};
 
-/// The largest threshold of heartbeats that Windows accepts.
+/// The largest heartbeat threshold that Windows accepts.
 const THRESHOLD_MAX: u64 = 120;
 
 /// A timeout whose expiry causes a failover.
@@ -60,7 +60,7 @@ impl Search<'_> {
     fn more_heartbeats(&self, factor: u64) -> Option<Longer> {
         let old = self.number("SameSubnetThreshold")?;
         let new = (old * factor).min(THRESHOLD_MAX);
-        // No threshold across subnets or sites may be below that within a subnet.
+        // The thresholds across subnets and sites must not be below the threshold within a subnet.
         let names = [
             "CrossSiteThreshold",
             "CrossSubnetThreshold",
@@ -81,8 +81,8 @@ impl Search<'_> {
         })
     }
 
-    /// Multiplies the parameter `name` of SQL Server's resources by `factor`. They time out after
-    /// `1 / share` of its value.
+    /// Returns the remedy that multiplies the parameter `name` of SQL Server's resources by
+    /// `factor`. The resources time out after the parameter's value divided by `share`.
     fn longer_parameter(&self, name: &str, factor: u64, share: u64) -> Option<Longer> {
         let old = self.with_parameter(name).map(|(_, value)| value).min()?;
         let new = old * factor;

@@ -1,4 +1,6 @@
-//! Plays one failure on a copy of the cluster, and measures what it does to each role.
+//! Plays (simulates) one failure on a copy of the cluster, and measures what it does to each role.
+//!
+//! A failure has variants, such as different timings, that may end differently.
 
 mod steps;
 mod timeline;
@@ -28,7 +30,8 @@ const RESOLUTION: Duration = Duration::from_millis(100);
 const LATENCY: Duration = Duration::from_secs(130);
 /// The time that a role gets to come back, in addition to the isolation period of a lost node.
 const RECOVERY_MAX: Duration = Duration::from_secs(600);
-/// How long before the end a role has to be up, and the cluster must have had quorum.
+/// How long before the end of a run a role must have come back to count as recovered. The cluster
+/// counts as stopped if it has lacked quorum for the last half of this time.
 const STABLE: Duration = Duration::from_secs(60);
 
 /// The downtime of one role.
@@ -45,12 +48,12 @@ pub(crate) struct Outcome {
     pub(crate) stops: bool,
     /// The roles that were down at any time.
     pub(crate) roles: BTreeMap<GroupId, Downtime>,
-    /// The roles that a drain has left on its node.
+    /// The roles that are still on the drained node after a drain.
     pub(crate) undrained: Vec<GroupId>,
     /// Why the cluster refused a step.
     pub(crate) refusal: Option<String>,
     pub(crate) violation: Option<String>,
-    /// The longest time in which two nodes ran the same thing, of all variants.
+    /// The longest time, over all variants, in which two nodes ran the same thing.
     pub(crate) overlap: Option<Overlap>,
     /// Whether a virtual disk is detached in the end.
     pub(crate) has_lost_pool: bool,
@@ -68,7 +71,8 @@ impl Outcome {
             .map(|it| *it.0)
     }
 
-    /// Returns whether this outcome prevents a pass, provided that its failure counts.
+    /// Returns whether this outcome prevents a pass, provided that the verdict covers its kind of
+    /// failure.
     pub(crate) fn is_bad(&self) -> bool {
         self.damage() != Self::default().damage()
     }

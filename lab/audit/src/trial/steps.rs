@@ -176,9 +176,9 @@ impl Scene<'_> {
         paths.chain(witness).map(Step::Fault).collect()
     }
 
-    /// Returns setup steps that give the deciding vote to either side of the failure. Without a
-    /// witness, dynamic quorum would choose at random which of an even number of nodes loses its
-    /// vote.
+    /// Returns alternative setup steps, each giving the deciding vote to one side of the failure.
+    /// Without a witness, dynamic quorum would choose at random which of an even number of nodes
+    /// loses its vote.
     fn ties(&self, failure: &Failure) -> Vec<Vec<Step>> {
         let is = |name, number| {
             self.snapshot.cluster.properties.get(name) == Some(&Value::Number(number))

@@ -37,8 +37,8 @@ impl Timeline {
         }
     }
 
-    /// Returns the seconds and the sentence of each row. Roles that do the same in the same second
-    /// share a row.
+    /// Returns the timeline as rows, each a time in seconds and a sentence. Roles with the same
+    /// change in the same second share a row.
     pub(crate) fn rows(
         &self,
         role: impl Fn(&GroupId) -> String,

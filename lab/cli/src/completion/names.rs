@@ -10,7 +10,7 @@ use crate::real::live;
 /// A partly typed command line.
 struct Line<'l> {
     command: &'l Command,
-    /// The words of the last command that belong to no flag.
+    /// The positional arguments typed so far.
     plain: Vec<&'l str>,
     /// The flag whose value comes next.
     flag: Option<&'l Arg>,

@@ -39,7 +39,7 @@ pub(super) fn collect(name: &ClusterName) -> anyhow::Result<Result<Inputs, Refus
     Ok(Ok(Inputs { files, expected }))
 }
 
-/// Returns the collector's document, under the name of the node that listed the cluster.
+/// Runs the script and returns its merged output, named after the node that listed the cluster.
 pub(crate) fn listings(reader: &mut Reader) -> anyhow::Result<Input> {
     let silent = reader.silent.iter();
     let mut problems: Vec<String> = silent.map(|(node, why)| format!("{node}: {why}")).collect();

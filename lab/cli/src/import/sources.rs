@@ -58,7 +58,8 @@ impl From<Problem> for Refusal {
 #[derive(Debug)]
 pub(crate) struct Inputs {
     pub(crate) files: Vec<Input>,
-    /// The path of the subject file, and the cluster name that it expects.
+    /// The path of the subject file (which describes a real cluster and how to reach it), and the
+    /// cluster name that this file expects.
     pub(crate) expected: Option<(PathBuf, String)>,
 }
 

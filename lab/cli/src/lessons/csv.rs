@@ -35,8 +35,8 @@ fn normalised(text: &str, delimiter: char) -> String {
     parts.collect::<Vec<_>>().join("\"\"")
 }
 
-/// Returns a record with its line number. The reader's position is before the empty lines that it
-/// skips, so those are added.
+/// Returns a record with its line number. The CSV reader reports a position before any empty lines
+/// that it has skipped, so their count is added.
 fn row(text: &str, record: &csv::StringRecord) -> Row {
     let number = |it: u64| usize::try_from(it).unwrap_or(usize::MAX);
     let (line, byte) = record

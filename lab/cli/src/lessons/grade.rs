@@ -103,7 +103,8 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Groups hand-ins into one student for each person, lesson and seed, however they are spelled.
+/// Groups hand-ins into one [`Student`] for each person, lesson and seed. Names that differ only in
+/// letter case or spacing are the same person.
 fn students<'a>(
     hand_ins: Vec<HandIn>,
     labs: &'a Labs,
@@ -168,14 +169,15 @@ fn number(text: &str) -> Option<usize> {
         .ok()
 }
 
-/// A pupil that replays a student's handed-in answers, and records their grades.
+/// A [`Pupil`] that replays a student's handed-in answers, and records their grades.
 struct Student<'a> {
     name: String,
     lab: &'a Lab,
     seed: u64,
     /// Answers whose question has not been asked yet.
     left: Vec<Given>,
-    /// Questions whose steps are running, each with the outcome of the commands for its task.
+    /// The questions that were asked and are not graded yet. For a task, which is answered with
+    /// commands, the entry also has the outcome of those commands.
     open: Vec<(String, Option<Result<Outcome, String>>)>,
     rows: Vec<Row>,
 }

@@ -1,4 +1,5 @@
-//! Reads the answers that a class hands in: the page's JSON, or a table with a row for each answer.
+//! Reads the answers that a class hands in: the JSON that the lessons' web page saves, or a CSV
+//! table with a row for each answer.
 
 use std::fs;
 use std::path::Path;
@@ -40,7 +41,7 @@ pub(super) struct Given {
     /// The question's text, or its number in the lesson.
     pub(super) question: String,
     pub(super) given: Option<String>,
-    /// The line of the table that has it.
+    /// The line of the table on which this answer stands.
     #[serde(skip)]
     pub(super) row: Option<usize>,
 }

@@ -1,6 +1,6 @@
-//! Stubs for the modules that a build lacks, which say where to get them.
+//! Stubs for the modules that a build lacks. Their messages say how to get the missing feature.
 //!
-//! The program for Windows lacks `real`; the one of `cargo play` lacks `suite` as well.
+//! The build for Windows lacks the module `real`; the build of `cargo play` lacks `suite` as well.
 
 pub(crate) mod real;
 #[cfg(not(feature = "suite"))]

@@ -126,8 +126,8 @@ impl Read for Sender<'_> {
 fn talk(stream: TcpStream, port: u16, answer: &Answer<'_>) -> io::Result<()> {
     stream.set_read_timeout(Some(TIMEOUT))?;
     stream.set_write_timeout(Some(TIMEOUT))?;
-    // Browsers open connections in advance. Send nothing on an idle one, or the browser would take
-    // it for the response to a later request.
+    // Browsers open connections in advance. Send nothing on an idle connection, or the browser
+    // would take those bytes for the response to a later request.
     if stream.peek(&mut [0])? == 0 {
         return Ok(());
     }
@@ -227,7 +227,8 @@ fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u
     Ok(body)
 }
 
-/// Returns why a request may come from another site's page, by DNS rebinding or across origins.
+/// Returns the reason to refuse a request that may come from another site's page, by DNS rebinding
+/// or across origins; `None` if the request is acceptable.
 fn foreign(request: &Request, port: u16) -> Option<&'static str> {
     let port = port.to_string();
     let is_own = |host: &str| {

@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use super::http::{Request, Response};
 use crate::run::random_seed;
 
-/// The handler that answers the posts of a running lab's page.
+/// The handler that answers the POST requests of a running lab's page.
 pub(crate) type Watched = Box<dyn Fn(&[u8]) -> anyhow::Result<Value> + Sync>;
 
 /// The page of a running lab.
 pub(super) struct Site {
-    /// The page's random path. Every user of a machine can reach its loopback, so it must be
-    /// secret.
+    /// The page's random URL path. It must be secret, because every user of this machine can reach
+    /// the loopback address.
     pub(super) path: String,
     page: String,
     lab: Watched,

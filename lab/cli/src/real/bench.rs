@@ -49,7 +49,7 @@ struct Situation {
     groups: u8,
     /// Virtual seconds measured.
     seconds: u64,
-    /// Virtual seconds between two moves of a group, if anything is updated.
+    /// Virtual seconds between two moves of a group; `None` if the cluster is idle.
     move_every: Option<u64>,
     /// The target, in virtual seconds per CPU second.
     aim: f64,

@@ -65,7 +65,8 @@ fn run(arguments: &[String]) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Finds the lab of the calling shell or step, which may be one that plays a scenario.
+/// Finds the lab of the shell or scenario step that called cluster.exe. That lab may be one that is
+/// playing a scenario, rather than one started by `looksalive up`.
 fn own_lab() -> Result<LabFolder, NotFound> {
     let (root, id) = (lab::root(), env::var(LAB_VARIABLE).ok());
     let is_own =
@@ -93,8 +94,8 @@ impl Client {
         }
     }
 
-    /// Returns a snapshot of the cluster that the command line names; without a name, the local
-    /// node has to be a member.
+    /// Returns a snapshot of the cluster. If the command line names a node instead of the cluster,
+    /// that node has to be a member. Without a name, the same holds for the local node.
     fn snapshot(&self) -> Result<Box<Snapshot>, Refusal> {
         let Ok(Response::Snapshot {
             snapshot: Some(snapshot),
@@ -158,7 +159,8 @@ impl Client {
                 return Ok(objects::owners(kind, object));
             }
             (Switch::RegisterDns, [object]) if name.is_some() => match object.is_name {
-                // Without a domain there is no server with which the name could register.
+                // Without a domain there is no DNS server with which the network name could
+                // register.
                 true if snapshot.cluster.domain.is_none() => return Ok(String::new()),
                 true => object,
                 false => {
@@ -364,7 +366,8 @@ fn operations(
     }
 }
 
-/// Parses `VALUE[,VALUE…][:FORMAT]`. The cluster parses a text by the type of its property.
+/// Parses `VALUE[,VALUE…][:FORMAT]`. A value that stays a text is later converted by the cluster,
+/// according to the type of the property.
 fn value(text: &str) -> Value {
     let (plain, format) = text.rsplit_once(':').unwrap_or((text, ""));
     match (format.to_lowercase().as_str(), plain.parse()) {

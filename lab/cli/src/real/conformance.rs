@@ -1,5 +1,5 @@
-//! The subjects of `looksalive conformance` that need Linux: labs of processes or containers, disk
-//! arrays and resource DLLs.
+//! The subjects (systems under test) of `looksalive conformance` that need Linux: labs of processes
+//! or containers, disk arrays and resource DLLs.
 
 mod dll;
 mod storage;
@@ -49,7 +49,7 @@ pub(crate) fn list(filter: Option<&str>) -> Vec<Listed> {
     arrays.chain(dllsuite::list(filter)).collect()
 }
 
-/// Returns the subject that runs each case in a lab of its own.
+/// Returns a factory that gives each test case a lab of its own.
 pub(crate) fn labs(
     backend: Backend,
     timeout: Duration,

@@ -1,4 +1,5 @@
-//! `looksalive directory`: the directory services of a domain alone, on real sockets.
+//! `looksalive directory`: serves the directory services of a domain on real sockets, without a
+//! lab.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Checks the resource DLLs of a lab, and builds their tools before it starts.
+//! Checks the resource DLLs of a lab, and builds the tools that load them before the lab starts.
 
 use std::path::PathBuf;
 
@@ -41,7 +41,8 @@ pub(super) fn advice(lab: &Lab, backend: Backend) -> Vec<String> {
     lines
 }
 
-/// Returns warnings about DLLs that are beside the lab file, but are not given as a path.
+/// Returns warnings about DLLs whose file is beside the lab file, but which are not loaded, because
+/// the lab gives only their name and not a path.
 fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
     let types = lab.cluster.resource_types.iter();
     let names = types.filter(|it| it.program.is_none()).map(|it| &it.dll);
@@ -50,7 +51,8 @@ fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
     })
 }
 
-/// Builds the tools for the DLLs before the lab starts, so that no cluster timeout runs meanwhile.
+/// Builds the tools that load the DLLs. This is done before the lab starts, so that the build does
+/// not count against a timeout of the cluster.
 pub(super) fn prepare(lab: &Lab, backend: lab::Backend, progress: fn(&str)) -> anyhow::Result<()> {
     only_shown(lab).for_each(|it| progress(&format!("warning: {it}")));
     let widths = lab.dlls().map(|(_, dll)| inspect(lab, dll, Some(backend)));

@@ -31,8 +31,8 @@ const ADAPTERS: &str = "root and TUN, for `expose: tun`";
 const MOUNTS: &str = "mount namespaces, for `binds`";
 /// A need of labs with `user` only.
 const USERS: &str = "root, for `user`";
-/// Without cgroups, a program's daemon survives if all of the lab's own processes are killed at
-/// once.
+/// An optional need. Without cgroups, a daemon that a user's program has started survives if all of
+/// the lab's own processes are killed at once.
 const CGROUPS: &str = "cgroups, for `gc` of daemons";
 /// A need of labs with `mount` only.
 const DISKS: &str = "FUSE and ext4, for `mount`";
@@ -65,7 +65,7 @@ fn ours() -> PathBuf {
     std::env::current_exe().unwrap_or_default()
 }
 
-/// Prints what one backend or each needs, and how to fix what is missing.
+/// Prints what `backend` needs, or every backend if it is `None`, and how to fix what is missing.
 pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result<Exit> {
     let mut needs = needs();
     if let Some(backend) = backend {
@@ -102,7 +102,7 @@ fn needs() -> Vec<Need> {
     needs
 }
 
-/// What the user's own software may need.
+/// Returns the needs that only labs with the user's own software may have.
 fn software_needs() -> [Need; 6] {
     let need = |backend, what: &'static str, found: Result<(), String>, remedy| Need {
         backend,
@@ -197,7 +197,7 @@ fn folder(root: &Path) -> Result<(), String> {
     listening
 }
 
-/// Returns the command that starts an engine on this computer, or installs one.
+/// Returns the command that starts a container engine on this computer, or installs one.
 fn engine_remedy() -> &'static str {
     let on_path = |program| lab::requirements::find_program(program).is_some();
     let has_systemd = Path::new("/run/systemd/system").exists();

@@ -21,7 +21,8 @@ pub(crate) struct Down {
 
 impl Down {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        // The file may have been edited or deleted, so use it only for its lab's name.
+        // The argument may be a lab file. That file may have been edited or deleted since the lab
+        // started, so take only the lab's name from it.
         let named = self.lab.as_deref().map(|word| {
             match crate::built_in::read(word.as_ref(), &self.variables) {
                 Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),

@@ -112,8 +112,8 @@ impl Job {
     }
 }
 
-/// Prints the shard's first failure and fails. Kubernetes shows a probe's output as an event, so
-/// the pod needs no permission to create events.
+/// Prints the shard's first failure, if it has one, and then returns [`Exit::Failed`]. Kubernetes
+/// shows a failed probe's output as an event, so the pod needs no permission to create events.
 fn probe(folder: &Path) -> anyhow::Result<Exit> {
     let Some(failure) = merge::first_failure(folder, shard::of_engine())? else {
         return Ok(Exit::Good);

@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use super::local;
 use crate::open::Watched;
 
-/// The only commands that a page may send. Others could create a resource that runs any command.
+/// The only `do:` actions, besides `heal`, that a page may send. Others could create a resource
+/// that runs any command.
 const STEP_KEYS: [&str; 9] = [
     "move", "online", "offline", "start", "stop", "drain", "resume", "migrate", "failover",
 ];
@@ -44,7 +45,7 @@ enum Asked {
     Step(String),
 }
 
-/// Returns the page's handler for the lab of a name, or for the only one that is up.
+/// Returns the handler of the page's requests for the named lab, or for the only lab that is up.
 pub(crate) fn watched(name: Option<&str>) -> anyhow::Result<Watched> {
     let folder = client::find(&lab::root(), name)?;
     Ok(Box::new(move |body| answer(&folder, body)))
@@ -88,7 +89,7 @@ pub(crate) fn names() -> Vec<String> {
     labs.filter(|it| it.answers).map(|it| it.name).collect()
 }
 
-/// Returns the status of the lab of a name, or of the only one that is up.
+/// Returns the status of the named lab, or of the only lab that is up.
 pub(crate) fn status(name: Option<&str>) -> Option<Status> {
     local::status(&client::find(&lab::root(), name).ok()?).ok()
 }

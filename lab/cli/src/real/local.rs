@@ -16,7 +16,8 @@ use crate::exit::Exit;
 use crate::output;
 
 impl backend::Backend {
-    /// Returns the orchestrator's backend; `None` for the simulator.
+    /// Converts the backend to the type of the crate `lab`, which runs machines; `None` for the
+    /// simulator.
     pub(crate) fn machines(self) -> Option<Backend> {
         match self {
             Self::Sim => None,
@@ -71,7 +72,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
     })
 }
 
-/// Creates subjects of the conformance suite: a lab of its own for each case.
+/// Creates the subjects (systems under test) of the conformance suite: a new lab for each case.
 #[derive(Debug)]
 pub(crate) struct Subjects {
     options: LiveOptions,
@@ -148,7 +149,7 @@ impl Factory for Subjects {
     }
 }
 
-/// Finds the lab of a name, or the only one that is up; prints why if there is none.
+/// Finds the named lab, or the only lab that is up; prints why if there is none.
 pub(crate) fn find(name: Option<&str>) -> Result<LabFolder, Exit> {
     client::find(&lab::root(), name).map_err(|why: NotFound| {
         output::error(&why.to_string());
@@ -156,8 +157,8 @@ pub(crate) fn find(name: Option<&str>) -> Result<LabFolder, Exit> {
     })
 }
 
-/// Sends a request to the lab of a name, or the only one. If there is no such lab, or it refuses,
-/// prints why and returns the exit code.
+/// Sends a request to the named lab, or to the only lab that is up. If there is no such lab, or it
+/// refuses, prints why and returns the exit code.
 pub(crate) fn send(
     name: Option<&str>,
     request: &Request,
@@ -173,7 +174,7 @@ pub(crate) fn send(
     Ok(Ok(response))
 }
 
-/// Sends a request like [`send`], for one whose response has nothing to print.
+/// Sends a request like [`send`], and discards the response.
 pub(crate) fn send_request(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
     Ok(send(name, request)?.err().unwrap_or(Exit::Good))
 }

@@ -107,15 +107,16 @@ impl Command {
         }
     }
 
-    /// Returns whether Ctrl-C takes down what the command has brought up and ends it; the others
-    /// stop gracefully by themselves.
+    /// Returns whether the command needs the Ctrl-C handler that takes its labs down and exits. The
+    /// other commands handle Ctrl-C themselves or have nothing to clean up.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         matches!(self, Self::Parity(_) | Self::Bench(_))
     }
 }
 
 /// Plays the scenario of a lab on processes or containers, and records it if `recorded` is set. If
-/// `pcap` is given and the lab has virtual NICs, it receives their frames as a pcapng file.
+/// `pcap` is given and the lab has virtual NICs, their frames are stored in `pcap` as a pcapng
+/// file.
 pub(crate) fn play(
     lab: Lab,
     seed: u64,

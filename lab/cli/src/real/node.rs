@@ -118,7 +118,7 @@ fn portal(text: &str) -> Result<(String, SocketAddr), String> {
     portal.ok_or_else(|| "write ARRAY=ADDRESS:PORT".to_owned())
 }
 
-/// Returns the start option, with the ids of the nodes that it names.
+/// Returns the start mode that the flags select, with the nodes of `--force-quorum` as IDs.
 fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     let Some(names) = &node.force_quorum else {
         return Ok(match (node.prevent_quorum, node.clear_quarantine) {
@@ -135,8 +135,8 @@ fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     Ok(StartMode::ForceQuorum { nodes })
 }
 
-/// Returns the CHAP account for each array that needs one. Those of external arrays are in the
-/// lab's folder, where the lab file is.
+/// Returns the CHAP account for each array that needs one. The accounts of external arrays are read
+/// from the folder of the lab file; the other arrays use `--chap-file`.
 fn accounts(node: &Node, plan: &Plan) -> anyhow::Result<BTreeMap<String, Credentials>> {
     let own = node.chap_file.as_deref().map(lab::chap::read).transpose()?;
     let folder = node.file.parent().unwrap_or(Path::new("."));

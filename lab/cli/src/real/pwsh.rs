@@ -116,7 +116,7 @@ impl Pwsh {
                 Ok(exit) => return Ok(exit),
                 Err(error) => error,
             },
-            // From here on this process is the shell: signals and the exit code are its own.
+            // This process becomes the shell, which thus gets the signals and sets the exit code.
             None => shell.exec(),
         };
         output::error(&format!(

@@ -225,7 +225,8 @@ fn wait(daemon: &mut Child) -> Option<Response> {
     serde_json::from_str(&line).ok()
 }
 
-/// Forwards Ctrl-C to the daemon. Holds whether one has arrived, and the daemon's ID once known.
+/// Forwards Ctrl-C to the daemon. Holds whether a Ctrl-C has arrived, and the daemon's process ID
+/// once that is known.
 #[derive(Clone, Default)]
 struct Interrupts(Arc<Mutex<(bool, Option<Pid>)>>);
 

@@ -33,7 +33,8 @@ pub(super) struct End {
 }
 
 impl Run {
-    /// Runs it, calling `watch` after every change and at the end, until `watch` returns false.
+    /// Plays the run, calling `watch` after every change of the simulated world and at the end,
+    /// until `watch` returns false.
     pub(super) fn play(&self, watch: &mut dyn FnMut(&World) -> bool) -> anyhow::Result<End> {
         let mut goes_on = true;
         let mut watch = |world: &World| {
@@ -60,7 +61,7 @@ impl Run {
         }
     }
 
-    /// Replays the run, and returns the state at its change with the index `place`.
+    /// Replays the run, and returns the state after change number `place`, counted from 0.
     pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<StateDump> {
         let (mut places, mut taken) = (0.., None);
         self.play(&mut |world| {

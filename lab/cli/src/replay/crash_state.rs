@@ -1,4 +1,5 @@
-//! `replay --crash-state`: starts a lab's server on the disks that a failed drill has saved.
+//! `replay --crash-state`: starts a lab's server on a crash state, the disk contents that a crash
+//! could have left. A drill (a generated fault test of the server) saves that state when it fails.
 
 use std::path::Path;
 use std::time::Duration;

@@ -20,7 +20,8 @@ pub(super) struct Look {
 }
 
 impl Look {
-    /// Returns whether it has a violation, or a line that contains one of the lower-case `breaks`.
+    /// Returns whether this look has a violation, or a line that contains one of the lower-case
+    /// `breaks`.
     pub(super) fn is_stop(&self, breaks: &[String]) -> bool {
         let is_printed = |text: &String| {
             let mut wordings = self.lines.iter().flat_map(|line| words::wordings(line));

@@ -15,7 +15,7 @@ const FILES_MAX: usize = 100_000;
 /// The progress of a run's shards.
 #[derive(Debug)]
 pub(crate) struct Census {
-    /// The run that they belong to.
+    /// The run that the shards belong to.
     pub(crate) work: Work,
     /// The total number of shards.
     pub(crate) of: u64,

@@ -7,7 +7,7 @@ use play::report::{RunReport, Step, Verdict};
 use super::case::cases;
 use crate::github::{self, Finding, Level};
 
-/// Prints the annotations of a run, and adds it to the summary of the step.
+/// Prints the annotations of a run, and adds the run to the summary of the workflow step.
 pub(super) fn tell(file: &Path, run: &RunReport) -> anyhow::Result<()> {
     let steps = run.steps.iter().filter_map(|step| of_step(file, step));
     let rules = run.violations.iter().map(|broken| Finding {
@@ -47,7 +47,8 @@ fn title(run: &RunReport) -> String {
     format!("{lab}: {verdict} ({}, seed {})", run.generation, run.seed)
 }
 
-/// Formats the step summary: the cases that did not pass, and the number that did.
+/// Formats the summary of the workflow step: the test cases that did not pass, and the number that
+/// did.
 fn text(run: &RunReport) -> String {
     let cases = cases(run);
     let open = cases.iter().filter(|it| it.verdict != Verdict::Passed);

@@ -31,7 +31,7 @@ pub(super) struct Wanted {
     pub(super) page: Option<String>,
     /// The frames of the virtual NICs, if they were recorded.
     pub(super) capture: Option<Vec<u8>>,
-    /// The lab file's name in a bundle, and its text.
+    /// The lab file's name inside `bundle.tar`, and its text.
     pub(super) lab: (String, String),
 }
 

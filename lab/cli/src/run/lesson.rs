@@ -1,5 +1,7 @@
 //! `looksalive run --ask`: a lab as a lesson. Questions go to standard output before their step is
 //! played, answers come from standard input, one a line.
+//!
+//! A *task* is a question that is answered with commands, which are then simulated.
 
 use std::fmt::Write;
 use std::io::{self, BufRead, IsTerminal};

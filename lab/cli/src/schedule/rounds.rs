@@ -1,5 +1,6 @@
-//! Generates faults for a lab without `random` steps, in the rounds of a failover drill: clients
-//! write, one fault strikes, and the cluster recovers. Order and lengths are random.
+//! Generates faults for a lab without `random` steps. The faults come in rounds, as in a failover
+//! drill: clients write, one fault strikes, and the cluster recovers. The kinds and lengths of the
+//! rounds are random.
 
 use std::time::Duration;
 
@@ -62,8 +63,8 @@ pub(super) fn replace_scenario(
     let mut has_lost_power = false;
     for left in (0..count).rev() {
         rounds.role = rng.pick(&roles).copied();
-        // End with a power loss if there was none: without one no write might be at risk, and the
-        // seed would be inconclusive.
+        // End with a power loss if there was none so far. Otherwise it is possible that no write
+        // was ever at risk, which would make the seed inconclusive.
         let round = match draw(&rounds, &mut rng) {
             _ if left == 0 && !has_lost_power => Round::PowerOff,
             round => round,
@@ -114,7 +115,8 @@ fn line(steps: &[Step], writing: Duration) -> String {
     )
 }
 
-/// Copies the steps before the first fault or disruptive action, and returns false if there is one.
+/// Copies the steps before the first fault or disruptive action into `setup`. Returns false if it
+/// has stopped at such a step.
 ///
 /// Expectations with `always` are dropped: they were written for the scenario's own faults.
 fn take_setup(steps: &[Step], setup: &mut Vec<Step>) -> bool {
@@ -149,7 +151,8 @@ fn longest_wait(steps: &[Step]) -> Duration {
     steps.iter().filter_map(of_step).max().unwrap_or_default()
 }
 
-/// Returns the roles that start with the cluster; if any has a program, only those.
+/// Returns the roles that start with the cluster. If some of them run a program, returns only
+/// those.
 fn roles(rounds: Rounds<'_>) -> Vec<&Group> {
     let mut roles: Vec<&Group> = rounds
         .lab

@@ -1,4 +1,4 @@
-//! Reduces a schedule that fails on real processes.
+//! Reduces the schedule (the numbered random faults) of a seed that fails on real processes.
 
 use std::time::Duration;
 
@@ -40,8 +40,8 @@ pub(super) fn shrink(
     Ok((reduced, runs))
 }
 
-/// Returns the numbers of the faults whose failovers lost writes, and of the fault in whose round a
-/// step first failed.
+/// Returns the numbers of the faults that probably caused the failure: those whose failovers lost
+/// writes, and the one to which the first failed step belongs.
 fn suspects(report: &RunReport) -> Vec<usize> {
     let writes = report.workloads.iter().filter_map(|it| it.writes.as_ref());
     let lost = writes

@@ -1,4 +1,5 @@
-//! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
+//! `looksalive conformance`: lists the cases of the suite, or runs them on a subject: the emulator,
+//! a real cluster, a disk array or a resource DLL.
 
 mod kept;
 mod listing;
@@ -29,7 +30,8 @@ use crate::{output, units};
 use kept::KeptRuns;
 use printing::{Style, annotate, counting, print, progress, write_page};
 
-/// The 15 minutes of the safe profile, less the time for the last rollback.
+/// The time limit for the cases of the profile `safe`: its 15 minutes, less the time for the last
+/// rollback.
 const SAFE_TIME_LIMIT: Duration = Duration::from_secs(870);
 
 /// Test a cluster, an array or the emulator against documented behaviour
@@ -290,7 +292,8 @@ impl Conformance {
         }
     }
 
-    /// Returns `false` for a disk array or a resource DLL, whose run cleans up by itself.
+    /// Returns whether the command needs the program's Ctrl-C handler. A run on a disk array or a
+    /// resource DLL does not, because it cleans up by itself.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         !matches!(&self.verb, Verb::Run(run) if linux::applies(run))
     }

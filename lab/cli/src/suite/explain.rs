@@ -22,8 +22,8 @@ use topics::Topic;
 
 /// The maximum number of lines in each part of the text output; JSON has all.
 const SHOWN_MAX: usize = 6;
-/// Each built-in lab with the events that it logs, fewest first. A test of the crate `sim`
-/// generates this file.
+/// Each built-in lab with the events that it logs, the labs with the fewest events first. A test of
+/// the crate `sim` generates this file.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
 /// Explain events, error numbers, properties, or a pasted message
@@ -43,7 +43,7 @@ pub(crate) struct Explain {
 
 #[derive(Debug, Default, Serialize)]
 struct Explanation {
-    /// `event`, `error`, `status`, `property` or `row`.
+    /// `event`, `error`, `status`, `property`, or `row` for a line of a log.
     kind: &'static str,
     name: String,
     /// The level of an event, or the symbol of an error.
@@ -59,12 +59,13 @@ struct Explanation {
     /// Built-in labs that log, expect or set it.
     labs: Vec<String>,
     cases: Vec<String>,
-    /// Cases about the same family of events.
+    /// Conformance cases about the same family of events.
     related: Vec<String>,
 }
 
 impl Explanation {
-    /// Adds a document of this section of the reference as the source, unless there is one already.
+    /// Adds a document of this section of the reference as the source, unless the explanation has a
+    /// source already.
     fn cite_if_unsourced(&mut self, section: &str) {
         if self.sources.is_empty() {
             let document = conformance::document(section, &self.name);

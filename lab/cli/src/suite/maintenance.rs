@@ -1,5 +1,6 @@
 //! `looksalive inspect`, `doctor` and `gc`: for a real cluster if one is named, and otherwise for
-//! the labs of this machine. Windows has no such labs, so there it is the cluster of this node.
+//! the labs of this machine. Windows runs no such labs, so there the default is the cluster that
+//! this machine is a node of.
 
 use std::path::PathBuf;
 

@@ -16,7 +16,7 @@ use crate::suite::{self, conformance::exit};
 use crate::swarm::{Attack, Tally};
 use crate::{Arguments, Command, output};
 
-/// Version of the JSON that the command prints of seeds.
+/// Version of the JSON that the command prints for the results of `looksalive swarm`.
 const FORMAT_VERSION: u32 = 1;
 
 /// Merge the results of shards into one report, also while they run

@@ -39,7 +39,8 @@ impl Command {
         }
     }
 
-    /// Returns whether Ctrl-C cleans up and ends the process; other commands handle it themselves.
+    /// Returns whether the command needs the program's Ctrl-C handler, which cleans up and exits.
+    /// The other commands handle Ctrl-C themselves or have nothing to clean up.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         matches!(self, Self::Conformance(command) if command.ends_on_interrupt())
     }

@@ -1,5 +1,5 @@
 //! Implements `conformance`, `inspect`, `doctor` and `gc` for a real cluster (`--subject`,
-//! `--cluster`).
+//! `--cluster`). A subject is the system under test; a subject file describes a real cluster.
 
 mod coverage;
 
@@ -60,7 +60,8 @@ pub(super) fn with(
     name.find()?.map_or(Ok(Exit::Usage), |it| act(&it))
 }
 
-/// Shows the summary of a dry run and asks for consent. Returns the exit code if it is refused.
+/// Shows the summary of a dry run and asks for consent. Returns the exit code if the run must not
+/// start.
 ///
 /// The user may take any time to answer, so the run reads the cluster again afterwards.
 pub(super) fn confirm(
@@ -123,10 +124,10 @@ pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
 #[derive(Serialize)]
 struct Planned {
     case: String,
-    /// Why it does not apply.
+    /// Why the case does not apply to the cluster; `None` if it does.
     why: Option<String>,
     commands: Vec<String>,
-    /// The exact values that it asserts, with their evidence.
+    /// The exact values that the case asserts, with their evidence.
     values: BTreeMap<String, Option<Evidence>>,
     #[serde(skip)]
     forecast: Forecast,

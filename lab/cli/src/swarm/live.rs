@@ -1,5 +1,5 @@
-//! Runs swarm seeds on real processes. They run one at a time, because competing for the CPU would
-//! delay their heartbeats.
+//! Runs the seeds of `looksalive swarm` on real processes. Seeds run one at a time, because
+//! competing for the CPU would delay the heartbeats of their nodes.
 
 use std::path::Path;
 
@@ -15,15 +15,15 @@ use crate::schedule::Schedule;
 /// The additional results of a seed on real processes.
 #[derive(Debug, Default)]
 pub(super) struct Evidence {
-    /// Why it is inconclusive, if it is.
+    /// Why the seed is inconclusive, if it is.
     pub(super) doubt: Option<String>,
     /// The number of failovers and restarts that workloads with verified writes went through;
     /// absent if there are no such workloads.
     pub(super) failovers: Option<u64>,
 }
 
-/// Runs a seed. A real run cannot be repeated exactly,
-/// so the report of one that did not pass is kept below `folder`.
+/// Runs a seed. A real run cannot be repeated exactly, so if it does not pass, its report is kept
+/// below `folder`.
 pub(super) fn run_seed(
     (attack, lab, backend): (&Attack, &Lab, Backend),
     seed: u64,

@@ -1,4 +1,5 @@
-//! Prints the progress of a swarm and saves it in the shard's file.
+//! Prints the progress of `looksalive swarm`, adds each seed's outcome to a tally, and saves the
+//! tally in the shard's result file.
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
@@ -39,7 +40,8 @@ struct State<I: Iterator<Item = u64>> {
 }
 
 impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
-    /// Starts to track `all` seeds, given in order, which are added to an existing tally.
+    /// Starts to track `seeds`, which are `all` in number and given in order. Their outcomes are
+    /// added to the existing `tally`.
     pub(super) fn new(
         attack: &'a Attack,
         (all, seeds): (u64, I),
@@ -89,8 +91,8 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         ));
     }
 
-    /// Prints progress, in place on a terminal and periodically otherwise; the first failure at
-    /// once.
+    /// Prints the progress: in place on a terminal, and otherwise periodically, but only if results
+    /// are being saved. The first failure is printed at once.
     fn print_progress(&self, state: &mut State<I>, outcome: &Outcome) {
         let terminal = io::stderr().is_terminal();
         if !terminal && state.journal.is_none() {

@@ -1,4 +1,5 @@
-//! `looksalive swarm --races`: every fault at every step of an update, a regroup or an arbitration.
+//! `looksalive swarm --races`: tries every fault at every step of a global update, a regroup or an
+//! arbitration, each in a simulated run of its own.
 
 use std::fmt::Write;
 

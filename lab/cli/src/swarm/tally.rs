@@ -134,7 +134,8 @@ impl Tally {
         self.left_out = self.left_out.take().or(other.left_out);
     }
 
-    /// Returns the rare conditions that were reached, which only the simulator observes.
+    /// Returns the rare situations that were reached; `None` on real processes, because only the
+    /// simulator observes them.
     fn reached(&self, attack: &Attack) -> Option<&Reached> {
         attack.live().is_none().then_some(&self.reached)
     }

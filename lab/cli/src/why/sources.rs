@@ -13,8 +13,8 @@ use crate::import::{Refusal, collect};
 use crate::output;
 use crate::progress::with_progress;
 
-/// The file extensions that are read in a folder. Files without one, and `ERRORLOG.1`, are read
-/// too.
+/// The file extensions that are read in a folder. Files without an extension or with a numeric one,
+/// such as `ERRORLOG.1`, are read too.
 const ENDINGS: [&str; 9] = [
     "log", "txt", "csv", "tsv", "xml", "json", "evtx", "zip", "yaml",
 ];
@@ -56,7 +56,8 @@ impl Why {
         Ok(read)
     }
 
-    /// Gathers the logs of each node, and the listings if a node has quorum.
+    /// Gathers the logs of each node and, if a node has quorum, the listings of the cluster's
+    /// configuration.
     fn ask(&self, name: &ClusterName, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
         let (mut nodes, _) = match collect::connect(name)? {
             Ok(connected) => connected,

@@ -27,7 +27,8 @@ impl Subnet {
         Self::new(&network.address, network.prefix_length?)
     }
 
-    /// Returns subnets for networks whose own is not listed. Each is large enough for any cluster.
+    /// Returns invented subnets for networks whose subnet is not listed. Each is large enough for
+    /// any cluster.
     pub(super) fn made_up() -> impl Iterator<Item = Self> {
         let firsts = (0..=u8::MAX).rev().map(|it| Ipv4Addr::new(10, it, 0, 0));
         let firsts = firsts.chain((16..32).chain(0..16).map(|it| Ipv4Addr::new(172, it, 0, 0)));

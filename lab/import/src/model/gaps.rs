@@ -1,5 +1,7 @@
-//! Finds the facts that the listings lack, and on request assumes their worst value. Gaps in
-//! memory, files and locations are found in the modules that model those.
+//! Finds the facts that the PowerShell listings of a cluster lack, and records each as an
+//! *unknown*. The model assumes an unknown's worst value if its caller has asked for that.
+//!
+//! Gaps in memory, files and locations are found in the modules that model those.
 
 use std::collections::BTreeSet;
 
@@ -33,8 +35,8 @@ impl Model {
         for group in groups.iter_mut().filter(runs) {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             if own.is_empty() {
-                // Unless the listing of resources is known to be complete, it is more likely
-                // truncated than that the role has no resources.
+                // Unless the listing of resources is known to be complete, a truncated listing is
+                // more likely than a role without resources.
                 let is_doubtful = !self.unknowns.expects(Kind::Resource);
                 self.cannot_play(Fact::Resources, is_doubtful, &group.name);
             }
@@ -45,14 +47,13 @@ impl Model {
         self.snapshot.groups = groups;
     }
 
-    /// Records an unknown whose unfavourable value cannot be simulated, but is known to take a role
-    /// down.
+    /// Records an unknown whose worst value cannot be simulated, but is known to take a role down.
     pub(super) fn cannot_play(&mut self, fact: Fact, is_doubtful: bool, about: &str) {
         self.is_known_to_fail |= self.unknowns.add(fact, is_doubtful, about);
     }
 
-    /// Records a setting that is missing or unreadable as unknown, and sets it to `worst` on
-    /// request.
+    /// Records a setting that is missing or unreadable as unknown, and sets it to `worst` if the
+    /// worst value of `fact` was asked for.
     fn find_unknown_setting(
         &mut self,
         (fact, is_expected, about): (Fact, bool, &str),
@@ -286,7 +287,7 @@ impl Model {
     }
 
     /// Records unknown addresses and dependencies. With nodes in several subnets, a role needs an
-    /// address in each, and its name must depend on any one of them.
+    /// address in each subnet, and its network name needs an OR dependency on these addresses.
     fn find_unknown_addresses(&mut self, group: &GroupInfo, own: &[usize]) {
         let resources = || own.iter().map(|at| &self.snapshot.resources[*at]);
         let addresses = || resources().filter(|it| kind_of(it) == ResourceKind::IpAddress);

@@ -1,4 +1,5 @@
-//! Adapts groups, their states and their owners to what a lab can reproduce.
+//! Adapts the groups of a listed real cluster, their states and their owners to what a lab can
+//! reproduce.
 
 use std::collections::BTreeSet;
 
@@ -109,7 +110,8 @@ impl Model {
                 _ => self.keep(group, own.is_empty()),
             }
         }
-        // The core group's address has no state if that group was not listed, so assume one.
+        // The core group's address has no state if that group was not listed, so assume that it is
+        // online.
         self.snapshot
             .resources
             .iter_mut()
@@ -161,8 +163,8 @@ impl Model {
         }
     }
 
-    /// Derives a group's state from its resources. `adapt_owners` later decides whether it is only
-    /// partly online, once it is known which addresses can be online.
+    /// Derives a group's state, online or offline, from its resources. `adapt_owners` later decides
+    /// whether the group is only partly online, when it is known which addresses can be online.
     fn state_of(&mut self, group: &GroupInfo, own: &[usize]) -> GroupState {
         self.turn_off_with_machine(group, own);
         let all = &mut self.snapshot.resources;
@@ -200,8 +202,8 @@ impl Model {
         }
     }
 
-    /// Sets all resources offline in the role of a virtual machine that is turned off. Windows
-    /// lists such a role as offline, while its configuration and disks stay online.
+    /// Marks all resources of a role offline if its virtual machine is turned off. Windows lists
+    /// such a role as offline, while its configuration and disks stay online.
     fn turn_off_with_machine(&mut self, group: &GroupInfo, own: &[usize]) {
         let all = &mut self.snapshot.resources;
         let is_off = |at: &usize| {
@@ -261,7 +263,8 @@ impl Model {
         resource.state == ResourceState::Offline && !is_elsewhere()
     }
 
-    /// Returns the nodes that may own every resource of a group (reference section 3.1).
+    /// Returns the nodes that may own every resource of a group (`conformance/reference.toml`,
+    /// section 3.1).
     fn possible_owners(&mut self, group: &GroupInfo, own: &[usize]) -> Vec<String> {
         let lists = own
             .iter()

@@ -138,7 +138,8 @@ impl Model {
             })
     }
 
-    /// Returns the nodes in the subnet of an address; `None` if that is none or all of the nodes.
+    /// Returns the nodes in the subnet of an address; `None` if the subnet has no node, or has all
+    /// of them.
     fn neighbours(&self, address: &str) -> Option<Vec<String>> {
         let mut networks = self.snapshot.networks.iter();
         let network =

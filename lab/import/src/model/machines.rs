@@ -151,9 +151,12 @@ impl Model {
         }
     }
 
-    /// Sets the memory of each virtual machine to its startup size, and that of each host to its
-    /// free memory plus that of its machines. In the worst case for unknown sizes, a host has no
-    /// free memory, and a machine fits on no other host.
+    /// Sets the memory of each virtual machine to its startup size, and each host's to its free
+    /// memory plus the memory of its virtual machines.
+    ///
+    /// If a size is not listed, memory is modelled only when the worst case was asked for: a host
+    /// of unknown size then has no free memory, and a virtual machine of unknown size fits on no
+    /// other host.
     fn size_memory(&mut self, running: &[(usize, &String)]) {
         let size =
             |of: &Properties, names: [&str; 2]| names.iter().find_map(|it| of.get(*it)?.number());

@@ -43,7 +43,8 @@ pub struct Model {
     /// The roles of virtual machines that have a file on a local disk, each with the path of that
     /// file.
     pub local_files: BTreeMap<String, String>,
-    /// Whether an assumed unfavourable value takes a role down, but cannot be simulated.
+    /// Whether one of the worst values that [`Self::assuming`] was given cannot be simulated, but
+    /// is known to take a role down.
     pub is_known_to_fail: bool,
     /// The real names of renamed objects, by their names in the lab. The key of a resource is
     /// `group/resource`.
@@ -68,8 +69,8 @@ impl Model {
         Self::assuming(listed, generation, &[])
     }
 
-    /// Builds the model like [`Self::of`], with the worst value for each of the `unfavourable`
-    /// unknowns.
+    /// Builds the model like [`Self::of`], but with the worst value for each of the `unfavourable`
+    /// unknowns (facts that the listings lack).
     #[must_use]
     pub fn assuming(
         listed: &Listed,
@@ -186,7 +187,7 @@ impl Model {
     }
 }
 
-/// Returns the type of a resource; [`ResourceKind::Registered`] if labs do not have it.
+/// Returns the type of a resource; [`ResourceKind::Registered`] if labs have no such built-in type.
 #[must_use]
 pub fn kind_of(resource: &ResourceInfo) -> ResourceKind {
     ResourceKind::from_label(&resource.resource_type).unwrap_or(ResourceKind::Registered)

@@ -1,4 +1,5 @@
-//! Keeps the properties that have an effect in a lab, and lists all others in notes.
+//! Keeps those properties of a listed real cluster that have an effect in a lab, and names all
+//! others in notes.
 
 use admin::snapshot::ResourceInfo;
 use admin::{Properties, Value};
@@ -42,7 +43,7 @@ pub(crate) const READ: [&str; 28] = [
     "MajorVersion",
     "MinorVersion",
 ];
-/// Read-only properties whose listed value the lab has to reach by itself.
+/// Read-only properties. They cannot be set, so the lab has to reach their listed value by itself.
 pub(crate) const FOLLOWING: [&str; 2] = ["DynamicWeight", "WitnessDynamicWeight"];
 
 pub(crate) const GROUP: Object = Object::Group { group: GroupId(0) };
@@ -208,6 +209,7 @@ impl Model {
         }
         for group in &mut snapshot.groups {
             // Clusters list the default, "use the cluster's setting", as either of two numbers.
+            // Remove the one that is `NONE`, so that both become the lab's default.
             group
                 .properties
                 .retain(|name, it| name != "ResiliencyPeriod" || *it != Value::Number(NONE.into()));
@@ -228,8 +230,8 @@ impl Model {
     }
 }
 
-/// Raises RetryPeriodOnFailure to RestartPeriod. The documentation forbids a lower value, and labs
-/// refuse it.
+/// Raises RetryPeriodOnFailure to RestartPeriod if it is lower. The documentation forbids a lower
+/// value, and labs refuse it.
 fn drop_early_retry(resource: &mut ResourceInfo, sieve: &mut Sieve<'_>) {
     const RETRY: &str = "RetryPeriodOnFailure";
     let number = |name| {

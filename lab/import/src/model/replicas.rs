@@ -6,9 +6,9 @@ use admin::{ReplicaRole, ReplicaState};
 use super::Model;
 
 impl Model {
-    /// Adapts the replicas of one availability group. Returns an empty list of possible owners,
-    /// because the lab derives them from the primary and its automatic partners, as SQL Server
-    /// does.
+    /// Adapts the replicas of one availability group, and returns the possible owners to set on its
+    /// resources. That list is always empty, because the lab derives the owners from the primary
+    /// and its automatic partners, as SQL Server does.
     pub(super) fn adapt_replicas(
         &mut self,
         at: usize,

@@ -70,8 +70,8 @@ impl Model {
         all[at].depends = depends;
     }
 
-    /// Replaces a resource that a lab cannot have with its real type by one of a registered type,
-    /// which only starts, stops and fails over.
+    /// Changes a resource's type to a registered type, which only starts, stops and fails over, if
+    /// a lab cannot have the resource with its real type.
     fn adapt_type(&mut self, at: usize, own: &[usize]) {
         let (kind, all) = (
             kind_of(&self.snapshot.resources[at]),
@@ -112,8 +112,9 @@ impl Model {
         (resource.disk, resource.replicas) = (None, None);
     }
 
-    /// Makes a virtual machine depend on disks only, including the disks of its providers. In a lab
-    /// the machine includes its configuration, and keeps running without the cluster service.
+    /// Makes a virtual machine depend on disks only: its own, and those of the resources that it
+    /// depends on. In a lab the virtual machine includes its configuration resource, and keeps
+    /// running without the cluster service.
     fn free_machine(&mut self, at: usize, own: &[usize]) {
         let all = &mut self.snapshot.resources;
         if !kind_of(&all[at]).is_machine() {
@@ -213,7 +214,8 @@ impl Model {
     }
 
     /// Returns the network of an address resource, by its address or its Network property. Without
-    /// either, an online address is on a network of its owner, and an offline one on another.
+    /// either, an online address is assumed to be on a network of its owner node, and an offline
+    /// address on a network that this node lacks.
     fn network_of(
         &self,
         resource: &ResourceInfo,
@@ -269,7 +271,8 @@ fn client_name(resource: &ResourceInfo) -> Option<String> {
     listed.map(Value::to_string).filter(|it| !it.is_empty())
 }
 
-/// Returns whether a lab file accepts a resource of this kind with these providers in a role.
+/// Returns whether a lab file accepts, in a role, a resource of this kind that depends on resources
+/// of the kinds in `providers`.
 fn can_be(kind: ResourceKind, providers: &[ResourceKind]) -> bool {
     let has = |kinds: &[ResourceKind]| kinds.iter().any(|it| providers.contains(it));
     match kind {

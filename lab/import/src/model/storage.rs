@@ -10,8 +10,8 @@ use super::names::{Names, plain};
 use crate::snapshot::storage::ARRAY;
 
 impl Model {
-    /// Adds a note for each pool that is not online. Before 2016 a pool is on shared disks, which
-    /// become an array in the lab.
+    /// Adds a note for each pool that is not online. For releases before 2016, in which a pool is
+    /// on shared disks, also turns the pool's virtual disks into LUNs of the lab's array.
     pub(super) fn check_pools(&mut self) {
         let resources = &mut self.snapshot.resources;
         for pool in resources

@@ -40,8 +40,9 @@ impl Model {
         self.adapt_fault_domains();
     }
 
-    /// Sets LowerQuorumPriorityNodeID to the node that has lost its vote. Dynamic quorum chooses
-    /// that node at random, and the lab has to choose the same one.
+    /// Sets LowerQuorumPriorityNodeID, unless it names a node already, to the member whose vote
+    /// dynamic quorum has removed. Windows chooses that node at random, and the lab has to choose
+    /// the same one.
     fn adapt_votes(&mut self) {
         let number = |it: &Properties, name| it.get(name).and_then(Value::number);
         let listed =
@@ -276,8 +277,8 @@ impl Model {
     }
 }
 
-/// Puts racks without a site into a new one. Lab files have racks only in sites, but a rack aware
-/// cluster has no sites.
+/// Puts the racks that have no site into a new site. Lab files have racks only in sites, but a real
+/// rack-aware cluster has no sites.
 fn with_site(mut domains: Vec<FaultDomainInfo>) -> Vec<FaultDomainInfo> {
     let is_loose = |it: &FaultDomainInfo| it.kind == FaultDomainKind::Rack && it.parent.is_none();
     if let Some(rack) = domains.iter().find(|it| is_loose(it)).cloned() {

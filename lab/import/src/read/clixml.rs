@@ -41,7 +41,8 @@ impl Element {
     }
 }
 
-/// The objects and lists of type names that others refer to, by tag and number.
+/// The elements that a `Ref` or `TNRef` can refer to (objects and lists of type names), by tag and
+/// `RefId`.
 struct Known<'a>(BTreeMap<(&'a str, &'a str), &'a Element>);
 
 impl<'a> Known<'a> {

@@ -12,8 +12,8 @@ use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
 /// The key under which the collector writes the version of its document.
 const VERSION: &str = "looksalive";
 
-/// The sections of the collector's document that a verdict can depend on, each with the version
-/// that introduced it.
+/// The sections of the collector's document that an audit's verdict can depend on, each with the
+/// version of the document that introduced it.
 const SECTIONS: [(&str, u32); 19] = [
     ("Cluster", 1),
     ("ClusterQuorum", 1),

@@ -36,8 +36,8 @@ pub(super) fn of(text: &str) -> Vec<Line> {
     lines
 }
 
-/// Removes the `>` marks of quoted mail. Marked lines without any data are prompts, and stay
-/// unchanged.
+/// Removes the `>` marks of quoted mail. A run of marked lines without any table or list in it is
+/// taken for shell prompts, and stays unchanged.
 fn unquote(lines: &mut [Line]) {
     fn unquoted(line: &str) -> &str {
         let mut rest = line;

@@ -1,4 +1,5 @@
-//! Parses files into listings. Encoding and format are detected from the content.
+//! Parses files into listings, each the output of one PowerShell command. Encoding and format are
+//! detected from the content.
 
 mod clixml;
 mod csv;

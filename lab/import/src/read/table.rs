@@ -41,7 +41,7 @@ impl Table {
         let starts: Vec<usize> = (0..dashes.len()).filter(begins).collect();
         let mut names = cells(&starts, &first.text, true)?;
         // Each run of dashes is as long as the first line of its column's name. That distinguishes
-        // a wrapped head from other text above a head.
+        // column names that are wrapped over several lines from other text above the names.
         let fits_rule = |cells: &[String]| {
             let lengths = cells.iter().map(|it| it.chars().count());
             lengths.eq(rule.text.split_whitespace().map(str::len))

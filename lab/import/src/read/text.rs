@@ -145,8 +145,9 @@ pub(super) fn value(text: String) -> Value {
     )
 }
 
-/// Adds records to the last listing if its command has no output yet, or else to a new listing.
-/// With `may_continue`, they may also extend a listing of objects with the same properties.
+/// Adds records to the last listing (the output of one command) if that is still empty, or else to
+/// a new listing. With `may_continue`, the records may also extend the last listing if its objects
+/// have the same properties.
 fn add(found: &mut Vec<Listing>, records: Vec<Record>, may_continue: bool) {
     let covers = |one: &Record, other: &Record| other.fields.iter().all(|it| one.has(&it.0));
     let takes = |it: &&mut Listing| match (it.records.last(), records.first()) {

@@ -12,8 +12,8 @@ use crate::kind::Kind;
 use crate::model::kind_of;
 use crate::record::{Problem, Record, USE_COLLECTOR, may_be_same};
 
-/// The names of the core group in some languages. Unsourced; in other languages it is recognised by
-/// the witness or by its resources.
+/// The names of the core group in some languages; no source confirms them. In other languages the
+/// group is recognised by the witness or by its resources.
 const CORE_NAMES: [&str; 8] = [
     CORE_GROUP,
     "Clustergruppe",
@@ -24,7 +24,7 @@ const CORE_NAMES: [&str; 8] = [
     "群集组",
     "클러스터 그룹",
 ];
-/// The names of the group of unused disks in some languages. Unsourced.
+/// The names of the group of unused disks in some languages; no source confirms them.
 const AVAILABLE_NAMES: [&str; 6] = [
     AVAILABLE_STORAGE,
     "Verfügbarer Speicher",
@@ -154,7 +154,8 @@ impl Builder<'_> {
         self.add_quorum()
     }
 
-    /// Guesses the core group: the only group that has network resources, and otherwise only disks.
+    /// Guesses the core group: the only group that consists of network resources and, optionally,
+    /// disks.
     fn guess_core_group(&mut self) -> Result<Option<usize>, Problem> {
         let is_like = |group: &GroupInfo| {
             let own = self

@@ -74,7 +74,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the positions of virtual machines by name, role and id; `None` for an ambiguous key.
+    /// Returns the position of each virtual machine among the resources, by name, role and id;
+    /// `None` for an ambiguous key.
     fn machines_by_name(&self) -> BTreeMap<String, Option<usize>> {
         let (all, mut found) = (self.snapshot.resources.iter().enumerate(), BTreeMap::new());
         for (at, machine) in all.filter(|it| kind_of(it.1).is_machine()) {
@@ -91,8 +92,8 @@ impl Builder<'_> {
 
 fn add_sizes(record: &Record, columns: &Columns, into: &mut Properties) {
     for (column, property, unit) in columns {
-        // Get-VMHost prints fractions. Three digits after the separator may be thousands, so such a
-        // value is skipped.
+        // Get-VMHost prints fractions, which are cut off. With three digits after it, the `.` or
+        // `,` may be a thousands separator instead, so such a value is skipped.
         let size = record
             .get(column)
             .filter(|it| it.split(['.', ',']).nth(1).is_none_or(|it| it.len() != 3))

@@ -72,7 +72,8 @@ impl Builder<'_> {
             .ok_or_else(missing)
     }
 
-    /// Adds a note that an object is referred to but not listed, so its own listing is incomplete.
+    /// Adds a note that an object is referred to but not listed, which means that the listing of
+    /// its kind is incomplete.
     fn note_unlisted(&mut self, name: &str) {
         let text = "these objects are named, but not listed (Get-ClusterGroup, \
                     Get-ClusterResource, Get-ClusterSharedVolume)";
@@ -131,7 +132,8 @@ fn release(snapshot: &Snapshot) -> Option<Generation> {
     by_level.or_else(|| snapshot.nodes.iter().filter_map(release_of).min())
 }
 
-/// Returns a node's release: by its build number, or else the oldest with its Windows version.
+/// Returns a node's release: by its build number, or else the oldest release with the node's major
+/// and minor version.
 pub(crate) fn release_of(node: &NodeInfo) -> Option<Generation> {
     let number = |name: &str| {
         u32::try_from(node.properties.get(name)?.number()?)

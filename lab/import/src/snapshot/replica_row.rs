@@ -1,5 +1,5 @@
-//! Interprets one row about a replica, from the catalogue views of SQL Server or from the objects
-//! of the modules SqlServer and dbatools.
+//! Interprets one row about a replica of an availability group, from the catalogue views of SQL
+//! Server or from the objects of the PowerShell modules SqlServer and dbatools.
 //!
 //! The words and their numbers are those of `sys.availability_replicas`,
 //! `sys.dm_hadr_availability_replica_states` and `sys.dm_hadr_database_replica_states`. The enums

@@ -196,7 +196,7 @@ impl Builder<'_> {
         replicas.push(ReplicaInfo {
             node,
             synchronous: rows.is_synchronous.unwrap_or(true),
-            // SQL Server allows only manual failover for a replica in an instance.
+            // SQL Server allows only manual failover for a replica in a failover cluster instance.
             automatic: rows.is_automatic.unwrap_or(true) && instance.is_none(),
             instance,
             role: ReplicaRole::Unknown,

@@ -10,7 +10,7 @@ use crate::inventory::{Index, OWNER_GROUP, only};
 use crate::kind::Kind;
 use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
 
-/// Parameters that decide verdicts, and that only resources have.
+/// Parameters that can decide an audit's verdict, and that only resources have.
 const OF_RESOURCES: [&str; 3] = ["Address", "SharePath", "VmStoreRootPath"];
 /// Common resource types that labs do not have. They are needed to identify a truncated type name.
 const OTHER_TYPES: [&str; 12] = [
@@ -56,8 +56,8 @@ impl Builder<'_> {
         self.resources = Index::of(self.snapshot.resources.iter().map(|it| it.name.as_str()));
     }
 
-    /// Returns the position of the resource that a row refers to. Only in labs can two groups have
-    /// resources of the same name.
+    /// Returns the position of the resource that a row refers to. The row's group narrows the
+    /// search, because in labs, unlike on Windows, two groups can have resources of the same name.
     pub(super) fn resource(&self, name: &str, record: &Record) -> Result<Option<usize>, Problem> {
         let mut found = self.resources.find(name);
         let group = record.any(OWNER_GROUP);

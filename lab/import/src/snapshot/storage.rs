@@ -88,8 +88,8 @@ impl Builder<'_> {
         Ok(self.snapshot.resources.len() - 1)
     }
 
-    /// Returns whether the pool is one of Storage Spaces Direct, as opposed to one on shared disks.
-    /// Only the latter exists before 2016, or can hold the witness.
+    /// Returns whether the cluster's pool is on Storage Spaces Direct, as opposed to shared disks.
+    /// A pool is on shared disks if the release is before 2016, or if it holds the witness.
     fn is_direct(&mut self) -> bool {
         let snapshot = &self.snapshot;
         if let Some(listed) = snapshot
@@ -206,8 +206,9 @@ fn is_redirected_by_fault(state: &Record) -> bool {
     !is_usual && !matches!(state.get("StateInfo"), Some("Direct" | "2"))
 }
 
-/// Returns the virtual disk of each volume: `data` for `Cluster Virtual Disk (data)`. A renamed
-/// volume may be any unmatched virtual disk, so it gets the worst of those.
+/// Returns the record of each volume's virtual disk, such as `data` for the volume `Cluster Virtual
+/// Disk (data)`. A renamed volume may be on any unmatched virtual disk, so it gets the least
+/// healthy and least redundant of those.
 fn records_of<'a>(
     volumes: &[&mut ResourceInfo],
     listed: &'a [Record],
@@ -272,9 +273,9 @@ fn state(disk: &Record) -> VirtualDiskState {
     }
 }
 
-/// Returns the copies of a virtual disk, or else of its weakest tier. Windows names a tier after
-/// its virtual disk, as in `data-Capacity`; the collector script also lists each tier's virtual
-/// disk in the column VirtualDisk.
+/// Returns the number of copies of a virtual disk, or else of its weakest tier. Windows names a
+/// tier after its virtual disk, as in `data-Capacity`; the script of `looksalive import --commands`
+/// also lists each tier's virtual disk in the column VirtualDisk.
 fn least_copies(disk: &Record, tiers: &[Record]) -> Option<u32> {
     let name = disk.get("FriendlyName").unwrap_or_default();
     let is_own = |tier: &&Record| match tier.get("VirtualDisk") {

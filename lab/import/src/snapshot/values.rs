@@ -18,7 +18,8 @@ const WORDS: [(&str, &str, u64); 10] = [
     ("GroupType", "Cluster", 1),
 ];
 
-/// Returns the properties of a record that have a value, and the decisive ones even if empty.
+/// Returns the properties of a record that have a value, and those of [`NEVER_EMPTY`] even if
+/// empty.
 pub(super) fn properties(record: &Record) -> Properties {
     let given = record
         .fields

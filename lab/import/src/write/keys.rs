@@ -1,5 +1,5 @@
-//! Writes common properties into a lab file: under their key if they have one, or else as a `set`
-//! step.
+//! Writes the common properties of cluster objects into a lab file: under the file's key for the
+//! property if there is one, or else as a `set` step of the scenario.
 
 use admin::{Properties, Value};
 use base::Generation;

@@ -229,7 +229,8 @@ impl Model {
         keys
     }
 
-    /// Returns the memory of a node or resource. Lab files do not accept a size of 0.
+    /// Returns the memory of a node or resource. Lab files do not accept a size of 0, so that
+    /// becomes 1 KiB for a node and is left out for a resource.
     fn memory_of(&self, name: &str) -> Yaml {
         match self.memory.get(name) {
             Some(0) if name.contains('/') => Yaml::EMPTY,

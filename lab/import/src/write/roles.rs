@@ -28,7 +28,7 @@ impl Model {
         let resources = self.resources_by_group();
         let (core, roles): (Vec<&GroupInfo>, _) =
             self.snapshot.groups.iter().partition(|it| it.core);
-        // The core group is not declared, so all its properties are set by steps.
+        // The lab file has no entry for the core group, so all its properties are set by steps.
         for group in core {
             setter.write(
                 (&GROUP, file::properties::Table::EMPTY),

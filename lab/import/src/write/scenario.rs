@@ -1,4 +1,5 @@
-//! Writes the scenario of an imported lab: it sets up the listed state, checks it, and fails nodes.
+//! Writes the scenario of a lab that is imported from PowerShell listings of a real cluster: it
+//! sets up the listed state, checks it, and fails nodes.
 
 use std::collections::BTreeMap;
 
@@ -357,8 +358,8 @@ impl Model {
         format!("{}s", longest.unwrap_or(0) / 1_000 + 100)
     }
 
-    /// Returns steps that make a survivor lose its vote in a tie, if the cluster would choose that
-    /// node at random.
+    /// Returns steps that make a survivor the node that loses its vote in a tie, which is the worst
+    /// case. Returns none unless the cluster would choose that node at random.
     fn worst_votes(&self, lost: &NodeInfo) -> Vec<Yaml> {
         let is_open = self.generation.defaults().dynamic_witness
             && !self.has_working_witness()

@@ -1,6 +1,7 @@
-//! Events, by their number and by a key phrase of their English message.
+//! The rules that recognise events, by their number and by a key phrase of their English message.
 //!
-//! The phrase is needed because the sections System and Operational of cluster.log have no numbers.
+//! The phrase is needed because the sections System and Operational of cluster.log have no event
+//! numbers.
 
 use super::Provider::{self, Cluster, Disk, EventLog, Power, ServiceControl, SqlServer, User32};
 use super::Source::{self, EventList, OldRelease, SqlGuide, SystemLog, Unverified};
@@ -113,7 +114,7 @@ pub(crate) const EVENTS: &[Rule] = &[
         .because("an internal operation took too long"),
     event(5396, K::ServiceHalted, "", "other cluster nodes that have quorum")
         .because("quorum was forced elsewhere"),
-    // Resources and roles. Event 1635 has the text of 1069.
+    // Resources and roles. Event 1635 has no phrase here, because its text is that of 1069.
     event(1637, K::ResourceState, "srod",
         "resource '{s}' in clustered role '{r}' has transitioned from state {o} to state {d}"),
     event(1069, K::ResourceFailed, "srd", "resource '{s}' of type '{d}' in clustered role '{r}' \

@@ -1,4 +1,5 @@
-//! The table by which rows are recognised: event numbers and short key phrases, each with a source.
+//! The table by which log rows are recognised: event numbers and short key phrases, each with a
+//! source.
 
 mod cluster_log;
 mod events;
@@ -34,17 +35,18 @@ pub enum Source {
     PublishedLog,
     /// The process ids of the log, which change when the service starts again.
     ProcessId,
-    /// No publication was found. Such a row proves no cause.
+    /// No publication of the phrase was found, so a row that matches it is not accepted as proof of
+    /// a cause.
     Unverified,
 }
 
 /// The program that has logged an event. Different providers use the same numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Provider {
-    /// The input does not say.
+    /// The input does not name the provider.
     #[default]
     Unnamed,
-    /// Get-EventLog has cut its name.
+    /// Get-EventLog has truncated the provider's name.
     Cut,
     Cluster,
     ServiceControl,
@@ -107,7 +109,7 @@ const fn row(kind: Kind, source: Source, phrase: &'static str) -> Rule {
 }
 
 impl Rule {
-    /// Sets the object to a reason in this project's words.
+    /// Sets the fact's object to a fixed reason, worded by this project.
     const fn because(mut self, reason: &'static str) -> Self {
         self.fixed[1] = Some(reason);
         self
@@ -119,7 +121,8 @@ impl Rule {
     }
 }
 
-/// All phrases, and an automaton that finds their keys in one pass over a row.
+/// All phrases, and an automaton that finds their keys (the longest fixed text of each) in one pass
+/// over a row.
 struct Phrases {
     rules: Vec<(&'static Rule, Pattern)>,
     keys: AhoCorasick,

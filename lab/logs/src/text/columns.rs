@@ -23,7 +23,8 @@ pub(super) fn cells(text: &str, separator: u8) -> Vec<String> {
 }
 
 impl Columns {
-    /// Returns the columns if `line` names a time, and an event's number or a message.
+    /// Returns the columns if `line` is a header with a column for the time, and a column for an
+    /// event's number or its message.
     pub(super) fn of(line: &str) -> Option<Self> {
         if line.bytes().any(|byte| byte.is_ascii_digit()) {
             return None;
@@ -45,7 +46,8 @@ impl Columns {
         is_of_events.then_some(Self { separator, fields })
     }
 
-    /// Returns the event in a record, unless that has neither a time nor a number in its place.
+    /// Returns the event in a CSV record; `None` if neither a time nor an event number is found in
+    /// its column.
     pub(super) fn record(&self, text: &str) -> Option<Record> {
         let (mut record, mut date) = (Record::default(), String::new());
         // Log File Viewer and Event Viewer leave separators in the last column unquoted.

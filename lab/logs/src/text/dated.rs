@@ -70,7 +70,8 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
         ];
         let known = named.into_iter().find(|it| *it != Provider::Other);
         if level.is_some() || known.is_some() || index == 0 {
-            // Words between a level and a number are the name of a source that is not known here.
+            // Words between the level and the number are the name of a provider that is not known
+            // here.
             let is_named =
                 index > usize::from(start == 0 || !line.starts_with(char::is_alphabetic));
             let unknown = if is_named { Provider::Other } else { heading };

@@ -11,7 +11,7 @@ pub(super) enum Field {
     Log,
     Source,
     Number,
-    /// The number with flags in its high half.
+    /// The InstanceID: the event number, with flags in the high 16 bits.
     Instance,
     Date,
     /// The time of day, where the date has none.
@@ -19,7 +19,7 @@ pub(super) enum Field {
     Level,
     Computer,
     Message,
-    /// One that no fact depends on.
+    /// A field that is recognised, but whose value is not needed.
     Other,
 }
 

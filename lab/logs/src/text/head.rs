@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use super::columns::cells;
 use crate::store::Store;
 
-/// The sections of cluster.log that have rows with a time. All others have a head or a table.
+/// Parts of the names of those sections of cluster.log that have log rows with a time. All other
+/// sections hold a header or a table.
 const LOGS: [&str; 5] = ["System", "logs", "Logs", "Verbose", "/"];
 /// The maximum number of rows of the table Resources that are kept until the table Groups is read.
 const RESOURCES_MAX: usize = 100_000;
@@ -14,7 +15,7 @@ const RESOURCES_MAX: usize = 100_000;
 /// The state of a file's sections.
 #[derive(Default)]
 pub(super) struct Head {
-    /// The current section, unless it has rows with a time.
+    /// The name of the current section; `None` if it has log rows with a time.
     table: Option<String>,
     columns: Vec<String>,
     /// The names of nodes and resources, by their ids.
@@ -123,7 +124,8 @@ fn read_head(line: &str, store: &mut Store) -> bool {
     true
 }
 
-/// Notes the offset or the node if this is the row of ERRORLOG that gives it.
+/// Records the UTC offset or the node's name, if `text` is a row of ERRORLOG that gives one of
+/// them.
 pub(super) fn read_errorlog(text: &str, store: &mut Store) {
     if let Some((_, offset)) = text.split_once("UTC adjustment: ") {
         store.input().utc_offset = crate::parse_utc_offset(offset);

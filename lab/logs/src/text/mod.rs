@@ -1,4 +1,5 @@
-//! Groups the lines of a text into records. One text may mix all forms, as a ticket does.
+//! Groups the lines of a text into records, each one log row or event. One text may mix all
+//! formats, as a support ticket does.
 
 mod columns;
 mod dated;
@@ -25,12 +26,12 @@ const EVENT_MAX: usize = 128 << 10;
 struct Open {
     record: Record,
     lines: u64,
-    /// The labels that it has had, if it is a list of fields.
+    /// The fields that the record has had so far, if it is a list of labelled fields.
     fields: Vec<Field>,
     date: String,
 }
 
-/// An event whose end has to be found before it can be parsed, with its first line.
+/// An event whose end has to be found before it can be parsed, with the number of its first line.
 enum Unparsed {
     Xml(u32, String),
     Csv(u32, String),
@@ -275,7 +276,7 @@ impl<'a> TextReader<'a> {
     }
 }
 
-/// Returns where an event begins, if only markup stands before it.
+/// Returns the offset at which an `<Event>` element begins, if only markup stands before it.
 fn xml_start(line: &str) -> Option<usize> {
     // A browser puts a dash before each element that can be folded.
     let has_markup = line.trim_start_matches(['-', ' ']).starts_with('<');

@@ -56,7 +56,8 @@ fn ids(line: &str) -> Option<(u32, &str)> {
     Some((process, &line[end + 2..]))
 }
 
-/// Skips what an author has put in place of the time, such as `<DateTime>` or `Date-Time`.
+/// Skips a placeholder that someone has put in place of the time before sharing the log, such as
+/// `<DateTime>` or `Date-Time`.
 fn after_placeholder(text: &str, has_ids: bool) -> &str {
     let mut rests = text
         .match_indices(' ')

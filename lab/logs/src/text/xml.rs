@@ -12,7 +12,7 @@ const VALUES_MAX: usize = 16;
 /// Makes a record of the elements of one event.
 pub(crate) struct EventBuilder {
     record: Record,
-    /// The name of the innermost open element, until an element ends.
+    /// The name of the element that was opened last; empty once any element has ended since.
     element: String,
     text: String,
 }

@@ -17,7 +17,8 @@ const FIRST_HOST: u32 = 100;
 type Subnet = RangeInclusive<u32>;
 
 impl Draft {
-    /// Returns the networks that are the first client network of some member.
+    /// Returns the client networks that need addresses: for each member, the first of its networks
+    /// that serves clients.
     pub(super) fn client_networks(&self) -> Vec<String> {
         let first = |node: &String| {
             self.networks_of(node)

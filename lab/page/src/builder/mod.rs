@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use properties::{OBJECTS_MAX, Object};
 pub use roles::RoleType;
 
-/// The lab that "start empty" begins with.
+/// The lab file that the page's "start empty" button begins with.
 pub const EMPTY: &str = "\
 lab: 4
 name: my-cluster
@@ -37,7 +37,7 @@ pub struct Request {
     pub change: Option<Change>,
 }
 
-/// One click of the builder. An empty `name` of a new object stands for the next free one, and a
+/// One click of the builder. An empty `name` of a new object stands for the next free name, and a
 /// range such as `n[1-4]` for several objects.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
@@ -134,7 +134,10 @@ struct Diagnostic {
 }
 
 impl Request {
-    /// Makes the change. It never turns a valid lab into an invalid one that still has nodes.
+    /// Makes the change, and checks the result.
+    ///
+    /// A valid lab stays valid as long as it has nodes: if the change breaks it, the scenario and
+    /// the workloads are removed, and if that does not help, the change is refused.
     ///
     /// # Errors
     /// The change cannot be made; the text is ready to print.
@@ -239,8 +242,8 @@ impl Draft {
         self.0.set(&["scenario"], "[{ run: 60s }]")
     }
 
-    /// Validates and returns the typed name. For an empty one, returns `stem` with the first free
-    /// number.
+    /// Validates and returns the name that the user `typed`. If that is empty, returns `stem` with
+    /// the first free number.
     fn new_name(&self, kind: Kind, typed: &str, stem: &str) -> Result<String, String> {
         let taken = self.0.names(kind.section());
         let is_free = |name: &str| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));

@@ -75,7 +75,7 @@ impl Takes {
         }
     }
 
-    /// Converts a typed value to YAML. The error describes the expected input.
+    /// Converts a value that the user has entered to YAML. The error describes the expected input.
     fn yaml(self, value: &str) -> Result<String, String> {
         let is_number = value.chars().all(|it| it.is_ascii_digit());
         match self {

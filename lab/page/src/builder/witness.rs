@@ -13,7 +13,7 @@ impl Draft {
         KINDS.iter().find_map(of_kind)
     }
 
-    /// Finds the server in the UNC path of a share, which may be an address.
+    /// Returns the server in the UNC path of the witness share. The server may be an IP address.
     pub(super) fn witness_server(&self) -> Option<String> {
         let (_, path) = self.witness().filter(|it| it.0 == "share")?;
         let server = path.split(['\\', '/']).find(|it| !it.is_empty());

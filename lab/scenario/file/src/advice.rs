@@ -53,8 +53,8 @@ impl Checked {
     }
 
     /// Warns if members share a writable bind mount while a workload verifies data, because data
-    /// stored there survives every power-off. A run would notice a clustered disk that is never
-    /// written, but not one that holds only the server's log file while the data is in the bind
+    /// stored there survives every power-off. A run notices by itself if a clustered disk is never
+    /// written, but not if that disk holds only the server's log file while the data is in the bind
     /// mount.
     fn shared_bind(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
         let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());

@@ -1,8 +1,9 @@
 //! Parses the dependency expressions of resources: items joined by `and`, where an item is a name
 //! or a list of names joined by `or`.
 //!
-//! Facts: reference section 3.2, expression grammar; no `and` inside `or`. Names may stand in
-//! square brackets, as Windows Server prints them, and names that contain parentheses must.
+//! The grammar, which has no `and` inside `or`, is from `conformance/reference.toml`, section 3.2.
+//! Names may stand in square brackets, as Windows Server prints them, and names that contain
+//! parentheses must.
 
 use std::iter::Peekable;
 

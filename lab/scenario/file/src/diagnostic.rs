@@ -113,9 +113,10 @@ impl Sink {
         }
     }
 
-    /// Records a finding about a value that other rules have already checked. An error replaces
-    /// their findings on the same span. The finding is dropped if a `Rule::Generation` error covers
-    /// its span, or if it is a warning and the span already has an error.
+    /// Records a finding about a value that other rules have already checked. If the finding is an
+    /// error, it replaces the findings of those rules on the same span. The finding is dropped if a
+    /// `Rule::Generation` error covers its span, or if it is a warning and the span already has an
+    /// error.
     pub(crate) fn refine(&mut self, finding: Diagnostic) {
         let (span, is_error) = (finding.span, finding.severity == Severity::Error);
         let covers = |it: &Diagnostic| match it.rule {
@@ -132,7 +133,8 @@ impl Sink {
         }
     }
 
-    /// Returns whether another finding would be stored, and so is worth computing a hint for.
+    /// Returns whether there is room to store another finding; if not, a hint is not worth
+    /// computing.
     pub(crate) fn has_room(&self) -> bool {
         self.found.len() < DIAGNOSTICS_MAX
     }

@@ -32,7 +32,7 @@ pub(crate) enum Home<'a> {
 }
 
 impl Home<'_> {
-    /// Reads an included file; one on disk may have at most `room` bytes.
+    /// Reads an included file. A file on disk may have at most `room` bytes.
     fn read(self, path: &Path, room: usize) -> io::Result<Vec<u8>> {
         let Self::Among(files) = self else {
             return bytes(path, room);

@@ -85,7 +85,8 @@ impl Checked {
         self.lab.is_some()
     }
 
-    /// Refuses a valid file that cannot be started: at `position`, or else at its first line.
+    /// Adds an error to a valid file that cannot be started, and drops its lab. The error is placed
+    /// at `position`, or else at the first line.
     pub fn refuse(&mut self, position: Option<position::Position>, message: String, hint: &str) {
         let span = position.map_or_else(Default::default, |it| self.source.line_from(it));
         let problem = Diagnostic::error(Rule::NotSupported, span, message);
@@ -122,7 +123,8 @@ pub fn check(name: &str, bytes: &[u8]) -> Checked {
     check_with(name, bytes, &Overrides::new())
 }
 
-/// As [`check`], with other values for variables. [`Lab::text`] has those values as its defaults.
+/// Runs [`check`] with `overrides` as the values of variables. [`Lab::text`] has those values as
+/// its defaults.
 #[must_use]
 pub fn check_with(name: &str, bytes: &[u8], overrides: &Overrides) -> Checked {
     check_read(name, Home::Nowhere, bytes, overrides)
@@ -135,7 +137,7 @@ pub fn check_among(name: &str, files: &[(&str, &str)]) -> Checked {
     check_among_with(name, files, &Overrides::new())
 }
 
-/// As [`check_among`], with other values for variables.
+/// Runs [`check_among`] with `overrides` as the values of variables.
 #[must_use]
 pub fn check_among_with(name: &str, files: &[(&str, &str)], overrides: &Overrides) -> Checked {
     let file = files.iter().find(|(known, _)| *known == name);
@@ -218,7 +220,7 @@ pub fn check_path(path: &Path) -> io::Result<Checked> {
     check_path_with(path, &Overrides::new())
 }
 
-/// As [`check_path`], with other values for variables.
+/// Runs [`check_path`] with `overrides` as the values of variables.
 ///
 /// # Errors
 /// As [`check_path`].
@@ -248,8 +250,8 @@ fn has_dropped_zeros(checked: &Checked) -> bool {
     diagnostics.any(|it| it.rule == Rule::BadRange && it.severity == Severity::Warning)
 }
 
-/// Returns whether a lab's ranges lose their leading zeros. They do in old `lab:` versions, unless
-/// the lab is valid only with the zeros.
+/// Returns whether a lab's name ranges, such as `n[01-03]`, lose their leading zeros. They do in
+/// old `lab:` versions, unless the lab is valid only with the zeros.
 fn loses_zeros(source: &Source, whole: &yaml::Node) -> bool {
     if !resolve::version::drops_zeros(whole) {
         return false;

@@ -1,7 +1,7 @@
-//! The common properties of Windows that have a key in lab files.
+//! The common properties of Windows clusters that have a key in lab files.
 //!
-//! Lab files accept either name, and the import and the page's builder write the key. Private
-//! properties name their keys in [`base::restype`].
+//! Lab files accept both the property's name and the key. `looksalive import` and the web page's
+//! cluster builder write the key. The keys of private properties are in [`base::restype`].
 
 use std::time::Duration;
 

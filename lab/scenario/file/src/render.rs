@@ -11,7 +11,8 @@ use crate::Checked;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::source::{Source, Span};
 
-/// Bytes shown on each side of a mark in a line too long to show.
+/// The number of bytes shown after the mark (the underlined part) in a long line; twice as many are
+/// shown before it.
 const CONTEXT_BYTES: usize = 60;
 /// Longest mark in bytes.
 const MARK_BYTES_MAX: usize = 80;

@@ -28,7 +28,7 @@ const LASTS_MAX: Duration = Duration::from_secs(900);
 pub(crate) struct Setting {
     /// The faults that fit, each with how long it lasted if the rows show that.
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
-    /// The times of its first and its last row.
+    /// The times of the incident's first and last row (log line or event).
     pub(crate) window: (Time, Time),
 }
 
@@ -48,8 +48,9 @@ pub struct Replay {
 }
 
 impl Report {
-    /// Replays the newest incidents with a fault on the listed `cluster`, or without one on a
-    /// cluster that is assumed from the rows.
+    /// Replays the newest incidents that a fault fits. They are played on `cluster`, the real
+    /// cluster as its listings describe it, or if that is `None`, on a cluster that is assumed from
+    /// the log rows.
     pub fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, progress: Progress<'_>) {
         let incidents = self.incidents.iter_mut();
         let mut playable = Vec::from_iter(incidents.filter(|it| !it.setting.faults.is_empty()));

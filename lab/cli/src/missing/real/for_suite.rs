@@ -39,7 +39,7 @@ pub(crate) mod conformance {
     #[derive(Debug, Args)]
     pub(crate) struct Flags {}
 
-    /// Returns whether a run's subject is a DLL or a disk array.
+    /// Returns whether a conformance run tests a resource DLL or a disk array.
     pub(crate) fn applies(run: &Run) -> bool {
         run.suite.names(Kind::Dll) || run.suite.names(Kind::Storage)
     }

@@ -23,7 +23,7 @@ impl Cost {
         Self { name, value, unit }
     }
 
-    /// Formats it as a line of text.
+    /// Formats the figure as a line of text.
     pub(super) fn line(&self) -> String {
         format!("{:<58} {:>10} {}\n", self.name, self.value, self.unit)
     }
@@ -55,10 +55,10 @@ pub(super) fn measure() -> anyhow::Result<Vec<Cost>> {
 }
 
 /// Measures the memory of a simulated node; `None` if the system does not report it. The result is
-/// valid only if the process has not held anything large before.
+/// valid only if the process has not allocated much before, because freed memory is reused.
 ///
 /// # Errors
-/// The world cannot be built, or the system's report cannot be parsed.
+/// The simulation cannot be built, or the system's report cannot be parsed.
 pub(super) fn memory() -> anyhow::Result<Option<Cost>> {
     let name = "memory of a simulated node, of 64".to_owned();
     let cost = |bytes| Cost::new(name, bytes / 1_024, "KiB");
@@ -74,8 +74,8 @@ fn updates_per_second(nodes: u8) -> anyhow::Result<u64> {
     Ok(updates * 1_000_000 / micros)
 }
 
-/// Returns the memory per node that a world of 64 settled nodes adds to this process; `None` if the
-/// system does not report it.
+/// Returns the memory per node that a simulation of 64 settled nodes adds to this process; `None`
+/// if the system does not report it.
 fn bytes_per_node() -> anyhow::Result<Option<u64>> {
     let Some(before) = resident()? else {
         return Ok(None);

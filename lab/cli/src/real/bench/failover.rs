@@ -1,6 +1,6 @@
 //! `looksalive bench failover`: measures real failovers phase by phase, beside what the lab's
-//! settings predict. The prediction is the simulator's: the same node with the same settings, in a
-//! world in which computing takes no time.
+//! settings predict. The prediction comes from the simulator, which runs the same node code with
+//! the same settings, but in which computing takes no time.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

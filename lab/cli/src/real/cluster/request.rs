@@ -28,7 +28,8 @@ pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'st
     })
 }
 
-/// Returns the step that creates a role or resource, since its definition is in lab file syntax.
+/// Returns the lab file step that creates a role or resource. A step is used instead of an
+/// operation, because `definition` is in lab file syntax.
 fn creation(what: &str, definition: Option<String>) -> Result<String, &'static str> {
     let name = serde_json::json!(what);
     match (is_resource(what), definition) {
@@ -236,8 +237,8 @@ fn delete(what: String, with_resources: bool) -> Result<Operation, &'static str>
     }
 }
 
-/// Returns a start operation. `flags` force quorum, prevent it and clear a quarantine; clap allows
-/// only one.
+/// Returns a start operation. The three `flags` are `--force-quorum`, `--prevent-quorum` and
+/// `--clear-quarantine`; clap allows only one of them.
 fn start(arguments: Vec<String>, flags: [bool; 3]) -> Result<Operation, &'static str> {
     let options = [
         StartOption::ForceQuorum,

@@ -103,7 +103,8 @@ pub(super) fn status(kind: Kind, name: Option<&str>, objects: &[Object<'_>]) -> 
     format!("Listing status for {what}:\n\n{head}{rows}")
 }
 
-/// Lists the owners of a group or resource. No sample of this table was found, so it is ours.
+/// Lists the owners of a group or resource. No sample of this table from Windows was found, so its
+/// layout is our own.
 pub(super) fn owners(kind: Kind, object: &Object<'_>) -> String {
     let (adjective, column) = match kind {
         Kind::Group => ("preferred", "Preferred Owner Nodes"),

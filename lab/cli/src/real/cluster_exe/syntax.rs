@@ -23,7 +23,7 @@ pub(super) enum Switch {
 }
 
 impl Switch {
-    /// Returns whether it is an action, rather than a modifier of another option.
+    /// Returns whether this switch is an action, rather than a modifier of another option.
     pub(super) fn acts(self) -> bool {
         !matches!(self, Self::Wait | Self::Node | Self::Copy | Self::Span)
     }
@@ -73,7 +73,7 @@ const SWITCHES: [(&str, Switch, &str); 19] = [
 pub(super) struct Given {
     pub(super) switch: Switch,
     pub(super) value: Option<String>,
-    /// `NAME=VALUE` of properties.
+    /// The `NAME=VALUE` arguments after `/prop` or `/priv`.
     pub(super) settings: Vec<(String, String)>,
 }
 

@@ -1,4 +1,6 @@
-//! `looksalive conformance run` on a disk array: the Windows profile, and the SPC cases.
+//! `looksalive conformance run` on a disk array. There are two kinds of tests: the profile
+//! `windows`, which checks what a Windows cluster needs, and the cases for SPC (SCSI Primary
+//! Commands), which demand more.
 
 mod flags;
 mod printing;
@@ -19,7 +21,7 @@ use crate::suite::subject::Kind;
 pub(super) use flags::Flags;
 use printing::Printer;
 
-/// The subjects of the command line; neither list is empty.
+/// The LUNs to test, as given with `--subject`; neither list is empty.
 enum Subjects {
     Iscsi(Vec<Address>, Accounts),
     Devices(Vec<Device>),
@@ -131,7 +133,8 @@ fn parse(texts: &[String], flags: &Flags) -> Result<Subjects, String> {
     Ok(Subjects::Iscsi(addresses, flags.accounts()?))
 }
 
-/// Runs the profile, the SPC cases that `cases` selects, or both. Returns the exit code.
+/// Runs the profile, the SPC cases, or both, and returns the exit code. `cases` is `None` for the
+/// profile alone, and otherwise holds the optional filter of the cases.
 fn run(
     subjects: &Subjects,
     cases: Option<Option<&str>>,
@@ -156,14 +159,15 @@ fn run(
     let left = windows.iter().flat_map(|it| it.not_restored.clone());
     let left: Vec<String> = left.collect();
     let findings = arraysuite::run_cases(filter, lun, windows, (options, &output::error));
-    // No JSON is printed after an error, so print what was not restored here.
+    // No JSON is printed after an error, so print here what the profile could not restore on the
+    // LUN.
     let findings = findings.inspect_err(|_| left.iter().for_each(|it| output::error(it)))?;
     printer.findings(&findings)?;
     Ok(findings.report.exit_code())
 }
 
-/// Returns the folder for backups of blocks. Unlike the folders of labs, it should survive a
-/// reboot.
+/// Returns the folder for backups of the blocks that tests overwrite. Unlike the folders of labs,
+/// it should survive a reboot.
 fn folder() -> PathBuf {
     platform::state_folder()
         .unwrap_or_else(lab::root)

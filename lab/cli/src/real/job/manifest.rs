@@ -1,4 +1,5 @@
-//! The manifests as text. The user's values are inserted as JSON, which is valid YAML.
+//! Builds the Kubernetes manifests of `looksalive job` as text. The user's values are inserted as
+//! JSON, which is valid YAML.
 
 use lab::docker::PROGRAM;
 use serde_json::{Value, json};
@@ -9,7 +10,7 @@ use crate::shard::COMPLETIONS;
 pub(super) struct Pods {
     pub(super) name: String,
     pub(super) image: String,
-    /// The claim for the volume at `/results`.
+    /// The name of the PersistentVolumeClaim that is mounted at `/results`.
     pub(super) claim: String,
     pub(super) command: Vec<String>,
     /// The folder for the shards' results.

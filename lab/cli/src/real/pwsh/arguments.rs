@@ -63,7 +63,8 @@ fn deferred(command: &str) -> String {
     )
 }
 
-/// Rewrites `arguments` if their first one says what to run; `None` for any other option.
+/// Rewrites `arguments` so that the start-up script `first` runs before the script or command that
+/// they name. Returns `None` if the first argument is an option that does not say what to run.
 fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
     let import = format!(". '{}'", first.replace('\'', "''"));
     let command = |option, text: &str| own(&[option, &format!("{import}; {}", deferred(text))]);

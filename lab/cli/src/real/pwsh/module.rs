@@ -17,7 +17,8 @@ pub(super) const NAME: &str = "FailoverClusters";
 /// The folder beside the modules that comes first on the shell's PATH.
 pub(super) const PROGRAMS: &str = "programs";
 
-/// Programs that act on a node, also when another program starts them.
+/// Programs that act on the whole machine. A stand-in of each name goes into [`PROGRAMS`], so that
+/// it acts on the lab's node instead, even when another program starts it.
 const SHADOWED: [&str; 7] = [
     "halt",
     "net.exe",

@@ -13,7 +13,8 @@ use rhs::launch::names;
 
 use crate::output;
 
-/// The variable that gives the module the folder of [`names::enter`]; unset without namespaces.
+/// The environment variable that gives the PowerShell module the folder passed to [`names::enter`];
+/// unset without namespaces.
 const FOLDER: &str = "LOOKSALIVE_NAMES";
 
 /// Enters the namespaces; this is all that `--try-namespaces` does.

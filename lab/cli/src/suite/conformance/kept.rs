@@ -1,4 +1,5 @@
-//! Saves the results of conformance runs in a shard's file, so that the shard can resume.
+//! Saves the results of conformance runs in a shard's file, so that the shard can resume. A run is
+//! one case on one release of Windows.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -30,7 +31,7 @@ impl KeptRuns {
         Ok(Self(Arc::new(Mutex::new((journal, runs)))))
     }
 
-    /// Returns the cases and releases that need not be run again.
+    /// Returns the pairs of case and release that need not be run again.
     pub(super) fn done(&self) -> anyhow::Result<BTreeSet<(String, Generation)>> {
         let kept = self.0.lock();
         Ok(kept.1.iter().map(Kept::run).collect::<Result<_, _>>()?)

@@ -225,7 +225,8 @@ pub(super) const SQL_ERRORS: &[(u32, &str, &str, &str)] = &[
         "the Windows error number in the message, and Get-ClusterResource"),
 ];
 
-/// Returns the key of a document about this event in particular, if there is one.
+/// Returns the key, for `conformance::address`, of a document about this event in particular, if
+/// there is one.
 pub(super) fn source(id: u16) -> Option<&'static str> {
     match id {
         1135 => Some("event 1135"),
@@ -240,7 +241,8 @@ pub(super) fn meaning(id: u16) -> Option<&'static str> {
     found.map(|(_, meaning)| *meaning)
 }
 
-/// Returns the usual causes of an event and what to check; `None` for one that reports no trouble.
+/// Returns the usual causes of an event and what to check; `None` if [`ADVICE`] lacks the event, as
+/// it does those that report no trouble.
 pub(super) fn advice(id: u16) -> Option<(&'static str, &'static str)> {
     let has = |ranges: &[RangeInclusive<u16>]| ranges.iter().any(|range| range.contains(&id));
     let found = ADVICE.iter().find(|(ranges, ..)| has(ranges));

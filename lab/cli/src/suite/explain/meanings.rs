@@ -88,7 +88,7 @@ const MEANINGS: &[Row] = &[
         "Which health reports of SQL Server fail its resource; higher is stricter"),
 ];
 
-/// Returns the row of a property, given in its documented spelling.
+/// Returns the row of a property; `name` must have the documented letter case.
 pub(super) fn of(name: &str) -> Option<&'static Row> {
     MEANINGS.iter().find(|it| it.0 == name)
 }

@@ -5,7 +5,7 @@ use std::io::Cursor;
 use logs::{Kind, Options, Reader};
 use why::Status;
 
-/// Words between a kind and its number, as in `event id 1135`.
+/// Words that are skipped, such as `id` in `event id 1135`.
 const FILLERS: [&str; 5] = ["id", "code", "number", "status", "property"];
 
 /// One thing to explain.
@@ -17,7 +17,8 @@ pub(super) enum Topic {
     Row(String),
 }
 
-/// Returns the events, statuses and rows in a pasted message, or else each word.
+/// Returns the topics of a text: the events, status codes and log rows in a pasted message, or each
+/// word if there are none.
 pub(super) fn of(text: &str) -> Vec<Topic> {
     let mut topics = of_message(text);
     if topics.is_empty() {

@@ -1,4 +1,4 @@
-//! Counts the cases that apply to a real cluster, for `doctor`.
+//! Counts the conformance cases that apply to a real cluster, for `looksalive doctor`.
 
 use std::collections::BTreeMap;
 

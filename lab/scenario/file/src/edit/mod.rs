@@ -1,6 +1,7 @@
 //! Changes to the text of a lab file that keep its comments and layout.
 //!
-//! It works on the YAML alone, so the lab need not be valid; [`crate::check`] says whether it is.
+//! Editing works on the YAML alone, so the lab need not be valid; [`crate::check`] says whether it
+//! is.
 
 mod scenario;
 mod text;
@@ -51,8 +52,8 @@ impl Document {
         Ok(document)
     }
 
-    /// Parses a lab file without converting Windows property names to keys. Use it to change other
-    /// keys.
+    /// Parses a lab file without converting Windows property names to keys. Use this to change keys
+    /// that do not stand for a Windows property.
     ///
     /// # Errors
     /// As [`Self::parse`].

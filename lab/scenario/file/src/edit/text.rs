@@ -48,7 +48,7 @@ fn compare(text: &str, old: &Node, new: &Node, out: &mut Vec<Replacement>) -> Op
     let indent = first - next;
     let mut left: BTreeMap<&str, _> = before.iter().map(|it| (it.0.text.as_str(), it)).collect();
     for (key, node) in after {
-        // An entry that has moved down is removed and written again.
+        // An entry that the new mapping has later than the old one is removed and written again.
         let is_ahead = left
             .get(key.text.as_str())
             .is_some_and(|it| it.0.span.start >= next);
@@ -76,7 +76,8 @@ fn is_flow(text: &str, node: &Node) -> bool {
     rest.starts_with(['{', '['])
 }
 
-/// Returns the end offset of a value, without the trailing comments in a block's span.
+/// Returns the end offset of a value. The span of a block includes trailing comments, which are
+/// left out here.
 fn end(text: &str, node: &Node) -> Option<usize> {
     match &node.value {
         Value::Map(entries) if !is_flow(text, node) => end(text, &entries.last()?.1),

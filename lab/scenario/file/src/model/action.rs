@@ -69,7 +69,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// Its operation, if it is one of the administration API.
+    /// Returns the action's operation of the administration API, if it has one.
     #[must_use]
     pub fn operation(&self) -> Option<&Operation> {
         match self {

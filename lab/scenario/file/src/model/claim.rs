@@ -34,7 +34,8 @@ pub struct Expectation {
 pub struct Timing {
     /// The deadline by which the claim must become true.
     pub within: Option<Duration>,
-    /// Holds from here to the end of the scenario; does not block.
+    /// Whether the claim must hold from this step to the end of the scenario. The step does not
+    /// wait for that.
     pub always: bool,
     /// The time for which the claim must stay true without a break.
     pub held_for: Option<Duration>,
@@ -47,8 +48,9 @@ pub enum Claim {
     Cluster {
         /// The expected state.
         is: ClusterState,
-        /// The nodes to check. If absent, quorate needs one running node that reports quorum, not
-        /// quorate needs none to report it, and the version claims cover all active members.
+        /// The nodes to check. If absent, `Quorate` needs one running node that reports quorum,
+        /// `NotQuorate` needs that no node reports it, and the claims about versions cover all
+        /// active members.
         at: Option<Selector>,
     },
     /// Groups; everything that is given must be true of every group picked.
@@ -177,7 +179,7 @@ pub enum Claim {
         /// The node that the entry must point to; `None` if there must be no entry.
         holder: Option<Selector>,
     },
-    /// A background client.
+    /// The longest outage that a background client has seen.
     Workload {
         /// Its name.
         name: String,
@@ -249,7 +251,8 @@ pub struct GroupClaim {
     pub groups: Selector,
     /// The state.
     pub is: Option<GroupState>,
-    /// The owner compared with the owner when the latest fault began, or by name.
+    /// The expected owner: a named node, or a comparison with the owner when the latest fault
+    /// began.
     pub node: Option<NodeChange>,
     /// The owner's site.
     pub site: Option<String>,

@@ -8,7 +8,7 @@ use base::{Generation, QuorumModel};
 use super::{LunRef, RegisteredType, Resource};
 use crate::position::Position;
 
-/// Smallest disk witness (reference section 4.1, "Disk witness needs").
+/// The smallest disk witness (`conformance/reference.toml`, section 4.1, "Disk witness needs").
 pub const WITNESS_DISK_BYTES_MIN: u64 = 512 << 20;
 
 /// The cluster of the lab.
@@ -29,8 +29,8 @@ pub struct Cluster {
     pub has_documented_defaults: bool,
     /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
-    /// Whether a second primary replica is reported as a mere finding, not as a violation, while
-    /// its lease has not expired.
+    /// Whether two primary replicas of an availability group at once are only a finding in the
+    /// report, not a violated invariant, while the old primary's lease has not expired.
     pub tolerates_leases: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
@@ -121,7 +121,7 @@ pub struct Heartbeat {
     pub cross_subnet: HeartbeatPath,
     /// Different sites (`CrossSiteDelay`, `CrossSiteThreshold`, 2016 and later).
     pub cross_site: HeartbeatPath,
-    /// Overrides the generation's default for `same_subnet.missed`. It is a separate field because
+    /// Overrides the release's default for `same_subnet.missed`. It is a separate field because
     /// only values that the file sets explicitly are applied to a real cluster.
     pub default_missed: Option<u32>,
 }
@@ -210,7 +210,7 @@ pub struct Group {
     /// Its anti-affinity classes (`AntiAffinityClassNames`). Groups that share one avoid each
     /// other's nodes.
     pub anti_affinity: Vec<String>,
-    /// Groups that must be online first, each with a delay after it is.
+    /// Groups that must be online first, each with the time to wait after it has come online.
     pub after: Vec<(String, Duration)>,
     /// Whether it starts when the cluster forms (`ColdStartSetting`).
     pub cold_start: ColdStart,

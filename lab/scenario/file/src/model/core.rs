@@ -41,8 +41,8 @@ impl Lab {
         }
     }
 
-    /// Builds the Available Storage group from the disks that no group or witness uses, except
-    /// those in `added`, which a step adds later.
+    /// Builds the Available Storage group from the disks that no group or witness uses. The disks
+    /// in `added` are left out, because a step of the scenario adds them later.
     pub(crate) fn available_storage(&self, added: &[String]) -> Group {
         let groups = self.cluster.groups.iter();
         let used: Vec<&LunRef> = groups

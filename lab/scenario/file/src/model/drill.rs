@@ -1,4 +1,4 @@
-//! The parts of a `drill`, which tries to make a user's server lose data.
+//! The parts of a `drill`, a ready-made scenario that tries to make a user's server lose data.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub enum Round {
     Preempt,
     /// Writes and flushes fail for a moment, and then the owner loses power.
     WriteErrors,
-    /// The owner loses power, and so does the next one while the server starts there.
+    /// The owner loses power, and so does the next owner while the server starts there.
     SecondCrash,
     /// The owner freezes too briefly for the other nodes to notice.
     Stall,
@@ -72,7 +72,7 @@ pub enum DrillStep {
 pub enum CrashStates {
     /// At most this many, chosen from the disks' writes since their last mount.
     Drawn(u32),
-    /// The one that an earlier run has saved in this folder.
+    /// The single state that an earlier run has saved in this folder.
     Saved(PathBuf),
 }
 

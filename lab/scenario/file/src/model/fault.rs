@@ -1,4 +1,7 @@
 //! The faults of a scenario.
+//!
+//! `for` is the key of a lab file that gives the time after which a fault heals; see
+//! [`Fault::heal_after`].
 
 use std::num::NonZeroU64;
 use std::time::Duration;
@@ -397,11 +400,12 @@ pub struct CallFault {
 /// The effect of a fault on a call of an entry point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallEffect {
-    /// It fails. Without an entry point, both health checks do.
+    /// The call fails. If the fault names no entry point, LooksAlive and IsAlive fail.
     Fail,
     /// It does not return.
     Hang,
-    /// It waits for I/O that is stuck in a driver, so its host cannot be ended either.
+    /// The call waits for I/O that is stuck in a driver, so the resource's host process cannot be
+    /// ended either.
     StuckIo,
     /// Restoring the resource's checkpoints before the call fails.
     FailRestore,

@@ -125,12 +125,13 @@ impl NodeKind {
     }
 }
 
-/// The health check that machines which `need` this member wait for before they start.
+/// The health check of a member. Machines that list the member in [`Node::needs`] wait for it
+/// before they start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Health {
     /// The condition to wait for.
     pub probe: HealthProbe,
-    /// The time from the lab's start after which they start anyway; absent: never.
+    /// The time from the lab's start after which the waiting machines start anyway; absent: never.
     pub timeout: Option<Duration>,
 }
 

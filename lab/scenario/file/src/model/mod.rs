@@ -2,7 +2,9 @@
 //!
 //! Everything here has passed the static rules, so callers may rely on them: every name refers to
 //! something that exists, every address lies in its subnet, dependencies have no cycle. A setting
-//! that the file omits and that has a per-generation default stays an `Option`.
+//! that the file omits and whose default depends on the Windows release stays an `Option`.
+//!
+//! "From `lab: N`" marks a flag that is set for files of format version N or later.
 
 mod action;
 mod claim;
@@ -122,7 +124,7 @@ pub struct Lab {
     pub needs_measurements: bool,
     /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
-    /// The effect of an expectation that the backend cannot check on the verdict.
+    /// The effect on the verdict of an expectation that the backend cannot check.
     pub skipped: Skipped,
     /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.
     pub waits_for_steps: bool,
@@ -141,7 +143,7 @@ pub struct Lab {
     pub report: Report,
 }
 
-/// The training index entry of a lab.
+/// The description of a lab for the list of labs and lessons.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct About {
     /// One line: what the lab shows.

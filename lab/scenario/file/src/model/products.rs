@@ -81,7 +81,7 @@ pub enum SqlComponent {
 
 impl SqlComponent {
     /// Returns the lowest FailureConditionLevel at which an error in this component fails the
-    /// resource, if there is one (reference section 16).
+    /// resource; `None` if no level does (`conformance/reference.toml`, section 16).
     #[must_use]
     pub fn level(self) -> Option<u32> {
         match self {
@@ -124,7 +124,8 @@ pub struct Pool {
     /// The fault domains that its copies are spread over; absent: racks in a campus cluster, else
     /// nodes.
     pub fault_domain: Option<PoolFaultDomain>,
-    /// The copies of each logical unit, in file order, where the file gives them.
+    /// The number of copies of each logical unit, in file order; `None` where the file does not
+    /// give it.
     pub copies: Vec<Option<u32>>,
 }
 

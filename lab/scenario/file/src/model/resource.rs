@@ -120,7 +120,8 @@ pub enum ResourceKind {
         /// The name (`Name`), at most 15 characters.
         name: String,
     },
-    /// Any other type, built in or registered: its descriptor says what the properties mean.
+    /// Any other type, built in or registered. The type's descriptor in [`base::restype`] says what
+    /// the resource's properties mean.
     Hosted(Hosted),
 }
 

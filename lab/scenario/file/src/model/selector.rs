@@ -90,8 +90,9 @@ impl Selector {
         }
     }
 
-    /// Returns how many members the selector picks at run time: the maximum over its parts.
-    /// `minority`, `majority`, an owner and the coordinator each count as one.
+    /// Returns how many members the selector picks among those that are known only at run time: the
+    /// maximum over its parts. `minority`, `majority`, an owner and the coordinator each count as
+    /// one; names, patterns and other fixed selectors count as zero.
     #[must_use]
     pub fn drawn_count(&self) -> usize {
         match self {

@@ -11,7 +11,8 @@ pub struct SettingNotes {
     pub short_timers: BTreeSet<SettingNote>,
     /// The properties that are set and have no effect, in file order.
     pub without_effect: BTreeSet<SettingNote>,
-    /// From `lab: 4`: a run that sets a property without effect is inconclusive.
+    /// Whether a run that sets a property without effect is inconclusive, as it is from version 4
+    /// of the lab file format (`lab: 4`).
     pub needs_effect: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The user's own software on a machine. Keys and their forms are those of containerlab's nodes.
+//! The user's own software on a machine. The lab file keys for it, and their syntax, are those that
+//! containerlab has for its nodes.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

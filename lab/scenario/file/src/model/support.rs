@@ -13,8 +13,9 @@ pub struct Unsupported {
 }
 
 impl Unsupported {
-    /// Several domain controllers with virtual NICs. This is unsupported because the sockets of the
-    /// lab's Active Directory and DNS are in the network namespace of one controller.
+    /// The description of a lab with several domain controllers and virtual NICs. That is
+    /// unsupported because the sockets of the lab's Active Directory and DNS are in the network
+    /// namespace of one controller.
     pub const SEVERAL_CONTROLLERS: &str =
         "several domain controllers on machines with adapters of their own";
 }

@@ -19,7 +19,8 @@ pub struct Workload {
     pub from: String,
     /// The kind of client.
     pub kind: WorkloadKind,
-    /// The resource that it uses, its group and its name; none for management calls and commands.
+    /// The group and the name of the resource that it uses; `None` for management calls and
+    /// commands.
     pub target: Option<(String, String)>,
     /// The interval between probes or calls, which is also the timeout of a probe.
     pub every: Duration,
@@ -34,7 +35,8 @@ pub struct Workload {
 /// The shell commands of a workload of kind `command`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WorkloadCommands {
-    /// Stores [`WRITE_NUMBER`]; exit code 0 acknowledges it.
+    /// The command that stores the number given as [`WRITE_NUMBER`]; exit code 0 acknowledges the
+    /// write.
     pub write: String,
     /// Prints the stored numbers, one on each line. Present exactly if `no-lost-ack` is verified.
     pub read: Option<String>,

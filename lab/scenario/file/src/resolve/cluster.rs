@@ -74,7 +74,8 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     group::groups(spec, lab, decoder);
 }
 
-/// Resolves `SecurityLevel`, which is read-only before 2012 (reference section 6.1).
+/// Resolves `SecurityLevel`, which is read-only before 2012 (`conformance/reference.toml`, section
+/// 6.1).
 fn protection(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<Protection> {
     let given = spec.security.as_ref()?.intra_cluster.as_ref()?;
     if given.value != Protection::Sign {
@@ -430,8 +431,8 @@ pub(crate) fn since(
     since_for(generation, what, span, lab.cluster.generation, decoder);
 }
 
-/// Reports an error like [`since`], but compares with `release`, which an upgrade of the cluster
-/// may have raised.
+/// Reports an error like [`since`], but takes the cluster's release from `release`, because an
+/// upgrade in the scenario may have raised it.
 pub(super) fn since_for(
     generation: Generation,
     what: &str,

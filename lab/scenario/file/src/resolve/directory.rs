@@ -17,10 +17,10 @@ use crate::syntax::{
 const DOMAIN: &str = "cluster.example";
 /// The maximum length of a DNS label (RFC 1035 section 2.3.4).
 const LABEL_CHARACTERS_MAX: usize = 63;
-/// The maximum length of a name with its dots. Our limit, below the 255 of DNS.
+/// The maximum length of a name with its dots. This is our own limit, below the 255 of DNS.
 const NAME_CHARACTERS_MAX: usize = 200;
 
-/// The default interval of clock synchronization; unsourced.
+/// The default interval of clock synchronization; no source confirms this value.
 const CLOCKS_SET_EVERY: Duration = Duration::from_secs(3_600);
 /// The shortest interval of clock synchronization; a shorter one would dominate the run.
 const CLOCKS_SET_EVERY_MIN: Duration = Duration::from_secs(1);

@@ -38,7 +38,7 @@ pub(crate) struct Flags {
     secret_variables: Vec<String>,
 }
 
-/// libiscsi silently cuts longer secrets.
+/// The longest CHAP secret that is accepted, because libiscsi silently cuts longer ones.
 const SECRET_BYTES_MAX: usize = 255;
 
 impl Flags {
@@ -101,8 +101,8 @@ impl Flags {
     }
 }
 
-/// Reads a secret from a file. Errors name neither the file nor the variable, because the user may
-/// have typed the secret itself there.
+/// Reads a secret from a file. Errors here and in [`from_variable`] omit the flag's value, because
+/// the user may have typed the secret itself instead of a path or variable name.
 fn from_file(path: &PathBuf) -> Result<Secret, String> {
     let text = fs::read_to_string(path);
     let text = text.map_err(|error| format!("cannot read the file of --secret-file: {error}"))?;

@@ -1,4 +1,7 @@
 //! Prints the results of a run on a disk array, and keeps them in the folder of `--report`.
+//!
+//! A run has the *profile*, which checks what Windows needs of an array, the stricter SPC cases, or
+//! both.
 
 use std::fmt::Display;
 use std::fs::{self, File};
@@ -61,7 +64,7 @@ impl Printer {
         )
     }
 
-    /// Prints the result of the profile in a full run.
+    /// Prints the result of the profile in a run in which the SPC cases follow.
     pub(super) fn before_cases(&mut self, validation: &Validation) -> anyhow::Result<()> {
         self.validation(validation)?;
         self.say("\nThe SPC cases follow. They demand much more than Windows does.\n\n")
@@ -127,8 +130,8 @@ const JSON: &str = "report.json";
 const PAGE: &str = "report.html";
 const TEXT: &str = "report.txt";
 
-/// Creates the command log. It also empties the results of an earlier run, which must not be
-/// mistaken for those of this one if it is killed.
+/// Creates the command log. Also empties the result files of an earlier run, so that they are not
+/// mistaken for this run's if this run is killed.
 fn create_log(folder: &Path) -> std::io::Result<File> {
     fs::create_dir_all(folder)?;
     for result in [JSON, PAGE, TEXT] {
