@@ -1,8 +1,8 @@
-//! Turns the rounds of a `drill`, and those that `swarm` draws, into steps. A drill tries to make a
-//! user's server lose data; `swarm` runs many seeds with random faults.
+//! Turns the rounds of a `drill`, and those that `swarm` picks at random, into steps. A drill tries
+//! to make a user's server lose data; `swarm` runs many seeds with random faults.
 //!
-//! A round is a burst of writes, its faults, and the wait until the server serves again. Faults
-//! heal by themselves, so a round works on any topology, also where the role cannot fail over.
+//! A round is a burst of writes, then faults, then the wait until the server serves again. Faults
+//! heal by themselves, so a round works on any topology, even where the role cannot fail over.
 
 use std::time::Duration;
 
@@ -28,10 +28,10 @@ const SERVICE_RESTART: Duration = Duration::from_secs(2);
 const SLOW: Duration = Duration::from_millis(40);
 /// The time for which a disk fails its writes.
 const ERRORS: Duration = Duration::from_millis(400);
-/// The delay from the beginning of the server's start to the second crash.
+/// The delay between the moment when the server begins to start after a crash and the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
-/// The time for which clients write in each of the two bursts from which crash states (disk
-/// contents as a power loss could leave them) are taken.
+/// The length of each of the two bursts of writes that are recorded to build crash states (disk
+/// contents as a power loss could leave them).
 const RECORDED: Duration = Duration::from_secs(2);
 
 /// A builder of the steps of rounds against one role.
@@ -39,9 +39,9 @@ const RECORDED: Duration = Duration::from_secs(2);
 pub struct Rounds<'a> {
     /// The lab of the role.
     pub lab: &'a Lab,
-    /// The role; without one, rounds hit the coordinator.
+    /// The role under test. If `None`, faults hit the node that the selector `coordinator` picks.
     pub role: Option<&'a Group>,
-    /// The position that all steps get.
+    /// The position in the lab file that all generated steps report.
     pub position: Position,
     /// The number of concurrent writes of each workload in a burst.
     pub clients: u32,
@@ -101,8 +101,8 @@ impl<'a> Rounds<'a> {
         disks.peek().is_some() && disks.all(|it| self.is_emulated(it)) && self.program().is_some()
     }
 
-    /// Returns the steps of a round without its recovery. Clients write for `writing` before each
-    /// fault, and a fault of a node heals after `lasts`.
+    /// Returns the steps of a round without its recovery. Clients write for the duration `writing`
+    /// before each fault, and a fault of a node heals after the duration `lasts`.
     #[must_use]
     pub fn round(&self, round: Round, writing: Duration, lasts: Duration) -> Vec<Step> {
         let node = |fault, word| self.of_owner(fault, word, lasts);
@@ -155,8 +155,8 @@ impl<'a> Rounds<'a> {
             is: NodeClaim::State(NodeState::Up),
             at: None,
         };
-        // Nodes must stay up for a second, because one that thaws takes a moment to find that it
-        // has been removed.
+        // Nodes must stay up for a second, because a node that resumes from a freeze takes a moment
+        // to find that it has been removed from the cluster.
         let nodes = self.expect(
             "node: all, is: up, for: 1s",
             all,

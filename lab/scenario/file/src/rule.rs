@@ -1,4 +1,5 @@
-//! The rules of lab files, each with a stable name that scripts and tests may rely on.
+//! The rules of lab files, each with a stable name that scripts and tests may rely on. Each rule's
+//! comment states what holds in a valid file.
 
 use std::fmt;
 

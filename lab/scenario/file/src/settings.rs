@@ -1,8 +1,9 @@
-//! Reads a YAML settings file that is not a lab, which `looksalive target` accepts instead of
-//! flags.
+//! Reads a YAML settings file, which is not a lab file. `looksalive target` accepts such a file
+//! instead of flags.
 //!
-//! Each value is text under its path of keys, as in [`crate::words`]. It carries its span, so that
-//! the caller can reject it with file, line and column. Errors are collected and shown together.
+//! Each value is kept as text under its path of keys, as in [`crate::words`]. A value carries its
+//! span, so that the caller can reject it with file, line and column. Errors are collected and
+//! shown together.
 
 use std::fs::File;
 use std::io::{self, Read};

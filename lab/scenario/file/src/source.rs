@@ -45,7 +45,7 @@ impl Source {
     #[must_use]
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
         let text = text.into();
-        // A line ends with LF, CR and LF, or with CR alone.
+        // A line ends with LF, CRLF, or CR alone.
         let breaks = text.match_indices(['\n', '\r']).filter(|(offset, found)| {
             *found == "\n" || text.as_bytes().get(offset + 1) != Some(&b'\n')
         });

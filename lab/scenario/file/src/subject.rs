@@ -1,4 +1,4 @@
-//! The subject file, which identifies a real cluster and says how to reach its nodes.
+//! The subject file, which identifies a real cluster to be tested and says how to reach its nodes.
 
 use std::io;
 use std::path::Path;
@@ -41,7 +41,7 @@ pub enum Transport {
 /// A permission for a class of operations on a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum May {
-    /// Read it; always allowed.
+    /// Read the cluster's state; always allowed.
     Read,
     /// Create test groups, and do anything to them.
     OwnGroups,
@@ -96,11 +96,12 @@ pub struct RealCluster {
     pub transport: Transport,
     /// Its nodes with their destinations for the transport, in file order; never empty.
     pub nodes: Vec<(String, String)>,
-    /// The permissions besides reading; empty unless it has a name.
+    /// The permissions besides reading; empty unless the file names the cluster.
     pub may: Vec<May>,
     /// The commands that switch the power of nodes.
     pub hooks: Option<Hooks>,
-    /// The command line that test cases use for a resource's program, with `{resource}` in it.
+    /// The command line that test cases use for a resource's program, with `{resource}` for the
+    /// resource's name.
     pub program: Option<String>,
     /// The factor by which its clocks run faster than real time: 1 to 100.
     pub speed: u32,

@@ -1,4 +1,5 @@
-//! Name ranges (`n[1-4]`) and the templates (`{i}`, `{110+i}`) that follow them.
+//! Name ranges (`n[1-4]`), and the templates (`{i}`, `{110+i}`) in a range's value that stand for
+//! the number of each name.
 
 use std::borrow::Cow;
 
@@ -21,11 +22,11 @@ const NAME_BYTES_MAX: usize = 63;
 /// The longest name of a group or resource, in bytes.
 const OBJECT_NAME_BYTES_MAX: usize = 255;
 
-/// The longest range or selector, in bytes; enough for any with valid names.
+/// The longest range or selector, in bytes; enough for any range or selector whose names are valid.
 pub(crate) const WORD_BYTES_MAX: usize = 512;
 
-/// Expands a key to its names, each with its templates filled in. `objects` selects the naming
-/// rules of groups and resources.
+/// Expands a key to its names, each with a copy of the value `node` in which the templates are
+/// filled in. `objects` selects the naming rules of groups and resources.
 pub(crate) fn expand<'n>(
     key: &Key,
     node: &'n Node,
@@ -60,7 +61,8 @@ pub(crate) fn expand<'n>(
         .collect()
 }
 
-/// Drops the leading zeros of a range, with a warning, if the file's `lab:` version does so.
+/// Returns a word as the file's schema version (`lab:`) reads it. Versions before 3 drop the
+/// leading zeros of a range, which is reported as a warning.
 pub(crate) fn as_version_reads<'t>(
     word: &'t str,
     span: Span,
@@ -156,8 +158,8 @@ fn check_expansion(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Dec
     true
 }
 
-/// Returns a lower bound on the values that the ranges inside `node` will add, so that too many are
-/// refused before any is allocated.
+/// Returns a lower bound on the number of values that the ranges inside `node` will add, so that an
+/// oversized expansion is refused before it is allocated.
 fn nested_values(node: &Node) -> usize {
     let Value::Map(entries) = &node.value else {
         return 0;

@@ -17,8 +17,8 @@ const VALUE_BYTES_MAX: usize = 256;
 /// Values that override the defaults of a lab file's variables, by name.
 pub type Overrides = BTreeMap<String, String>;
 
-/// Replaces the defaults of variables in the tree, so that parsing the lab's text again gives the
-/// same values. The values are then validated like defaults.
+/// Replaces the defaults of variables in the YAML tree by `overrides`, so that parsing the lab's
+/// text again gives the same values. The overrides are then validated like defaults.
 pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &mut Sink) {
     for (name, value) in overrides {
         let variable = entry(root, "vars").and_then(|it| entry(it, name));
@@ -67,7 +67,7 @@ fn undeclared(root: &mut Node, name: &str) -> Diagnostic {
     Diagnostic::error(Rule::UnknownVariable, span, message).hint(hint)
 }
 
-/// Fills the variables in everywhere but in their own section.
+/// Returns a copy of the tree with variables substituted everywhere except in the `vars` section.
 pub(crate) fn fill(root: &Node, decoder: &mut Decoder<'_>) -> Node {
     let mut filler = Filler::of(root, decoder);
     let mut root = root.clone();

@@ -1,8 +1,8 @@
 //! Parses YAML given on the command line, such as the argument of `looksalive fault`.
 //!
-//! For a lab, [`Context`] resolves it like a step of the lab's scenario. For a standalone service,
-//! [`words`] flattens it to texts under key paths, so `{path: {portal: 0}, do: drop}` gives
-//! `path.portal` and `do`; the service interprets them.
+//! For a lab, [`Context`] resolves the YAML like a step of the lab's scenario. For a service that
+//! runs without a lab, [`words`] flattens the YAML to texts under key paths, which the service
+//! interprets: `{path: {portal: 0}, do: drop}` gives `path.portal` and `do`.
 
 use crate::model::{Action, Expectation, Fault, Lab, Selector, StartOption, Witness};
 use crate::resolve::running::{self, Resolved};
@@ -54,7 +54,7 @@ pub struct Context {
     /// Whether the file's `lab:` version requires valid settings; see
     /// [`Decoder::validates_settings`].
     validates_settings: bool,
-    /// The names of the resource types that it registers.
+    /// The names of the resource types that the file registers.
     resource_types: Vec<String>,
 }
 
@@ -150,7 +150,7 @@ impl Context {
 /// Checks that a lab can change to this witness, by the rules of lab files.
 ///
 /// # Errors
-/// The first rule that it breaks, in one line.
+/// The witness breaks a rule. The message describes the first such rule in one line.
 pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
     first_error(|decoder| {
         running::check_witness(lab, witness, decoder);
@@ -161,8 +161,8 @@ pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
 /// Resolves the start option of the cluster service, given directly or as a switch like `/fq`.
 ///
 /// # Errors
-/// Both are given, or `release` or the lab's quorum model has no such option. The message is one
-/// line.
+/// Both `option` and `switch` are given, or the option does not fit `release` or the lab's quorum
+/// model. The message is one line.
 pub fn start_option(
     lab: &Lab,
     release: base::Generation,
@@ -185,7 +185,7 @@ fn first_error<T>(check: impl FnOnce(&mut Decoder<'_>) -> Option<T>) -> Result<T
     Err(parts.collect::<Vec<_>>().join("; "))
 }
 
-/// Rejects empty text, for which the parser would misleadingly report that it holds no lab.
+/// Rejects empty text, for which the YAML parser would misleadingly report "the file holds no lab".
 fn is_given(what: &str, text: &str) -> Result<(), String> {
     match text.trim() {
         "" => Err(format!("{what} is empty")),

@@ -77,7 +77,8 @@ pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
     defaults
 }
 
-/// Plans the members and spare servers, in the order of their node ids.
+/// Plans the members and spare servers (machines that can be added to the cluster later), in the
+/// order of their node ids.
 pub(crate) fn members(
     lab: &Lab,
     names: &Names,
@@ -85,8 +86,8 @@ pub(crate) fn members(
 ) -> Result<Vec<Member>, PlanError> {
     let member = |name: &String| {
         let node = find(lab, name)?;
-        // Every machine has power from the start, so a machine only has to wait where it `needs` a
-        // member's cluster service.
+        // Every machine has power from the start, so the only `needs` that delay a member are those
+        // that wait for another member's cluster service.
         let is_member = |it: &String| lab.cluster.members.contains(it);
         let needed = node
             .needs

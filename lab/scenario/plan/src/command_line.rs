@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
-/// Returns the byte ranges of the program names in a line: at its start, and after `;`, `|`, `&`,
-/// `(` or a line break outside of quotes. Words with quotes, variables or wildcards are skipped.
+/// Returns the byte ranges of the program names in a command line. A program name is the word at
+/// the line's start, or after an unquoted `;`, `|`, `&`, `(` or line break. Words with quotes,
+/// variables or wildcards are skipped.
 #[must_use]
 pub fn programs_in(line: &str) -> Vec<Range<usize>> {
     let is_plain = |it: char| it.is_alphanumeric() || "/._-+".contains(it);
@@ -34,7 +35,8 @@ pub fn programs_in(line: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// Returns whether a program's name is a path that starts at the working directory.
+/// Returns whether a program's name is a relative path, which is resolved against the working
+/// directory instead of being looked up in `PATH`.
 #[must_use]
 pub fn is_relative_path(program: &str) -> bool {
     program.contains('/') && !program.starts_with('/')

@@ -9,7 +9,8 @@ use middle::settings::Settings;
 use top::api::fault_domains::{FaultDomain, FaultDomainChange, FaultDomainKind, FaultDomains};
 
 /// Writes the fault domain tree into the cluster database. Entries that a cluster refuses, such as
-/// a site named like a node, are omitted; each node still keeps its site.
+/// a site named like a node, are omitted. Nothing is written if the tree would change the cluster's
+/// settings, so each node keeps its site.
 pub(crate) fn write(lab: &Lab, hive: &mut Hive) {
     if lab.sites.is_empty() || !lab.cluster.generation.has(Feature::Sites) {
         return;

@@ -25,7 +25,7 @@ pub(crate) const ENABLE_NETBIOS: &str = "EnableNetBIOS";
 /// The result of planning the groups.
 pub(crate) struct Grouped {
     pub(crate) model: Model,
-    /// The names, extended by those of the resources.
+    /// The mapping between ids and names, now including the resources.
     pub(crate) names: Names,
     pub(crate) witness: Option<ResourceId>,
     /// Bytes of memory that resources need.
@@ -227,8 +227,8 @@ impl<'a> Planner<'a> {
         after.iter().map(dependency).collect()
     }
 
-    /// Adds the resources of a group. Ids are computed up front, because a dependency may name a
-    /// later resource.
+    /// Adds the resources of a group. The ids of dependencies are computed from their positions in
+    /// the group, because a dependency may name a resource that has not been added yet.
     fn resources(
         &mut self,
         id: GroupId,
@@ -353,8 +353,8 @@ impl<'a> Planner<'a> {
         Ok(ResourceParameters::PhysicalDisk { disk, shared })
     }
 
-    /// Builds an address resource on the named network, or else on the one whose subnet contains
-    /// it.
+    /// Builds the parameters of an IP address resource on `network`, or if that is `None`, on the
+    /// network whose subnet contains the address.
     fn address(
         &self,
         address: Ipv4Addr,

@@ -2,8 +2,9 @@
 //! in Windows Server's terms, and the cluster database that every node starts with. Start at
 //! [`Plan::new`].
 //!
-//! All backends use it. Settings that the lab file omits come from the generation's table of
-//! documented defaults. This crate runs nothing, and holds nothing that only one backend needs.
+//! All backends (the simulator, and those with real processes) use the plan. Settings that the lab
+//! file omits come from the documented defaults of the Windows Server release. This crate runs
+//! nothing, and holds nothing that only one backend needs.
 
 mod cluster;
 pub mod command_line;
@@ -39,8 +40,8 @@ pub use products::Products;
 pub use programs::Programs;
 pub use storage::{Array, Disk, Mount, WitnessShare};
 
-/// The Paxos tag of a newly set up database. It is higher than that of a blank disk, so this
-/// database is preferred to a blank witness disk.
+/// The Paxos tag (version) of a newly set up cluster database. It is higher than the tag of a blank
+/// disk, so this database is preferred to a blank witness disk.
 const SETUP_TAG: PaxosTag = PaxosTag {
     next_epoch: 1,
     last_epoch: 1,
@@ -52,7 +53,8 @@ const SETUP_TAG: PaxosTag = PaxosTag {
 pub struct Machine {
     /// Its name.
     pub name: String,
-    /// Its kind; `None` for a server outside the cluster.
+    /// Its kind: member, domain controller or client. `None` for any other server outside the
+    /// cluster.
     pub kind: Option<NodeKind>,
     /// Its fault domain, if the lab has sites.
     pub site: Option<String>,
@@ -93,9 +95,9 @@ pub struct Member {
     pub spare: Option<NodeSettings>,
     /// The release that it runs at first.
     pub version: Generation,
-    /// Members whose cluster service runs before this machine starts with the lab.
+    /// The members whose cluster service must run before this machine starts, when the lab begins.
     pub needs: NodeSet,
-    /// The time from the lab's start after which machines that need it start anyway.
+    /// The time from the lab's start after which machines that wait for this member start anyway.
     pub health_timeout: Option<Duration>,
     /// Its clock's rate error in parts per million; negative is slower.
     pub clock_ppm: i32,
@@ -146,8 +148,8 @@ pub struct Plan {
     pub has_computer_objects: bool,
     /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
-    /// Whether a second primary replica is reported as a mere finding, not as a violation, while
-    /// its lease has not expired.
+    /// Whether a second primary replica of an availability group is only reported, and does not
+    /// count as a violation, while the old primary's lease has not expired.
     pub tolerates_leases: bool,
     /// The services in which the cluster's name is registered.
     pub access_point: AccessPoint,
@@ -277,7 +279,7 @@ impl Plan {
     }
 
     /// Enables [`Self::follow`] if this command changes objects or their properties, including
-    /// PersistentState.
+    /// PersistentState. Until then, that method does nothing.
     pub fn expect_changes(&mut self, command: &AdminCommand) {
         let sets_property = matches!(
             command,
@@ -343,7 +345,9 @@ impl Plan {
             .max(now.detection_max());
     }
 
-    /// Returns the share or cloud account that is the witness, or else the first candidate.
+    /// Returns the share or cloud account that the settings select as the witness endpoint. By
+    /// default that is the first of [`Self::witness_shares`], even if the cluster has another kind
+    /// of witness.
     #[must_use]
     pub fn witness_share(&self) -> Option<&WitnessShare> {
         let endpoint = usize::from(self.settings.witness_endpoint);

@@ -8,10 +8,12 @@ use top::rcm::model::Model;
 
 use crate::PlanError;
 
-/// The names of all objects that have an id. An id is an index into its list.
+/// The names of all objects that have an id. An id is an index into the list for its kind of
+/// object, except that node ids count from 1.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Names {
-    /// Members, then spare servers; node 1 comes first.
+    /// Members, then spare servers (machines that can be added to the cluster later); node 1 comes
+    /// first.
     pub nodes: Vec<String>,
     /// Machines that are neither members nor spares.
     pub others: Vec<String>,
@@ -122,7 +124,7 @@ impl Names {
         names.join(", ")
     }
 
-    /// Returns a machine's name by its index, counting members first and then all others.
+    /// Returns a machine's name by its index, counting `nodes` first and then `others`.
     #[must_use]
     pub fn of_machine(&self, place: usize) -> String {
         let name = match place.checked_sub(self.nodes.len()) {

@@ -1,4 +1,4 @@
-//! The settings of the models of SQL Server, Hyper-V and Storage Spaces Direct.
+//! The settings of the products that the lab models: SQL Server, Hyper-V and Storage Spaces Direct.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,8 +40,9 @@ pub struct SqlServer {
     pub health_check_timeout: Duration,
     /// FailureConditionLevel.
     pub failure_condition_level: u32,
-    /// The replicas in the order in which they were added; none for an instance. A replica in an
-    /// instance has an entry for each possible owner of the instance.
+    /// The replicas of an availability group, in the order in which they were added; empty for a
+    /// failover cluster instance. A replica that is hosted by such an instance has one entry for
+    /// each possible owner of the instance.
     pub replicas: Vec<Replica>,
     /// For each node with a replica in a failover cluster instance: the resource of that instance.
     pub instances: BTreeMap<NodeId, ResourceId>,
@@ -147,8 +148,8 @@ impl SqlServer {
         self.replicas.iter().find(|it| it.node == node)
     }
 
-    /// Returns whether this server can run on a node: any node for an instance, else one with a
-    /// replica.
+    /// Returns whether this server can run on a node. A failover cluster instance can run on any
+    /// node, an availability group only on a node that has one of its replicas.
     #[must_use]
     pub fn runs_on(&self, node: NodeId) -> bool {
         self.replicas.is_empty() || self.replica(node).is_some()
@@ -168,14 +169,15 @@ impl SqlServer {
         is_synchronous(one) && is_synchronous(other)
     }
 
-    /// Returns the nodes on which the replica of `node` can run: all nodes of its instance, or else
-    /// `node` alone.
+    /// Returns the nodes on which the replica that `node` has can run: all nodes of the failover
+    /// cluster instance that hosts the replica, or else `node` alone.
     #[must_use]
     pub fn hosts(&self, node: NodeId) -> NodeSet {
         hosts(&self.instances, node)
     }
 
-    /// Returns a primary and its automatic failover partners, in the order in which they are tried.
+    /// Returns the owners of an availability group in the order in which they are tried: `primary`,
+    /// the other nodes that can host its replica, and its automatic failover partners.
     #[must_use]
     pub fn owners(&self, primary: NodeId) -> Vec<NodeId> {
         owners(&self.replicas, &self.instances, primary)
@@ -193,7 +195,8 @@ impl Pool {
     }
 }
 
-/// The replicas of one group; see [`SqlServer::replicas`] and [`SqlServer::instances`].
+/// The replicas of one availability group; see [`SqlServer::replicas`] and
+/// [`SqlServer::instances`].
 #[derive(Default)]
 struct Replicas {
     replicas: Vec<Replica>,
@@ -237,8 +240,9 @@ fn machine(hosted: &Hosted) -> VirtualMachine {
     }
 }
 
-/// Returns the replicas that the lab file lists. A node can hold only one replica of a group, so an
-/// instance's replica skips nodes that have their own.
+/// Returns the replicas that the lab file lists. A node can hold only one replica of an
+/// availability group, so a replica in a failover cluster instance gets no entry for a node that
+/// already has a replica.
 fn listed(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
     let hosted = settings.parameters.hosted();
     let given = Vec::from_iter(model::Replica::all_of(
@@ -296,7 +300,8 @@ fn candidates(role: GroupId, model: &Model, names: &Names) -> Vec<NodeId> {
     nodes
 }
 
-/// Returns the listed replicas, or else a synchronous, automatic one on every possible owner.
+/// Returns the replicas that the lab file lists. If it lists none, every possible owner gets a
+/// synchronous replica with automatic failover.
 fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Replicas {
     let mut all = listed(settings, model, names);
     if all.replicas.is_empty() {
@@ -310,8 +315,9 @@ fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Replic
     all
 }
 
-/// Gives availability groups with listed replicas the owners that SQL Server gives them. The first
-/// primary is the first preferred owner that has a replica, or else the first replica.
+/// Sets the preferred and possible owners of each availability group that lists its replicas, as
+/// SQL Server would set them. The initial primary is the first preferred owner that has a replica,
+/// or else the node of the first replica.
 pub(crate) fn set_owners(model: &mut Model, names: &Names) {
     for (id, settings) in &model.resources.clone() {
         let Replicas {

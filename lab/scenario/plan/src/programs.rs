@@ -29,14 +29,14 @@ pub struct Programs {
     pub file_directory: Option<PathBuf>,
     /// The users that resources run their programs as.
     pub users: BTreeSet<String>,
-    /// Pairs of machine and client program that must already be installed, because no step of the
-    /// lab can install them.
+    /// Pairs of a machine and a workload's program that must already be installed on it. Empty if
+    /// the scenario has `exec` steps, which could install the programs.
     pub clients: BTreeSet<(String, String)>,
-    /// The writes to mounted disks are recorded, so that a drill can test the server on disk
-    /// contents as a power loss could have left them.
+    /// Whether the writes to mounted disks are recorded, so that a `drill` step can test the user's
+    /// server on disk contents as a power loss could have left them.
     pub records_disks: bool,
-    /// File systems are mounted so that a power loss really loses the data that a program has not
-    /// synced.
+    /// Whether file systems are mounted so that a power loss really loses the data that a program
+    /// has not synced.
     pub exposes_missing_syncs: bool,
 }
 

@@ -1,6 +1,6 @@
-//! Numbers the stations of a lab. A station is anything with a network adapter: members, other
-//! machines, arrays, and the servers of witness endpoints that are given by an address, numbered in
-//! that order.
+//! Numbers the stations of a lab. A station is anything with a network adapter. Members come first,
+//! then other machines, then arrays, then the servers of those witness endpoints that the lab file
+//! gives by an address instead of a machine.
 
 use base::NetworkId;
 

@@ -46,16 +46,18 @@ pub struct Disk {
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
-    /// The settings with which its owner mounts it, on the backends that run programs.
+    /// The settings with which the node that owns the disk mounts it, on the backends that run
+    /// programs.
     pub mount: Option<Mount>,
 }
 
 /// The file system of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mount {
-    /// The mount point on the owner.
+    /// The mount point on the node that owns the disk.
     pub path: String,
-    /// The initial owner of its root directory: the first `user` of a resource in its group.
+    /// The user that initially owns the root directory: the first `user` among the resources in the
+    /// disk's group.
     pub user: Option<String>,
     /// The volume's name if it is a cluster shared volume, which every member mounts at `path`.
     pub volume: Option<String>,
@@ -76,7 +78,8 @@ pub struct WitnessShare {
     pub endpoint: String,
     /// Name of the share on its host.
     pub path: String,
-    /// The station number of its server; see [`crate::Plan::adapters`].
+    /// The station number of its server: the server's index among everything that has a network
+    /// adapter; see [`crate::Plan::adapters`].
     pub station: usize,
     /// The networks of that server, unless it is a machine of the lab file. A server that is
     /// reached `via` a router is attached to the router, and so to every network that the router

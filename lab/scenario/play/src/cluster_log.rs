@@ -47,7 +47,8 @@ pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, S
     plan.members.iter().map(|it| of_node(it.id)).collect()
 }
 
-/// Returns the logs of [`of_all`] with the sections that Get-ClusterLog writes before the rows.
+/// Returns the logs of [`of_all`], each preceded by the sections that Get-ClusterLog writes before
+/// the rows (log lines).
 #[must_use]
 pub fn files_of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {
     let logs = of_all(plan, entries, start).into_iter().zip(&plan.members);
@@ -197,8 +198,8 @@ impl<'a> NodeLog<'a> {
     }
 }
 
-/// Names objects in a row that begins with the name of a resource. The rest of such a row says just
-/// "the resource".
+/// Names objects in a row that a resource DLL logs. Such a row begins with the resource's name, so
+/// the rest of the row says just "the resource".
 struct OfDll<'a>(&'a Plan, ResourceId);
 
 impl Naming for OfDll<'_> {

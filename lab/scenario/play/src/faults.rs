@@ -1,6 +1,6 @@
 //! The rules of faults: what each one does, how long it lasts, and what heals it.
 //!
-//! They keep the list of active faults and send the backend a [`FaultCommand`] or a
+//! These functions keep the list of active faults and send the backend a [`FaultCommand`] or a
 //! [`MachineCommand`].
 
 mod contents;
@@ -29,7 +29,7 @@ pub(crate) struct ActiveFaults {
     machines: Vec<(FaultId, MachineFault, NodeId)>,
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
-    /// The resources that faults have targeted so far; no other one can be broken.
+    /// The resources that faults have targeted so far; no other resource can be broken.
     pub(crate) named: BTreeSet<ResourceId>,
     /// The disk contents that faults have overwritten.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
@@ -119,7 +119,8 @@ pub fn heal(lab: &mut dyn Backend, id: FaultId) {
     }
 }
 
-/// Boots a machine that is off, and ends the faults that keep it off, for this machine only.
+/// Boots a machine that is off, and drops the faults that keep it off. Other machines that the same
+/// faults have hit stay off.
 pub(crate) fn switch_on(lab: &mut dyn Backend, node: NodeId) {
     let active = &mut lab.state_mut().faults.machines;
     active.retain(|(_, fault, of)| *of != node || !keeps_off(*fault));
@@ -163,8 +164,9 @@ fn break_disk(lab: &mut dyn Backend, id: FaultId, rule: storage::Rule) {
     update_paths(lab);
 }
 
-/// Refuses a fault on an external array if only the lab's own SCSI target can produce it. The
-/// simulator refuses none, because it imitates external arrays with that target.
+/// Refuses a fault on an array with an external iSCSI target if only the lab's own SCSI target can
+/// produce the fault. The simulator refuses nothing, because it uses the lab's own target for
+/// external arrays too.
 fn refuse_on_external_array(lab: &dyn Backend, fault: Fault) -> Result<(), Unable> {
     let place = match fault {
         Fault::ArrayPower(place) => Some(place),
@@ -252,8 +254,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
         MachineFault::ClockRuns(_) => reset(MachineCommand::SetClockRate(0))?,
         MachineFault::ClockJumps(_) => reset(MachineCommand::SetWallClock(0))?,
         MachineFault::PowerOff | MachineFault::ShutDown => machines::power_on(lab, node),
-        // A watchdog or a reboot may have ended this pause already, and one of the other kind (a
-        // freeze instead of a hang, or the reverse) may have begun since and must go on.
+        // A watchdog or a reboot may have ended this pause already. A pause of the other kind (a
+        // freeze instead of a hang, or the reverse) may have begun since, and must go on.
         MachineFault::Freeze | MachineFault::ServiceHangs => {
             let is_hung = lab.machine(node).is_some_and(|machine| machine.hung);
             if is_hung == (fault == MachineFault::ServiceHangs) {
@@ -276,9 +278,9 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
     Ok(())
 }
 
-/// Injects a resource fault. A fault of all calls of a disk resource becomes a fault of its disk,
-/// and one of the witness share makes the share unreachable. Any other fault becomes a script that
-/// overrides the resource's entry points.
+/// Injects a resource fault. A fault that affects all calls of a disk resource becomes a fault of
+/// its disk; such a fault of the witness share makes the share unreachable. Any other fault becomes
+/// a script that overrides the resource's entry points.
 fn break_resource(
     lab: &mut dyn Backend,
     id: FaultId,
@@ -334,8 +336,8 @@ fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
     update_paths(lab);
 }
 
-/// Returns the fault scripts that a node's cluster service applies itself; see
-/// [`node::Event::Faults`].
+/// Returns the scripted faults that a node's cluster service applies itself, instead of a resource
+/// host: stuck I/O, and the faults of disks and witnesses. See [`node::Event::Faults`].
 #[must_use]
 pub fn scripts_of_service(lab: &LabState, node: NodeId) -> EntryScripts {
     let mut scripts = EntryScripts::new();
@@ -357,7 +359,8 @@ pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
     plan.model.resources.get(&resource)?.parameters.disk()
 }
 
-/// Returns whether a resource runs in a resource host, as all do but disks and the witness.
+/// Returns whether a resource runs in a resource host process. All do, except disks and the
+/// witness.
 fn has_host(plan: &Plan, resource: ResourceId) -> bool {
     disk_of(plan, resource).is_none() && !is_share(plan, resource)
 }

@@ -13,9 +13,10 @@ use crate::machines::Due;
 pub struct MachineState {
     /// The node that runs on this machine.
     pub id: NodeId,
-    /// Members whose cluster service has to run before this machine starts with the lab.
+    /// The members whose cluster service must run before this machine's service starts, when the
+    /// lab begins.
     pub needs: NodeSet,
-    /// The release that the next incarnation of the service will run.
+    /// The Windows release that the next incarnation (run) of the cluster service will have.
     pub version: Generation,
     /// The start option for the next start of the service.
     pub start: StartMode,
@@ -40,11 +41,11 @@ pub struct MachineState {
     pub(crate) start_request: u32,
     /// The service was asked to start while it was stopping, and will start once it has ended.
     pub(crate) start_after_stop: bool,
-    /// It was evicted, or never added: its cluster service does not start by itself.
+    /// The node was evicted, or never added, so its cluster service does not start by itself.
     pub(crate) evicted: bool,
     /// The next end of the service is followed by a restart of the machine.
     pub(crate) reboots: bool,
-    /// It does not boot again by itself once it has shut down.
+    /// The machine does not boot again by itself once it has shut down.
     pub(crate) stays_off: bool,
     /// The last incarnation could not read its cluster database.
     pub(crate) unreadable: bool,
@@ -98,7 +99,8 @@ impl MachineState {
         self.powered && (!self.frozen || self.hung)
     }
 
-    /// Returns whether its cluster service starts with the lab, without waiting for others.
+    /// Returns whether its cluster service starts as soon as the lab begins, without waiting for
+    /// other members.
     #[must_use]
     pub fn starts_with_lab(&self) -> bool {
         self.needs.is_empty() && !self.evicted

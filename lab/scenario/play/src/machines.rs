@@ -1,7 +1,7 @@
 //! The rules of the nodes' machines: power, starts and stops of the cluster service, hangs,
 //! reboots.
 //!
-//! They change a machine's [`MachineState`] and send the backend a [`MachineCommand`].
+//! These functions change a machine's [`MachineState`] and send the backend a [`MachineCommand`].
 
 use std::time::Duration;
 
@@ -36,13 +36,14 @@ pub enum Due {
     },
     /// Apply HangRecoveryAction, because ClusSvcHangTimeout has expired.
     HungTooLong {
-        /// The incarnation that hangs.
+        /// The incarnation (run) of the cluster service that hangs.
         incarnation: u32,
     },
-    /// Stop waiting for this machine, which others need, because it has not started in time.
+    /// Start the machines that wait for this one, because its cluster service has not started in
+    /// time.
     NotHealthy,
-    /// Wake up for a timer of the models of SQL Server, Hyper-V and Storage Spaces Direct, on any
-    /// machine; see [`crate::update_products`].
+    /// Wake up for a timer of the lab's models of SQL Server, Hyper-V and Storage Spaces Direct;
+    /// see [`crate::update_products`]. It does not matter for which machine this is scheduled.
     Products,
 }
 
@@ -441,7 +442,8 @@ pub fn start_waiting(lab: &mut dyn Backend) {
     }
 }
 
-/// Removes `missing` from the needs of all machines, and starts those that need no other.
+/// Stops all machines from waiting for `missing`, and starts the cluster service of those that wait
+/// for no other machine.
 fn start_without(lab: &mut dyn Backend, missing: NodeId) {
     for node in lab.those(|machine| machine.needs.contains(missing)).iter() {
         let needs = &mut lab.state_mut().machines[node.index()].needs;

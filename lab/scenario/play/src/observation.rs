@@ -1,8 +1,8 @@
 //! The actual state of a lab, against which a scenario's expectations are checked.
 //!
-//! It reflects what live nodes really run, not what they report: an address that its node has
-//! stopped answering for is not online, whatever the node's tables contain. A frozen machine is not
-//! live.
+//! The state reflects what live nodes really run, not what they report: an address that its node
+//! has stopped answering for is not online, whatever the node's tables contain. A node is live if
+//! its cluster service runs and its machine is not frozen.
 
 use std::collections::BTreeMap;
 
@@ -24,11 +24,11 @@ use crate::serving;
 pub struct NodeSeen {
     /// The run state of its machine.
     pub run_state: RunState,
-    /// The state that it reports while it is live. Otherwise it counts as Down as soon as no live
-    /// active node has it in its membership view.
+    /// The state that the node reports while it is live. A node that is not live counts as Up until
+    /// no live active node has it in its membership view, and then as Down.
     pub state: NodeState,
-    /// Its isolation or quarantine status according to the newest active view; without such a view,
-    /// according to the node itself.
+    /// Its isolation or quarantine status according to the newest active membership view; if there
+    /// is no such view, according to the node itself.
     pub standing: NodeStanding,
     /// The release that its cluster service runs; `None` while the service is not running.
     pub version: Option<Generation>,
@@ -73,7 +73,7 @@ pub struct ResourceSeen {
 }
 
 impl ResourceSeen {
-    /// Returns its state; `None` while it is not offline on several nodes.
+    /// Returns its state; `None` while several nodes have it in a state other than offline.
     #[must_use]
     pub fn state(&self) -> Option<ResourceState> {
         match self.on.len() {
@@ -196,8 +196,9 @@ impl<'a> Observer<'a> {
         see_node(self, node)
     }
 
-    /// Returns the state of a live node that reports itself as a member while a peer in its view
-    /// excludes it: Down if the peer has a later view, as after a pause, or else Joining.
+    /// Detects a live node that reports itself as a member although a peer in its view has a view
+    /// without it. Returns Down if the peer's view is later, as after a pause, and Joining
+    /// otherwise. Returns `None` if no peer disputes the node's membership.
     #[must_use]
     pub fn disputed(&self, node: NodeId) -> Option<NodeState> {
         let own = self.snapshots.iter().find(|it| it.node == node)?;
@@ -295,8 +296,8 @@ fn see_resource(
     seen
 }
 
-/// Returns the nodes that really run a resource: live ones, and those that lost their cluster
-/// service.
+/// Returns the nodes that really run a resource: live nodes, and for a virtual machine also nodes
+/// that have lost their cluster service.
 pub fn running_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let live = world.live().intersection(really_on(world, resource));
     live.union(unmonitored_hosts(world, resource))
@@ -316,8 +317,9 @@ fn unmonitored_hosts(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     }
 }
 
-/// Returns whether a node's machine is up without a working cluster service. A real process has no
-/// snapshot while it starts, or after the service in it has halted.
+/// Returns whether a node's machine is up without a working cluster service. On backends with real
+/// processes, the service's process may exist without reporting a snapshot: while it starts, or
+/// after the service in it has halted.
 fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
     match world.run_state(node) {
         RunState::Stopped => true,

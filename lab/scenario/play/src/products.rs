@@ -1,4 +1,5 @@
-//! Runs the models of SQL Server, Hyper-V and Storage Spaces Direct, alike on every backend.
+//! Runs the lab's models of SQL Server, Hyper-V and Storage Spaces Direct (the products), in the
+//! same way on every backend.
 
 use base::{NodeId, Notice, Timestamp};
 use surroundings::products::{Effects, Inputs, Products};

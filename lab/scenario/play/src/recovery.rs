@@ -73,8 +73,9 @@ impl Recovery {
         self.next
     }
 
-    /// Polls, if that is due, and takes the necessary steps; returns whether more may be needed.
-    /// `is_starting` means that a process of the lab has not reported yet.
+    /// Polls the cluster if that is due, and takes the necessary steps. Returns whether the
+    /// recovery must be polled again. `is_starting` means that a process of the lab has not
+    /// reported yet.
     pub fn poll(&mut self, session: &mut Session, is_starting: bool) -> bool {
         let now = session.world().now();
         if now < self.next {

@@ -1,4 +1,5 @@
-//! The report of a run: plain data for text, JSON, JUnit and events, equal for equal seeds.
+//! The report of a run: plain data from which the text, JSON, JUnit and event outputs are made. In
+//! the simulator, equal seeds give equal reports.
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
@@ -150,7 +151,7 @@ pub struct Step {
     /// did not wait for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
-    /// The targets of a fault.
+    /// The objects that a fault should hit, each with whether it was hit.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub targets: Vec<Target>,
     /// Whether it was skipped because the lab file restricts it to other backends.
@@ -178,7 +179,8 @@ impl Step {
     }
 }
 
-/// The phases of a failover or move; a phase that did not occur is absent.
+/// The consecutive phases of a failover or move. Each is timed from the end of the previous phase;
+/// a phase that did not occur is absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Phases {
     /// The time from the fault until a node detected the lost owner or the failed resource.
@@ -223,7 +225,8 @@ pub struct Failover {
     /// The time from the fault until the group was online; absent if it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total: Option<Millis>,
-    /// `total` without [`Phases::emulator_wait`], if there was one: the time to expect on Windows.
+    /// `total` minus [`Phases::emulator_wait`], which is the time to expect on Windows; absent if
+    /// there was no such wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub predicted: Option<Millis>,
 }
@@ -267,8 +270,8 @@ impl WorkloadSeen {
         Some(format!("workload {}: {why}", self.name))
     }
 
-    /// Returns one line for its writes and its longest outage, then one for each loss and anomaly;
-    /// empty unless its kind is `command`.
+    /// Returns a line with the client's write counts and longest outage, then a line for each loss
+    /// and anomaly. Empty unless the client's kind is `command`.
     #[must_use]
     pub fn write_lines(&self) -> Vec<String> {
         let Some(writes) = &self.writes else {
@@ -419,11 +422,11 @@ pub struct RunReport {
     pub settings: Settings,
     /// Rules that were not checked.
     pub unchecked_invariants: Vec<Unchecked>,
-    /// Periods in which several nodes owned one resource or address, but which were exempt from the
-    /// rule against that; in the order in which they began.
+    /// Periods in which several nodes owned one resource or address without that counting as a
+    /// violation, in the order in which they began.
     pub exempted_overlaps: Vec<Exempted>,
-    /// Periods with several owners that follow from the cluster's settings, in the order in which
-    /// they began.
+    /// Periods in which several nodes owned one resource or address as a consequence of the
+    /// cluster's settings, in the order in which they began.
     pub findings: Vec<Finding>,
 }
 

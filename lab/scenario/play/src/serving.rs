@@ -1,9 +1,9 @@
 //! The one definition of "serves": whether a client of a resource or a role gets an answer. A role
 //! is a cluster group.
 //!
-//! Expectations, workloads, the outcomes of operations, the audit and the page all use it. It
-//! depends on the real state of the disk, process, guest or replica, whether or not the cluster has
-//! detected that state.
+//! Expectations, workloads, the outcomes of operations, the audit and the web page all use this
+//! definition. Whether something serves depends on the real state of the disk, process, guest or
+//! replica, whether or not the cluster has detected that state.
 
 use std::fmt;
 
@@ -29,11 +29,11 @@ impl fmt::Display for Outage {
     }
 }
 
-/// Returns the node that serves the clients of a role with all resources that no administrator
-/// keeps offline; see [`group_with`].
+/// Returns the node that serves the clients of a role. Every resource of the role is needed, except
+/// the witness and those that an administrator keeps offline; see [`group_with`].
 ///
 /// # Errors
-/// No node serves it.
+/// No node serves the role.
 pub fn group(world: &dyn Backend, group: GroupId) -> Result<NodeId, Outage> {
     let plan = &world.plan;
     let is_kept_offline = |it: &ResourceSettings| it.persistent_state == Some(false);
@@ -43,14 +43,16 @@ pub fn group(world: &dyn Backend, group: GroupId) -> Result<NodeId, Outage> {
     })
 }
 
-/// Returns the node that serves the clients of a role with the resources that they need.
+/// Returns the node that serves the clients of a role. `is_needed` selects the resources that the
+/// clients need.
 ///
-/// Each of those has to be online there and to work, except for an address that has a working
-/// alternative or belongs to another subnet. A role of virtual machines is served while its guests
-/// run, also during a live migration and on an isolated host, unless another resource has failed.
+/// Each needed resource has to be online on that node and to work, except for an address that has a
+/// working alternative or belongs to another subnet. A role of virtual machines is served while its
+/// guests run, even during a live migration and on an isolated host, unless another of its
+/// resources has failed.
 ///
 /// # Errors
-/// No node serves it.
+/// No node serves the role.
 pub fn group_with(
     world: &dyn Backend,
     group: GroupId,
@@ -76,10 +78,11 @@ pub fn group_with(
     Err(outage.unwrap_or_else(|| Outage(format!("{} is not online on any node", name()))))
 }
 
-/// Checks that a node serves a role with the resources that it has online; see [`group_with`].
+/// Checks that a node serves a role, counting as needed the resources that the node has online; see
+/// [`group_with`].
 ///
 /// # Errors
-/// One of them does not serve.
+/// One of these resources does not serve.
 pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
     check_members(world, node, group, &|id| match world.snapshot(node) {
         Some(_) => is_reported_online(world, node, id),
@@ -172,8 +175,9 @@ fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
             || data_disks(&world.plan, resource).any(|it| world.is_stuck(node, it)))
 }
 
-/// Returns a disk with a resource's data that does not answer. The I/O of a shared volume goes
-/// through another node where it has to, and waits while the volume changes its coordinator.
+/// Returns a disk that holds a resource's data and does not answer, if any. A shared volume only
+/// has to be reachable from some node, because its I/O is redirected through another node where
+/// necessary, and waits while the volume changes its coordinator.
 fn lost_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<DiskId> {
     let plan = &world.plan;
     let volume = plan

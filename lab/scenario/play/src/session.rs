@@ -1,6 +1,6 @@
-//! A lab with its backend. A session executes faults and actions written in the lab file's syntax,
-//! heals faults when they are due, and runs until a condition holds. Scenarios and conformance
-//! cases both drive one.
+//! A session is a lab with its backend. It executes faults and actions written in the lab file's
+//! syntax, heals faults when they are due, and runs until a condition holds. Both scenarios and
+//! conformance cases drive a session.
 
 mod act;
 mod administer;
@@ -44,7 +44,7 @@ use surroundings::Fault;
 use surroundings::FaultId;
 use surroundings::script::{Behaviour, Scope};
 
-/// The random stream for a scenario's own choices (`any 2`, `minority`).
+/// The id of the random number stream for a scenario's random selectors (`any 2`, `minority`).
 const STREAM: u64 = 0x300;
 
 /// The reason why a step cannot be executed at the moment.
@@ -84,7 +84,7 @@ pub enum Unfit {
 pub struct Mark {
     /// The time of the lab.
     pub at: Timestamp,
-    /// The length of the log at that time.
+    /// The number of entries in the lab's log at that time.
     pub entry: usize,
     /// The owner of each group.
     pub owners: BTreeMap<GroupId, NodeId>,
@@ -101,8 +101,8 @@ struct Open {
 
 /// A lab with its backend.
 ///
-/// Nearly everything is written for any backend, as `Session<dyn Backend>`, and so is compiled
-/// once. A session that owns a particular backend dereferences to that.
+/// Nearly all methods are written for `Session<dyn Backend>`, and so are compiled once for all
+/// backends. A session that owns a particular backend dereferences to that type.
 #[derive(Clone, Debug)]
 pub struct Session<W: ?Sized = dyn Backend> {
     lab: Lab,
@@ -201,12 +201,14 @@ impl Session {
         &self.mark
     }
 
-    /// Returns the cluster's reaction to the faults and actions so far; `None` once it has settled.
+    /// Returns the cluster's pending reaction to the faults and actions so far; `None` once the
+    /// cluster has finished reacting.
     pub(crate) fn reaction(&mut self) -> Option<Reaction> {
         self.settling.reaction(&self.world)
     }
 
-    /// Returns a copy of this session on a copy of its backend.
+    /// Returns a copy of this session that runs on `world`, which is a copy of this session's
+    /// backend.
     #[must_use]
     pub fn with_backend<W: Backend>(&self, world: W) -> Session<W> {
         Session {
@@ -262,7 +264,7 @@ impl Session {
         while self.run_to_change(limit) == Stop::Changed {}
     }
 
-    /// Runs until `done` holds, testing it now and after every change; returns whether it did
+    /// Runs until `done` holds, testing it now and after every change; returns whether it held
     /// within `bound`.
     pub fn run_until(&mut self, bound: Duration, mut done: impl FnMut(&Self) -> bool) -> bool {
         let limit = self.world.now() + bound;

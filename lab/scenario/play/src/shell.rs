@@ -12,11 +12,12 @@ const MESSAGE_LINES: usize = 20;
 
 /// Runs commands on machines.
 pub trait Shell {
-    /// Starts a command and returns at once. It always finishes, at the latest soon after its
-    /// timeout, and the backend reports that as a change.
+    /// Starts a command and returns at once. The command always finishes, at the latest soon after
+    /// its timeout, and the backend then reports an observable change.
     fn start(&mut self, machine: Station, command: Command) -> CommandId;
 
-    /// Takes the result of a command with the time at which it finished, if it has.
+    /// Takes the result of a command, with the time at which it finished; `None` if it has not
+    /// finished.
     fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)>;
 
     /// Kills a command whose result is not needed.

@@ -1,7 +1,8 @@
 //! Turns the log of a run into a story: plain sentences, each with its reason.
 //!
-//! The sentences are built from notices and lab events, not from their timeline text. An event that
-//! several nodes log gives one sentence, and most entries give none: the timeline has those.
+//! The sentences are built from the log's structured entries (the nodes' notices and the lab's own
+//! events), not from their text. An event that several nodes log gives one sentence. Most entries
+//! give no sentence, and appear only in the run's timeline.
 
 mod disks;
 mod nodes;
@@ -101,8 +102,9 @@ impl Story {
         if matches!(entry.what, What::World(WorldEvent::Asked(..)))
             && !self.told.contains_key(&news)
         {
-            // After a different command, an earlier command may be given again. Forget its
-            // sentences, so that they are not suppressed as repetitions.
+            // This is a new command, after which an administrator may repeat an earlier command.
+            // Forget the sentences about commands and groups, so that they are not suppressed as
+            // repetitions.
             self.told
                 .retain(|_, (of, _)| !matches!(of, Topic::Order | Topic::Group));
         }

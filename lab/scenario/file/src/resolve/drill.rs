@@ -33,7 +33,7 @@ const WRITING: Duration = Duration::from_secs(1);
 /// About how long the cluster needs from detecting a lost node to starting its role elsewhere.
 const FAILOVER: Duration = Duration::from_secs(3);
 
-/// Returns the steps of a drill; `None` if it was refused.
+/// Returns the steps of a drill, or `None` if the drill is invalid.
 pub(super) fn resolve(
     spec: &DrillSpec,
     selecting: &Selecting<'_>,

@@ -18,7 +18,8 @@ pub(super) fn is_attempt(spec: &StepSpec) -> bool {
     spec.r#try.as_ref().is_some_and(|it| it.value)
 }
 
-/// Reports a `try` without `fault` or `do`, or with `do: exec`, `wait`, `fails` or `refused`.
+/// Reports `try: true` on a step that has neither `fault` nor `do`, and on a step that has `do:
+/// exec`, `wait`, `fails` or `refused`.
 pub(super) fn check_attempt(spec: &StepSpec, decoder: &mut Decoder<'_>) {
     let Some(key) = spec.r#try.as_ref().filter(|it| it.value) else {
         return;

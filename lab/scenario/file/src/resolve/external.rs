@@ -25,7 +25,7 @@ pub(super) fn resolve(array: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Ex
     })
 }
 
-/// Reports a fault that needs the lab's own target, on an external array.
+/// Reports an error if a fault on an external array needs the lab's own iSCSI target.
 pub(super) fn check_fault(fault: &FaultKind, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let array = match fault {
         FaultKind::Lun { lun, fault } if *fault != LunFault::Offline => &lun.array,

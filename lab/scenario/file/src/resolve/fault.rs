@@ -1,4 +1,5 @@
-//! Resolves faults. Each has exactly one target and an effect that applies to that target.
+//! Resolves faults. Each fault has exactly one target, such as a node, a network or a LUN, and an
+//! effect that applies to that target.
 
 mod sides;
 mod site;

@@ -71,7 +71,7 @@ pub(crate) fn created_by_step(
 pub(crate) struct Users {
     luns: BTreeMap<String, String>,
     names: BTreeMap<String, String>,
-    /// Mount points, each with its resource.
+    /// Pairs of a mount point and the resource that uses it.
     pub(super) mounts: Vec<(String, String)>,
 }
 
@@ -181,7 +181,7 @@ fn group(
     }
 }
 
-/// Checks that a group with a `kind` has a resource of that type.
+/// Checks that a group with the key `kind` has a resource of the type that the key names.
 fn check_kind(entry: &Entry<GroupSpec>, decoder: &mut Decoder<'_>) {
     let Some(kind) = &entry.value.kind else {
         return;

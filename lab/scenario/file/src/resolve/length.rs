@@ -1,4 +1,4 @@
-//! The limit on how many steps a scenario plays, with repeats multiplied out.
+//! The limit on how many steps a scenario runs, counting every round of a `repeat`.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{RandomFaults, Step, StepKind};

@@ -10,8 +10,8 @@ use crate::syntax::{Decoder, LabFile, NodeSpec};
 
 const ALL: [NodeKind; 3] = [NodeKind::Member, NodeKind::Controller, NodeKind::Client];
 
-/// Returns the kind from the first of a machine's settings layers (such as its own keys, its
-/// profile and the defaults) that has one.
+/// Returns a machine's kind, from the first settings layer that sets `kind`. The layers are, for
+/// example, the machine's own keys, its profile and the defaults.
 pub(super) fn of<'s>(layers: impl IntoIterator<Item = &'s NodeSpec>) -> NodeKind {
     let named = layers.into_iter().find_map(|layer| layer.kind.as_ref());
     named.map(|kind| kind.value).unwrap_or_default()

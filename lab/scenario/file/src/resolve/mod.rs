@@ -214,8 +214,8 @@ fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decode
         lab.cluster.groups.push(group);
     }
     if decoder.has_available_storage {
-        // Collect the names that steps create once more, so that resources which steps put into
-        // Available Storage are recorded.
+        // Available Storage is known now. Collect the names of the objects that steps create again,
+        // to record the resources that steps put into that group.
         scope.add_made(file);
     }
 }

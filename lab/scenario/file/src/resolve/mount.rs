@@ -77,7 +77,8 @@ fn bad_lun(lun: &Lun) -> Option<Problem> {
     (lun.size_bytes < BYTES_MIN).then_some((message, "give it at least 32MiB"))
 }
 
-/// Finds a mount point that nests with `path`. All disks count, since any two may share an owner.
+/// Returns a problem if `path` and a mount point in `taken` are equal, or one contains the other.
+/// The disks of all roles count, since any two may be mounted on the same node.
 fn overlap(path: &str, taken: &[(String, String)]) -> Option<Problem> {
     let nests =
         |other: &str| Path::new(path).starts_with(other) || Path::new(other).starts_with(path);

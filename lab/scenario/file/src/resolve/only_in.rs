@@ -1,4 +1,5 @@
-//! Applies `only-in`, which limits a resource to some groups of a range.
+//! Applies `only-in`. A name range such as `web[1-4]` declares several groups with the same
+//! resources, and `only-in` limits a resource to some of these groups.
 
 use super::Names;
 use crate::syntax::{Decoder, GroupSpec, LabFile};
@@ -43,7 +44,8 @@ fn leave_out_of(
     left_out
 }
 
-/// Removes these resources from all dependency expressions, and drops items that become empty.
+/// Removes the resources in `left_out` from all dependency expressions of a group, and drops lists
+/// of alternatives that become empty.
 fn drop_dependencies(spec: &mut GroupSpec, left_out: &[String]) {
     let resources = spec.resources.iter_mut();
     let resources = resources.flat_map(|named| &mut named.entries);

@@ -155,8 +155,9 @@ pub(super) fn volume(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    // Default to Available Storage as the disk's group. This step moves the disk to a group of its
-    // own, so the lab knows the name in two groups and it would be ambiguous alone.
+    // For `add-volume`, the disk's group defaults to Available Storage. The step moves the disk to
+    // a group of its own, so the lab knows the disk's name in two groups, and that name alone would
+    // be ambiguous.
     let mut disk = disk.clone();
     if shared {
         let group = &mut disk.value.group;

@@ -74,7 +74,7 @@ pub(super) fn check(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Reports an array that is named where a pool is needed.
+/// Reports an error if `array` exists and is not a pool.
 pub(super) fn check_is_pool(array: &str, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     if lab.array(array).is_some_and(|it| it.pool.is_none()) {
         let message = format!("`{array}` is not of `kind: spaces-direct`");

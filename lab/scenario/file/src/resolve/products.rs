@@ -14,10 +14,11 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, LabFile, Name, ObjectName, ResourceName, ResourceSpec};
 
-/// The longest `migration-time`. A step that waits for a migration times out after 90 s.
+/// The longest `migration-time`. The cluster may delay its reply to a migration request, and a step
+/// that waits only for that reply times out after 90 s.
 const MIGRATION_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// Adds the keys of a resource that only these types have.
+/// Adds to `hosted` the values of the keys that only these three resource types have.
 pub(super) fn of_resource(
     mut hosted: Hosted,
     spec: &ResourceSpec,

@@ -15,8 +15,8 @@ use crate::syntax::{AnyScalar, At, Decoder, Entry, ResourceSpec, ResourceType};
 /// The advice for a property that acts only when it is changed on the running cluster.
 const SET: &str = "set it in a step with `do: set`, where it has an effect";
 
-/// Resolves the private properties to names and values; reports those that the type of the resource
-/// does not have, that the release refuses, or that do nothing.
+/// Resolves a resource's private properties to names and values. Reports the properties that the
+/// resource's type does not have, that the Windows release refuses, or that have no effect.
 pub(super) fn resolve(
     spec: &ResourceSpec,
     lab: &Lab,
@@ -66,7 +66,8 @@ fn check(
     number
 }
 
-/// Finds a property's declaration, or returns an error that applies in every `lab:` version.
+/// Returns a property's declaration, or an error if the file may not set the property this way.
+/// Such an error applies whatever the file's schema version (`lab:`) is.
 fn declared(
     pair: &Entry<At<AnyScalar>>,
     of_type: &ResourceType,

@@ -9,7 +9,7 @@ use crate::model::{Lab, Quorum, Witness};
 use crate::rule::Rule;
 use crate::syntax::{ClusterSpec, Decoder, ModelKeyword, QuorumSpec, WitnessSpec};
 
-/// Resolves the model, given or derived from the witness, and the votes.
+/// Resolves the quorum model, which the file gives or the witness implies, and checks the votes.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     lab.cluster.quorum = quorum(spec, lab, decoder);
     check_votes(spec, lab, decoder);
@@ -63,7 +63,8 @@ fn check_model(
     let wanted = model.value.model();
     let disk_only = wanted == QuorumModel::DiskOnly;
     let fits = wanted == derived || disk_only && derived == QuorumModel::NodeAndDiskMajority;
-    // An invalid witness was already reported above, so do not report the resulting mismatch too.
+    // An invalid witness has been reported already, so do not also report that the model does not
+    // fit it.
     let witness_refused = spec.witness.is_some() && derived == QuorumModel::NodeMajority;
     if fits || witness_refused && wanted != QuorumModel::NodeMajority && !is_none(spec) {
         return;

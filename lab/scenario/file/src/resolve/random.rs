@@ -40,7 +40,8 @@ pub(super) fn resolve(
     })
 }
 
-/// Resolves the number of sites to keep free of faults, and checks that the cluster spans as many.
+/// Resolves the number of sites to keep free of faults, and checks that the cluster spans at least
+/// that many sites.
 fn kept_sites(spec: &RandomSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> usize {
     let Some(keep) = spec.keep.as_ref().and_then(|keep| keep.site.as_ref()) else {
         return 0;
@@ -121,7 +122,7 @@ fn picks(spec: &PickSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(RandomFa
     picks
 }
 
-/// Returns the part that the lab lacks for this fault, if any.
+/// Returns what this fault needs and the lab lacks, such as a witness, if anything.
 fn missing(fault: RandomFault, lab: &Lab) -> Option<&'static str> {
     let mut resources = lab.cluster.groups.iter().flat_map(|group| &group.resources);
     match fault {

@@ -9,7 +9,7 @@ use crate::model::{Group, Lab, Replica};
 use crate::rule::Rule;
 use crate::syntax::{CommitMode, Decoder, Entry, FailoverMode, LabFile, ReplicaSpec, ResourceSpec};
 
-/// Adds the keys `replicas` and `required-secondaries` of a resource.
+/// Adds to `hosted` the values of a resource's keys `replicas` and `required-secondaries`.
 pub(super) fn add(
     mut hosted: Hosted,
     spec: &ResourceSpec,
@@ -37,8 +37,8 @@ fn owners<'a>(place: &'a Place<'_>) -> &'a [String] {
     possible.unwrap_or(&place.lab.cluster.members)
 }
 
-/// Resolves a replica. A name that is not a node must be the role of a failover cluster instance,
-/// which [`check`] verifies.
+/// Resolves a replica. A replica is named after its node, or else after the role of a SQL Server
+/// failover cluster instance; [`check`] verifies the second kind of name.
 fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<'_>) -> Replica {
     let is_node = place.lab.node(&entry.name).is_some();
     if is_node {

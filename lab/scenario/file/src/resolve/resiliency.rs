@@ -10,11 +10,12 @@ use crate::model::{Lab, Resiliency};
 use crate::rule::Rule;
 use crate::syntax::{At, ClusterSpec, Decoder, Period, ResiliencyKeyword};
 
-/// The longest time that an isolated node may keep its virtual machines, before `lab: 4`.
+/// The longest time that an isolated node may keep its virtual machines. This limit applies only to
+/// files with a schema version before `lab: 4`.
 const PERIOD_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// The longest quarantine, before `lab: 4`.
 const QUARANTINE_MAX: Duration = Duration::from_secs(30 * 24 * 3_600);
-/// The time within which departures count for QuarantineThreshold.
+/// The period within which a node's departures from the cluster count for QuarantineThreshold.
 const COUNTED_WITHIN: Duration = Duration::from_secs(3_600);
 
 pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resiliency {
@@ -43,7 +44,8 @@ pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) 
     }
 }
 
-/// Resolves a time that Windows Server keeps in seconds; `most` bounds it before `lab: 4`.
+/// Resolves a duration that Windows Server stores in whole seconds. Before `lab: 4`, it may be at
+/// most `most`.
 fn seconds(
     given: Option<&At<Period>>,
     (most, most_words): (Duration, &str),

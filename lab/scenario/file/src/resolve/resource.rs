@@ -164,7 +164,7 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
     properties
 }
 
-/// Reports properties that belong to another type.
+/// Reports keys of a resource that only other resource types accept.
 fn check_properties(entry: &Entry<ResourceSpec>, decoder: &mut Decoder<'_>) {
     let Some(of_type) = entry.value.of_type() else {
         return;
@@ -178,7 +178,7 @@ fn check_properties(entry: &Entry<ResourceSpec>, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Reports a dependency that the type requires and `depends` does not name.
+/// Reports an error if the resource's type requires a dependency that `depends` does not name.
 fn check_needed_dependency(
     entry: &Entry<ResourceSpec>,
     group: &[&Entry<ResourceSpec>],
@@ -305,7 +305,8 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
     }
 }
 
-/// Reports `or` in a cluster of 2003 (reference section 3, dependencies).
+/// Reports `or` in `depends` in a cluster of Windows Server 2003 (reference section 3,
+/// dependencies).
 fn check_alternatives(entries: &[&Entry<ResourceSpec>], lab: &Lab, decoder: &mut Decoder<'_>) {
     for depends in entries.iter().filter_map(|it| it.value.depends.as_ref()) {
         if depends.value.0.iter().any(|choice| choice.len() > 1) {

@@ -131,8 +131,8 @@ impl Place<'_> {
         Some(ResourceKind::Hosted(hosted))
     }
 
-    /// Sets the properties that have keys of their own; returns `None` if a required one is
-    /// missing.
+    /// Adds to `hosted` the private properties that a lab file sets through keys of their own, such
+    /// as `command`. Returns `None` if a required key is missing.
     fn with_keys(
         &self,
         mut hosted: Hosted,

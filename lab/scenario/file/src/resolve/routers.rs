@@ -1,4 +1,5 @@
-//! Routers: which segments they join, and whether every two members reach each other.
+//! Resolves routers and the networks that they join, and checks that every two members can reach
+//! each other.
 
 use super::Scope;
 use super::impairment::impairment;
@@ -68,7 +69,7 @@ pub(crate) fn check_pairs(lab: &Lab, span: Span, decoder: &mut Decoder<'_>) {
 }
 
 /// Returns whether two machines reach each other over networks that the cluster may use: on one
-/// segment, or through a router between two segments of the same role.
+/// network, or through a router between two networks of the same role.
 fn are_joined(lab: &Lab, one: &Node, other: &Node) -> bool {
     let used = |node: &Node| -> Vec<&Network> {
         let networks = node.adapters.iter();

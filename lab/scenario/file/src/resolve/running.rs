@@ -82,7 +82,7 @@ impl Resolved {
     }
 }
 
-/// Reports why the lab cannot have this witness.
+/// Reports an error if the lab cannot have this witness.
 pub(crate) fn check_witness(lab: &Lab, witness: &Witness, decoder: &mut Decoder<'_>) {
     cluster::check_witness(witness, Span::default(), lab, decoder);
 }

@@ -240,7 +240,8 @@ fn group_of_steps(
         .map(|repeat| repeated(repeat, selecting, decoder))
 }
 
-/// Appends the `heal` action and its `then` steps to a `random` step.
+/// Returns a sequence of the `random` step `drawn`, a `heal` action if `heal.all` is set, and the
+/// steps of `heal.then`.
 fn with_healing(
     drawn: StepKind,
     heal: &HealSpec,

@@ -34,7 +34,7 @@ pub(super) fn refuse_words(file: &LabFile, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// As [`refuse_words`] for one name.
+/// Reports the name of a node, network or group if it would be parsed as a selector or keyword.
 pub(super) fn refuse_word(what: &str, name: &str, span: Span, decoder: &mut Decoder<'_>) {
     // In an expectation about a group's owner these words are keywords, so no node may have them as
     // its name.

@@ -27,7 +27,7 @@ pub(super) fn own(
     }
 }
 
-/// Returns the built-in services that always run on this kind of machine, and those that may.
+/// Returns the built-in services that always run on this kind of machine, and the optional ones.
 fn of_kind(file: &LabFile, kind: NodeKind) -> (&'static [BuiltInService], Vec<BuiltInService>) {
     match kind {
         NodeKind::Client => (&[], Vec::new()),
@@ -74,8 +74,8 @@ fn check(
     let listed = |service: &BuiltInService| list.items.iter().any(|it| it.value == *service);
     let missing = always.iter().filter(|it| !listed(it));
     let missing: Vec<&str> = missing.map(|it| it.label()).collect();
-    // An empty list only says that the machine has no service of its own, so it need not name the
-    // built-in ones.
+    // An empty list only says that the machine has no user-defined service, so the list need not
+    // name the built-in services.
     if !missing.is_empty() && !list.items.is_empty() {
         let message = format!(
             "this list must also have the services that every {label} runs: {}",

@@ -1,8 +1,9 @@
-//! Validates property values, whether they come from a key or from `do: set`.
+//! Validates the values of Windows properties, whether they come from a key of the lab file or from
+//! `do: set`.
 //!
-//! It uses the same tables as the cluster ([`base::property`]). A value that the release refuses is
-//! an error from `lab: 4`, and a warning before. The emulator's own limits, which hold in every
-//! version, are checked where the keys are resolved.
+//! Validation uses the same tables as the cluster ([`base::property`]). A value that the Windows
+//! release refuses is an error from schema version `lab: 4`, and a warning before. The emulator's
+//! own limits, which hold in every schema version, are checked where the keys are resolved.
 
 mod keys;
 mod step;
@@ -23,7 +24,7 @@ use crate::source::Span;
 use crate::span_text;
 use crate::syntax::Decoder;
 
-/// The advice for a property that has no effect in any place.
+/// The advice for a property that has no effect, wherever it is set.
 pub(super) const REMOVE: &str = "remove it";
 
 /// Validates settings for the release of a lab.
@@ -38,8 +39,8 @@ impl<'d, 's> Validator<'d, 's> {
         Self { release, decoder }
     }
 
-    /// Validates the value of a key. `rows` declare its property, and `number` is absent for a
-    /// text.
+    /// Validates the value of a key. `rows` are the declarations of the key's property, which may
+    /// differ by release. `number` is the value, or `None` if the value is text.
     pub(super) fn key(&mut self, rows: &[&Property], number: Option<u64>, span: Span) {
         let Some(name) = rows.first().map(|it| it.name) else {
             return;
@@ -54,7 +55,8 @@ impl<'d, 's> Validator<'d, 's> {
         }
     }
 
-    /// Validates a time, which may be shorter than the release allows so that the lab runs fast.
+    /// Validates a duration for a property that counts in units of `millis` milliseconds. A
+    /// duration below the release's minimum is accepted with a note, so that a lab can run fast.
     fn timer(&mut self, rows: &[&Property], millis: u64, time: Duration, span: Span) {
         let count = Unit::Time(millis).count_in(time);
         let property = rows.iter().find(|it| it.is_in(self.release));

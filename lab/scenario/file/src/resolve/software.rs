@@ -1,5 +1,5 @@
-//! Resolves the settings for the user's own software: those of machines, and those of resources'
-//! programs.
+//! Resolves the settings for the user's own software, both on machines and on resources that run a
+//! program.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -54,7 +54,8 @@ pub(super) fn check_ports(nodes: &[Node], decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Adds the settings of a resource's program that are not plain text.
+/// Adds to `hosted` the settings of a resource's program that need more than copying text: `user`,
+/// `env` and `check-timeout`.
 pub(super) fn of_resource(
     mut hosted: Hosted,
     spec: &ResourceSpec,

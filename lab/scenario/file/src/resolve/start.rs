@@ -34,8 +34,8 @@ const SINCE_2008: &[Switch] = &[
     ("PreventQuorum", "pq", Some(StartOption::PreventQuorum)),
 ];
 
-/// Resolves the start option; reports conflicting options and those that the generation lacks.
-/// `keys` are `force-quorum`, `prevent-quorum` and `clear-quarantine`.
+/// Resolves the start option; reports conflicting options and those that the Windows release lacks.
+/// `keys` are the values of `force-quorum`, `prevent-quorum` and `clear-quarantine`.
 pub(super) fn option(
     keys: [Option<At<bool>>; 3],
     switch: Option<&At<Text>>,
@@ -79,7 +79,7 @@ pub(super) fn one_of(
     }
 }
 
-/// Parses a switch as the cluster service of this generation does.
+/// Parses a switch as the cluster service of the release `generation` does.
 fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> Option<StartOption> {
     let known = if generation.has(Feature::MscsStartOptions) {
         OF_2003

@@ -161,7 +161,7 @@ fn endpoint(
     })
 }
 
-/// The limit on an endpoint's latency: nodes time out on a witness after this.
+/// The limit on an endpoint's latency: the time after which nodes give up waiting for a witness.
 const LATENCY_MAX: Duration = Duration::from_secs(2);
 
 fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) -> Duration {

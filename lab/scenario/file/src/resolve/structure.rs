@@ -1,7 +1,7 @@
 //! Resolves groups and resources that steps create, delete, rename or move.
 //!
-//! A name that a step creates may be used anywhere in the scenario. Only the running cluster checks
-//! that the object exists at that time.
+//! A name that a step creates may be used anywhere in the scenario. Whether the object exists when
+//! a step uses it is checked only by the running cluster.
 
 use super::names::Names;
 use super::selector::refuse_word;

@@ -1,5 +1,5 @@
-//! Static checks of expectations: their timeouts must leave time for failure detection, and the
-//! scenario must be able to affect them.
+//! Static checks of expectations: an expectation's timeout must leave time for failure detection,
+//! and the scenario must be able to affect whether the expectation holds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,7 +40,8 @@ fn detection(lab: &Lab) -> Duration {
     every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
-/// Returns the detection time of a lost node, also for nodes on different subnets.
+/// Returns the time to detect a lost node. If the lab has routers or several sites, that is the
+/// longer of the same-subnet and cross-subnet times.
 pub(super) fn longest_detection(lab: &Lab) -> Duration {
     let (defaults, given) = (lab.cluster.generation.defaults(), &lab.cluster.heartbeat);
     let every = given
@@ -60,8 +61,8 @@ pub(super) fn longest_detection(lab: &Lab) -> Duration {
 struct Walk<'d, 's> {
     detection: Duration,
     decoder: &'d mut Decoder<'s>,
-    /// The upper bound of the time since a fault that only missed heartbeats reveal. `None` if
-    /// there was no such fault, or if a later step may also cause a change.
+    /// An upper bound on the time since the latest fault, if only missed heartbeats reveal that
+    /// fault. `None` if there was no such fault, or if a later step may also change the cluster.
     since_fault: Option<Duration>,
     any_fault: bool,
     /// The owner of each group according to the latest expectation, until a step may have changed
@@ -167,8 +168,8 @@ impl Walk<'_, '_> {
 }
 
 impl Walk<'_, '_> {
-    /// Records the groups whose owner a fault hits. `owner-of` counts only if the fault lasts long
-    /// enough to be detected.
+    /// Records the groups whose owner a fault hits. A fault on the selector `owner-of(group)`
+    /// counts only if it lasts long enough to be detected.
     fn note_lost_owners(&mut self, fault: &Fault) {
         self.lost_owners.clear();
         let before = std::mem::take(&mut self.owners);

@@ -5,8 +5,8 @@ use admin::PendingUpdate;
 use crate::rule::Rule;
 use crate::syntax::{At, Decoder, NodeSpec};
 
-/// Returns the updates of a node, its profile and the defaults. If several layers list the same KB
-/// article, the first wins.
+/// Returns the pending Windows updates of a node from its settings layers: its own keys, its
+/// profile, its kind and the defaults. If several layers list one KB article, the first wins.
 pub(super) fn of(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Vec<PendingUpdate> {
     let mut updates = Vec::<PendingUpdate>::new();
     let lists = layers.iter().flat_map(|layer| &layer.updates);

@@ -35,7 +35,8 @@ pub(super) struct Defaults {
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
     pub(super) checks_durability: bool,
-    /// Windows releases after this one get its default `SameSubnetThreshold` instead of their own.
+    /// If set, later Windows releases get this release's default `SameSubnetThreshold` instead of
+    /// their own.
     threshold_until: Option<Generation>,
 }
 
@@ -85,7 +86,8 @@ const VERSION_4: Defaults = Defaults {
 };
 
 impl Defaults {
-    /// Returns the default `SameSubnetThreshold` if it differs from the generation's own.
+    /// Returns the default `SameSubnetThreshold` that this schema version imposes on the Windows
+    /// release `generation`; `None` if the release keeps its own default.
     pub(super) fn same_subnet_threshold(self, generation: Generation) -> Option<u32> {
         let until = self.threshold_until.filter(|until| generation > *until)?;
         Some(until.defaults().same_subnet_threshold)
@@ -102,15 +104,16 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
     }
 }
 
-/// Returns whether `n[01-03]` expands to n1 to n3, as it does before version 3. It takes the YAML
-/// tree because decoding depends on the result.
+/// Returns whether `n[01-03]` expands to n1 to n3, as it does before version 3. The function takes
+/// the undecoded YAML tree, because decoding depends on the result.
 pub(crate) fn drops_zeros(root: &Node) -> bool {
     root.child("lab")
         .is_some_and(|it| it.is_text("1") || it.is_text("2"))
 }
 
-/// Returns whether settings must be valid in the release and have an effect, as from version 4. It
-/// takes the YAML tree because decoding depends on the result.
+/// Returns whether settings must be valid in the Windows release and have an effect, as they must
+/// from version 4. The function takes the undecoded YAML tree, because decoding depends on the
+/// result.
 pub(crate) fn validates_settings(root: &Node) -> bool {
     let version = root.child("lab").and_then(Node::text);
     let version = version.and_then(crate::syntax::whole_number);
@@ -132,8 +135,8 @@ pub(crate) fn unknown(span: Span) -> Diagnostic {
     Diagnostic::error(Rule::BadNumber, span, message).hint(format!("write `lab: {SCHEMA_VERSION}`"))
 }
 
-/// The defaults of an old version that a file relies on. Skipped expectations are not among them:
-/// only a run knows whether there are any.
+/// The defaults of an old version that a file relies on. The default of `skipped` is not listed,
+/// because only a run shows whether any expectation is skipped.
 #[derive(Debug, Clone, Default)]
 pub struct OldDefaults {
     /// The span of the file's `lab:` version.

@@ -224,8 +224,8 @@ fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'
     }
 }
 
-/// Resolves the machine that a workload runs on. It must not be a member, which sees the cluster
-/// differently from a client. Only management calls may run on members.
+/// Resolves the machine that a workload runs on. The machine must not be a cluster member, because
+/// a member sees the cluster differently from a client. Only management calls may run on members.
 fn machine(
     from: &At<Name>,
     kind: WorkloadKind,

@@ -18,7 +18,8 @@ pub fn json_schema() -> String {
     text + "\n"
 }
 
-/// Adds the names of properties, and the UNC path of a witness.
+/// Adds the alternative spellings to the schema: Windows property names in place of keys, and a UNC
+/// path as the witness.
 fn with_properties(mut schema: Json) -> Json {
     let definitions = &mut schema["$defs"];
     for name in private_names() {

@@ -11,7 +11,8 @@ use crate::yaml::{Node, Value};
 /// The name of the type.
 pub(crate) const AGENT: &str = "SQL Server Agent";
 
-/// Registers the type as a model if the lab names it and does not declare it.
+/// Registers the type if the lab uses it without declaring it. The type gets no program, so its
+/// resources are only modelled.
 pub(crate) fn declare_agent(root: &mut Node) {
     let types = root
         .child("cluster")

@@ -36,8 +36,8 @@ pub(crate) fn letters(word: &str) -> String {
     kept.flat_map(char::to_lowercase).collect()
 }
 
-/// Finds the `known` word with the same meaning, or a typing mistake away, or else the longest that
-/// is a part of `word`, as `address` is of `StaticAddress`.
+/// Finds the `known` word that is a synonym of `word` or differs only by typos. Failing that, finds
+/// the longest `known` word that `word` contains, as `StaticAddress` contains `address`.
 pub(crate) fn meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let typed = letters(word);
     let is_part = |it: &&str| it.len() >= PART_LETTERS_MIN && typed.contains(&letters(it));
@@ -47,7 +47,7 @@ pub(crate) fn meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
         .or_else(|| parts.max_by_key(|it| it.len()))
 }
 
-/// Finds the `known` word with the same meaning, or one typo away.
+/// Finds the `known` word that is a synonym of `word`, or one typo away from it.
 pub(crate) fn surely_meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let (typed, known) = (letters(word), known.iter().copied());
     let mut meanings = OTHER_WORDS.iter().filter(|it| it.1.contains(&&*typed));

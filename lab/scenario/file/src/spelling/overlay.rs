@@ -1,4 +1,5 @@
-//! Lets a file override the settings of those that it includes, however each of them spells them.
+//! Lets a lab file override the settings of the files that it includes, even if the files spell a
+//! setting differently.
 
 use base::property::Owner;
 
@@ -46,7 +47,8 @@ impl Overlay {
         }
     }
 
-    /// Splits a name out of its range into an entry of its own.
+    /// Gives `name` an entry of its own in the mapping `named`, if a range key such as `n[1-4]`
+    /// covers it.
     fn split(&mut self, named: &mut Node, name: &str) {
         let Value::Map(entries) = &mut named.value else {
             return;

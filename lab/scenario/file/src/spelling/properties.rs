@@ -1,4 +1,5 @@
-//! Converts Windows property names, as in `SameSubnetThreshold: 10`, to their keys.
+//! Converts Windows property names, as in `SameSubnetThreshold: 10`, to the equivalent lab file
+//! keys, such as `heartbeat.same-subnet.missed`.
 
 use base::Generation;
 use base::property::{InLab, NONE, Owner, Property, Unset};
@@ -14,9 +15,10 @@ use crate::yaml::{Key, Node, Value};
 /// The options and diagnostic sink for converting properties to keys.
 pub(crate) struct Reader<'s> {
     pub(crate) sink: &'s mut Sink,
-    /// From `lab: 4`: 0xFFFFFFFF is passed to the cluster instead of selecting the default.
+    /// Whether 0xFFFFFFFF is passed to the cluster instead of selecting the default, as it is from
+    /// schema version `lab: 4`.
     pub(crate) takes_none: bool,
-    /// Whether variables are still unexpanded; a property whose value has one is then not
+    /// Whether variables are still unexpanded. If so, a property whose value uses a variable is not
     /// converted.
     pub(crate) keeps_variables: bool,
 }
@@ -32,7 +34,7 @@ impl<'s> Reader<'s> {
     }
 }
 
-/// Moves every property of the lab to its key.
+/// Replaces every property name in a lab file by the equivalent key.
 pub(crate) fn use_keys(root: &mut Node, mut reader: Reader<'_>) {
     let reader = &mut reader;
     for (key, section) in root.entries_mut() {
@@ -63,8 +65,8 @@ fn group(node: &mut Node, reader: &mut Reader<'_>) {
         .entries_mut()
         .any(|it| it.0.text.eq_ignore_ascii_case("AutoFailbackType"));
     object(node, Owner::Group, reader);
-    // AutoFailbackType 1 means both immediate failback and failback in a time window; it is the
-    // latter if hours are given.
+    // AutoFailbackType 1 stands for both immediate failback and failback in a time window. It means
+    // a window if the file gives hours.
     if let Some(failback) = node.child_mut("failback")
         && has_type
         && failback.child("from").is_some()
@@ -83,7 +85,8 @@ fn resources(owner: &mut Node, reader: &mut Reader<'_>) {
     }
 }
 
-/// Moves the properties of resources that steps create to their keys. The parser bounds the depth.
+/// Replaces property names by keys in the resources that steps create. The YAML parser bounds the
+/// recursion depth.
 pub(crate) fn use_keys_in_steps(node: &mut Node, reader: &mut Reader<'_>) {
     if node.child("do").is_some_and(|it| it.is_text("create")) {
         resources(node, reader);
@@ -137,7 +140,8 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
         let labelled = units().find_map(|unit| unit.labelled(text));
         labelled.or_else(|| properties::number(text))
     });
-    // Anything else, such as `2s` or a list, is checked as the value of the key.
+    // A value that is not a number, such as `2s` or a list, is left for the key's own decoder to
+    // check.
     let (Some(number), Some(unit)) = (number, units().last()) else {
         return Some(value);
     };
@@ -198,7 +202,8 @@ fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {
     }
 }
 
-/// Returns whether a name has several words, as most properties do. One word is more likely a key.
+/// Returns whether a name is in camel case with several words, as most property names are. A single
+/// word is more likely meant as a key.
 fn is_camel_case(name: &str) -> bool {
     name.chars().skip(1).any(char::is_uppercase) && name.contains(char::is_lowercase)
 }

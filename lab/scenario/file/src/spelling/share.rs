@@ -11,7 +11,7 @@ use crate::yaml::{Node, Value};
 
 /// A regular expression for the start of a UNC path.
 pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
-/// The name of the endpoint.
+/// The name of the endpoint that is declared for a UNC path.
 const ENDPOINT: &str = "witness-share";
 
 /// Returns whether the value of a witness is a UNC path.

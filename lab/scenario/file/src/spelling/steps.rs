@@ -3,8 +3,8 @@
 use crate::resolve::{Actions, NodeFaults};
 use crate::syntax::forms::{Form, Forms};
 
-/// Returns a hint with the equivalent step, if a text begins with a cmdlet that the help text of a
-/// step names as its Windows equivalent.
+/// Returns a hint that shows the equivalent step, if `text` begins with a PowerShell cmdlet. The
+/// cmdlet is looked up in the steps' help texts, which name it after "Windows:".
 pub(crate) fn instead_of_cmdlet(text: &str) -> Option<String> {
     let first = text.split_whitespace().next();
     let cmdlet = first.filter(|it| it.contains('-'))?;

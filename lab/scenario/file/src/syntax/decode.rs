@@ -23,17 +23,18 @@ pub(crate) struct Decoder<'s> {
     /// Whether a network was invalid. Errors about addresses outside all networks are then
     /// suppressed.
     pub(crate) networks_incomplete: bool,
-    /// Whether the file mentions Available Storage, so that the group must be created.
+    /// Whether the file mentions the group Available Storage, so that this group must be created.
     pub(crate) has_available_storage: bool,
     /// The names of the resource types that the lab registers.
     pub(crate) resource_types: Vec<String>,
     /// Whether the file's version drops leading zeros in name ranges.
     pub(crate) drops_zeros: bool,
-    /// The machine that was added for the witness's UNC path.
+    /// The machine that was added to the lab because the witness's UNC path names it as the server.
     pub(crate) witness_server: Option<String>,
     /// Whether the text is a whole lab file, so that hints may name its sections.
     pub(crate) is_lab: bool,
-    /// Whether a value that the Windows release refuses is an error in the file's version.
+    /// Whether the file's schema version makes it an error to set a value that the Windows release
+    /// refuses.
     pub(crate) validates_settings: bool,
     /// The notes for the report about the settings resolved so far.
     pub(crate) notes: SettingNotes,

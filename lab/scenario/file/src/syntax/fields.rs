@@ -71,8 +71,9 @@ impl Decoder<'_> {
         None
     }
 
-    /// Splits a mapping into the entries of `keys` and those of `others`. Reports unknown, repeated
-    /// and missing keys.
+    /// Splits a mapping into the entries that `keys` declares, and the rest, whose keys are in
+    /// `others`. Reports unknown, repeated and missing keys. `below` finds misplaced keys for
+    /// hints.
     pub(crate) fn fields<'n>(
         &mut self,
         node: &'n Node,

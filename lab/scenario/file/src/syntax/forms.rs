@@ -1,4 +1,5 @@
-//! Keywords that bring keys of their own: `do: clock-jump` needs an `offset`, `do: move` a `group`.
+//! Forms: keywords of `do` that take keys of their own. For example, `do: clock-jump` needs an
+//! `offset`, and `do: move` needs a `group`.
 //!
 //! A mapping collects such keys in its [`Rest`]. The [`forms`] macro declares each keyword once,
 //! with its help text, its keys and the value that it produces. The parser, the diagnostics and the
@@ -15,7 +16,7 @@ use crate::source::Span;
 use crate::spelling::{instead_of_cmdlet, instead_of_verb, meant, preferred};
 use crate::yaml::{Key, Node, Value};
 
-/// The keys of a mapping that go with its `do`.
+/// The entries of a mapping that belong to a form: `do` and the keys that its keyword takes.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Rest {
     /// The span of the mapping.
@@ -65,8 +66,8 @@ pub(crate) struct Form {
 }
 
 impl Form {
-    /// Scores how badly a mapping fits: missing plus foreign keys, and 100 if the first key is
-    /// absent.
+    /// Scores how badly a mapping fits this form: the number of missing keys, plus the number of
+    /// keys that the form does not take, plus 100 if the form's first key is absent.
     fn mismatch_score(&self, rest: &Rest) -> usize {
         let other = if self.is_about(rest) { 0 } else { 100 };
         other + self.missing(rest).len() + self.foreign_keys(rest).count()
@@ -95,7 +96,7 @@ impl Form {
         keys.filter(move |key| key.text != "do" && !known.contains(&key.text))
     }
 
-    /// Returns its name for messages: its keyword, or its first key if it has no keyword.
+    /// Returns the form's name for messages: its keyword, or its first key if it has no keyword.
     fn name(&self) -> String {
         match (self.keyword, self.keys) {
             ("", [first, ..]) => format!("`{}`", self.spelled(&first.key())),
@@ -103,8 +104,9 @@ impl Form {
         }
     }
 
-    /// Returns the manual's spelling of a key, unless the form uses that word for another key, as
-    /// replicas do with `role`.
+    /// Returns the user manual's spelling of a key, such as `role` for `group`. Returns the key
+    /// itself if this form uses that spelling for another key, as the form for replicas does with
+    /// `role`.
     fn spelled<'k>(&self, key: &'k str) -> &'k str {
         let word = preferred(key);
         let is_taken = self.keys.iter().any(|it| it.key() == word);
@@ -393,7 +395,8 @@ macro_rules! forms {
                             $rest.read::<$type>(&key, $decoder)
                         };)*
                         if $decoder.sink.reports() > before {
-                            // A key was invalid, and the rest alone may mean something else.
+                            // A key's value was invalid, and without that key the mapping may mean
+                            // something else.
                             return None;
                         }
                         $(let $field = crate::syntax::forms::given!($need $field);)*

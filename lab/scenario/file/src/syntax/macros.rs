@@ -2,9 +2,9 @@
 //! keywords.
 
 /// Declares a mapping: a struct of optional fields, its [`Decode`](super::Decode) and its JSON
-/// Schema. Keys are the field names in kebab-case unless `as` names another. `later` keys are known
-/// but refused by this version; the keys of `rest` go with the word of `do`. The documentation of a
-/// field is its hover text in editors.
+/// Schema. Keys are the field names in kebab-case, unless `as` gives another key. `later` lists
+/// keys that are known but not supported yet. `rest` names a field that collects the keys which
+/// depend on the keyword of `do`. The documentation of a field is its hover text in editors.
 macro_rules! record {
     (
         $(#[doc = $about:literal])+

@@ -1,4 +1,5 @@
-//! Parses numbers, booleans and generations, following the scalar rules of YAML 1.2.
+//! Parses numbers, booleans and Windows Server releases (generations), following the scalar rules
+//! of YAML 1.2.
 
 use std::borrow::Cow;
 
@@ -30,7 +31,7 @@ impl Plain for Natural {
 
 const NATURAL_MAX: u32 = 1_000_000;
 
-/// The number of a property, which may be as large as a DWORD.
+/// The numeric value of a Windows property, which may be as large as a DWORD.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Count(pub(crate) u32);
 
@@ -203,7 +204,8 @@ impl Plain for bool {
             ("false", false) => Ok(false),
             (text, _) => {
                 let message = format!("expected `true` or `false`, found `{text}`");
-                // `wait: 30s` is how other tools let time pass.
+                // Other tools let time pass with `wait: 30s`, but here `wait` is a boolean, so
+                // point to `run`.
                 let is_time = std::time::Duration::read(scalar).is_ok();
                 Err(Problem {
                     hint: is_time.then(|| format!("the step that lets time pass is `run: {text}`")),

@@ -132,7 +132,8 @@ text_form!(
     }
 );
 
-/// `group/resource`, or the resource alone where no other group has one of the name.
+/// A reference to a resource: `group/resource`, or just `resource` if only one group has a resource
+/// of that name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ResourceName {
     pub(crate) group: Option<String>,

@@ -233,7 +233,7 @@ fn read_duration_or_zero(text: &str) -> Result<Duration, Problem> {
     }
 }
 
-/// The time of a property that may be zero.
+/// The value of a duration property, which may also be zero or `forever`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Period(pub(crate) Duration);
 

@@ -45,7 +45,8 @@ impl JsonSchema for OperationSpec {
     }
 }
 
-/// Returns a key of `node` that deserialization ignored, i.e. one that is missing from `read`.
+/// Returns a key of `node` that deserialization ignored. `read` is the deserialized value converted
+/// back to JSON, so it lacks such keys.
 fn unknown_key<'a>(node: &'a Node, read: &Json) -> Option<&'a str> {
     match &node.value {
         Value::Scalar { .. } => None,

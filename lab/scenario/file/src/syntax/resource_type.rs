@@ -18,7 +18,7 @@ use crate::spelling::AGENT;
 use crate::yaml::{Node, Value};
 
 const SHARED_VOLUME: &str = "cluster-shared-volume";
-/// Known, but refused by this version.
+/// The keywords of resource types that are known but not supported yet.
 const LATER: [&str; 3] = [
     "scale-out-file-server",
     "file-share-witness",
@@ -84,7 +84,8 @@ impl ResourceType {
         }
     }
 
-    /// Returns whether `type` would read this name as something other than a registered type.
+    /// Returns whether the key `type` would read this name as a built-in or unsupported type, so
+    /// that a lab cannot register a type of that name.
     pub(crate) fn is_reserved(name: &str) -> bool {
         !matches!(Self::named(name), Ok(Self::Registered(_)))
     }
@@ -171,8 +172,8 @@ impl Decode for TypeName {
             return Some(Self { value, span });
         }
         let own = registered.map(|it| (it.as_str(), ""));
-        // Do not suggest the rejected name. This affects SQL Server Agent, which only a lab file
-        // registers implicitly.
+        // Do not suggest the very name that is being rejected. That could happen for SQL Server
+        // Agent, which is among the keywords but is registered implicitly only in a lab file.
         let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
         let problem = Problem::unknown_keyword(&name, &allowed);

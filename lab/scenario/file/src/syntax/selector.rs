@@ -13,7 +13,8 @@ use crate::source::Span;
 use crate::template::{WORD_BYTES_MAX, expand_word, is_name, is_object_name};
 use crate::yaml::{Node, Value};
 
-/// A selector with its span. `OBJECTS` selects groups, whose names may contain spaces.
+/// A selector with its span. `OBJECTS` is true for a selector of groups, whose names may contain
+/// spaces.
 #[derive(Debug, Clone)]
 pub(crate) struct SelectorSpec<const OBJECTS: bool = false> {
     pub(crate) selector: Selector,

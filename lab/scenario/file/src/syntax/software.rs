@@ -116,7 +116,7 @@ impl Plain for UserName {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Capability(pub(crate) String);
 
-/// The names in capabilities(7), and the engines' name for all of them.
+/// The names in capabilities(7), and `ALL`, with which container engines grant all of them.
 const CAPABILITIES: &str = "ALL AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF \
     CHECKPOINT_RESTORE CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID IPC_LOCK IPC_OWNER KILL \
     LEASE LINUX_IMMUTABLE MAC_ADMIN MAC_OVERRIDE MKNOD NET_ADMIN NET_BIND_SERVICE NET_BROADCAST \

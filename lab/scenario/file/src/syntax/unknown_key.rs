@@ -16,7 +16,8 @@ const PLACES_MAX: usize = 3;
 /// [`Decode::paths_to`] of some type.
 pub(crate) type PathsTo = fn(&str, usize) -> Vec<String>;
 
-/// Implements [`Decode::paths_to`] for a mapping; `fields` are the types of its `keys`.
+/// Implements [`Decode::paths_to`] for a mapping. `fields` has that function for the value type of
+/// each of the `keys`.
 pub(crate) fn paths_in(
     keys: &[KeySpec],
     fields: &[PathsTo],
@@ -130,8 +131,9 @@ impl Decoder<'_> {
         Some(format!("it belongs to the cluster, at `{path}`"))
     }
 
-    /// Reports an entry without a colon that follows a single value, as `b` in `{ key: a, b }`.
-    /// Returns whether it is one.
+    /// Reports an entry without a colon that follows a scalar value, like `b` in `{ key: a, b }`.
+    /// The arguments are the preceding entry and the entry to check. Returns whether it was
+    /// reported.
     pub(super) fn refuse_rest_of_value(
         &mut self,
         (owner, first): &(Key, Node),

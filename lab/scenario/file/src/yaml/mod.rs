@@ -1,8 +1,9 @@
 //! Parses YAML text into a tree of values with spans.
 //!
-//! The parser reports syntax; this module adds what lab files forbid (tags, keys that are not
-//! text, several documents) and the limits that keep hostile input small: depth, number of values,
-//! expansion of aliases. Duplicate keys are kept for the decoder to report.
+//! The parser library reports syntax errors. This module also rejects what lab files forbid (tags,
+//! keys that are not text, several documents), and limits the depth, the number of values and the
+//! expansion of aliases, to keep hostile input small. Duplicate keys are kept for the decoder to
+//! report.
 
 mod node;
 

@@ -18,7 +18,8 @@ pub enum MachineCommand<'a> {
     PowerOff,
     /// Power the machine on.
     PowerOn,
-    /// Start the cluster service with the options of its machine, and mark it as running.
+    /// Start the cluster service with the start options in the machine's state, and mark the
+    /// service as running.
     StartService,
     /// Ask the cluster service to stop.
     StopService,
@@ -32,21 +33,21 @@ pub enum MachineCommand<'a> {
     Schedule(Duration, Due),
     /// Call [`crate::machines::on_due`] once the pause has ended.
     Defer(Due),
-    /// Remove the cluster database from its disk.
+    /// Remove the cluster database from the machine's disk.
     RemoveDatabase,
-    /// Replace the cluster database on its disk by this file.
+    /// Replace the cluster database on the machine's disk by this file.
     InstallDatabase(&'a [u8]),
-    /// Damage the files of its cluster database.
+    /// Damage the files of the machine's cluster database.
     DamageDatabase(DatabaseDamage),
-    /// Kill its resource hosts.
+    /// Kill the machine's resource host processes.
     KillHosts,
-    /// Make its local disk fail every write, or with `false` work again.
+    /// Make the machine's local disk fail every write, or with `false` work again.
     FailDisk(bool),
-    /// Make its clock run fast by this many parts per million.
+    /// Make the machine's clock run fast by this many parts per million.
     SetClockRate(i32),
-    /// Set its wall clock this many milliseconds ahead.
+    /// Set the machine's wall clock this many milliseconds ahead.
     SetWallClock(i64),
-    /// Write to its registry, as a program on it would.
+    /// Write to the machine's registry, as a local program would.
     WriteRegistry(&'a CheckpointKey, &'a [u8]),
 }
 
@@ -57,7 +58,7 @@ pub enum FaultCommand<'a> {
     AddNetworkRules(FaultId, &'a [net::Rule]),
     /// Remove these network rules, whichever fault added them.
     LiftNetworkRules(&'a [net::Rule]),
-    /// Remove the network rules and scripts of a fault.
+    /// Remove the network rules and the scripted resource behaviour ([`Self::Script`]) of a fault.
     Heal(FaultId),
     /// After a change of power, processes, networks or disk paths: end the sessions that have lost
     /// their path, and notify nodes and SCSI targets.

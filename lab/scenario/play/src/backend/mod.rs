@@ -83,14 +83,15 @@ pub struct MachineSeen {
     pub cluster_state: Option<NodeClusterState>,
 }
 
-/// A function that answers waiting requests, and returns when it has to be called again if nothing
-/// changes.
+/// A function that answers waiting administration requests, and returns the time at which it must
+/// be called again even if nothing changes.
 pub type RequestServer = fn(&mut crate::Session) -> Option<Timestamp>;
 
-/// Runs a lab. It dereferences to the state that all backends have.
+/// Runs a lab. A backend dereferences to the state that all backends have.
 ///
-/// Observations come from the real source, such as the kernel's process list, and not from a record
-/// of the commands: they are the evidence that a fault has hit its targets.
+/// A backend takes its observations from the real source, such as the kernel's process list, and
+/// not from a record of the commands that it was given. The observations are the evidence that a
+/// fault has hit its targets.
 pub trait Backend: Any + Deref<Target = LabState> {
     /// Returns the shared state for modification.
     fn state_mut(&mut self) -> &mut LabState;
@@ -173,11 +174,13 @@ pub trait Backend: Any + Deref<Target = LabState> {
     ) -> Result<Option<FileAnswer>, Unable> {
         Err(self.unable("write to shares as a client"))
     }
-    /// Copies `session`, whose backend this is, if the backend can be copied.
+    /// Returns a copy of the session that owns this backend; `None` if the backend cannot be
+    /// copied.
     fn copy_session(&self, _session: &Session) -> Option<Box<Session>> {
         None
     }
-    /// Returns the shell that runs commands on machines. It exists if [`Self::applications`] does.
+    /// Returns the shell that runs commands on machines. A backend has a shell if
+    /// [`Self::applications`] returns `Some`.
     fn shell(&mut self) -> Option<&mut dyn Shell> {
         None
     }
@@ -211,7 +214,7 @@ impl dyn Backend {
     /// Checks that commands can run on the machines of nodes.
     ///
     /// # Errors
-    /// The backend has no such machines.
+    /// The backend does not run real programs.
     pub fn can_run_commands(&self) -> Result<(), Unable> {
         let unable = || self.unable("run a command on a node's machine");
         self.applications().map(drop).ok_or_else(unable)

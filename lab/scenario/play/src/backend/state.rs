@@ -30,7 +30,8 @@ pub struct BackendInfo {
     pub name: &'static str,
     /// Whether it is the simulator.
     pub is_simulated: bool,
-    /// Whether machines send real packets. Otherwise only cluster nodes send any, to each other.
+    /// Whether machines have virtual NICs that carry real packets. Without them, the only traffic
+    /// is that between cluster nodes.
     pub has_virtual_nics: bool,
     /// The time from power-on to the start of the cluster service.
     pub boot_time: Duration,
@@ -173,8 +174,9 @@ impl LabState {
         self.disk_paths.reaches(node, disk, &self.networks) && self.disk_paths.is_healthy(disk)
     }
 
-    /// Returns whether a node's reads and writes of a disk are stuck in a driver. Its commands for
-    /// reservations still pass, and so does the copy of the cluster database on a witness disk.
+    /// Returns whether a node's reads and writes of a disk are stuck in a driver. The node's
+    /// reservation commands still get through. A witness disk, which holds a copy of the cluster
+    /// database, is never stuck.
     #[must_use]
     pub fn is_stuck(&self, node: NodeId, disk: DiskId) -> bool {
         let mut stuck = self.scripts.stuck_on(node);
@@ -188,8 +190,8 @@ impl LabState {
         self.asked.get(&request)
     }
 
-    /// Returns the command that adds a server of the lab to the cluster, with its installed
-    /// release. `None` if the lab has no such server.
+    /// Returns the command that adds a server of the lab to the cluster, with the Windows release
+    /// that is installed on that server. `None` if the lab has no such server.
     #[must_use]
     pub fn addition(&self, node: NodeId) -> Option<AdminCommand> {
         let mut settings = self.plan.node_settings(node)?.clone();
@@ -215,7 +217,8 @@ impl LabState {
         }
     }
 
-    /// Logs a notice of a node's machine that does not come from its cluster service.
+    /// Logs a notice (a structured log event) that comes from a node's machine, not from its
+    /// cluster service.
     pub(crate) fn log_notice(&mut self, now: Timestamp, node: NodeId, notice: Notice) {
         self.changes += 1;
         self.log.notice(now, node, notice);

@@ -1,4 +1,4 @@
-//! No causal multicast is delivered before one that it depends on (MSG-14).
+//! Checks that no causal multicast is delivered after a multicast that depends on it (MSG-14).
 
 use std::collections::BTreeMap;
 

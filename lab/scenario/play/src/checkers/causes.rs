@@ -1,6 +1,6 @@
-//! Lists the cluster settings that determine how long a finding lasts. A finding is a period with
-//! two owners of a resource or address at once that follows from the settings, and so is not a
-//! violation.
+//! Lists the cluster settings that determine how long a finding lasts. A finding is a period in
+//! which a resource or address has two owners at once. It follows from the settings, and so is not
+//! a violation.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use middle::settings::{Distance, Settings, Witness};
 
 use super::{Exempt, Reason, Scene};
 
-/// Returns the names and values of those settings, as configured on the node that is late to stop.
+/// Returns the names and values of the settings behind a finding, as configured on the node that is
+/// late to stop. Empty if `exempt` is not a finding.
 pub(super) fn settings(scene: &Scene<'_>, exempt: &Exempt) -> Vec<(String, String)> {
     let Some(late) = exempt.late.filter(|_| exempt.reason.is_finding()) else {
         return Vec::new();

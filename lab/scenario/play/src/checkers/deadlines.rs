@@ -49,7 +49,8 @@ impl Deadlines {
         }
     }
 
-    /// Returns when a node was last recorded as lost, if it may still run.
+    /// Returns when `node` was last recorded as lost, considering only records whose deadline has
+    /// not passed.
     pub(super) fn lost_since(&self, node: NodeId, now: Timestamp) -> Option<Timestamp> {
         let open = self.0.values().filter(|it| it.lost == node && now <= it.at);
         open.map(|it| it.since).max()

@@ -44,8 +44,8 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     let model = plan.model_of(&new.hive, new.tag);
     let was = |id: ResourceId| old.get(&id).copied().unwrap_or_default();
     let is = |id: ResourceId| new.running.get(&id).copied().unwrap_or_default();
-    // Whether a provider is not being taken offline. One that had failed may go offline at any
-    // time.
+    // False for a provider that was online and is now going offline or is offline. A provider that
+    // had failed may go offline at any time.
     let stays = |id: ResourceId| was(id) != Online || !matches!(is(id), OfflinePending | Offline);
     // Dependencies never cross groups, so only groups with a change need checking.
     let group = |(id, ..): (&ResourceId, _, _)| Some(model.resources.get(id)?.group);

@@ -3,9 +3,10 @@
 //! the cluster database) that any active node has had.
 //!
 //! A node that resumes from a freeze may install an obsolete view from queued messages. That does
-//! not count as forming if half of the members or more have a later view or incarnation, because
-//! the view can commit nothing, whatever DatabaseReadWriteMode is. Nor does it count if the witness
-//! passed from that node to another during the freeze.
+//! not count as forming the cluster if at least half of that view's members have since installed a
+//! later view or restarted their service, because the obsolete view can then commit nothing,
+//! whatever DatabaseReadWriteMode is. Nor does it count if the witness passed from the frozen node
+//! to another node during the freeze.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -82,7 +83,8 @@ impl Durability {
             .extend(frozen_holder.map(|it| (it, scene.now)));
     }
 
-    /// Returns whether half of the members or more have a later view or a later incarnation.
+    /// Returns whether at least half of a view's members (`of`) have installed a later view, or
+    /// have restarted their service after `since`, when the view was first seen.
     fn is_gone(&self, scene: &Scene<'_>, view: ViewId, since: Timestamp, of: NodeSet) -> bool {
         let later = |node: NodeId| {
             let shown = scene.snapshots.get(node.index()).and_then(Option::as_ref);
@@ -135,8 +137,9 @@ impl Durability {
         let before = scene.snapshots.get(snapshot.node.index());
         let was_active = before.and_then(Option::as_ref).is_some_and(is_active);
         let content = |tag: PaxosTag| (tag.last_epoch, tag.sequence);
-        // A partition that missed a forced start has its own history of updates. So has a partition
-        // that runs without a majority: it and the majority may each lack the other's commits.
+        // A partition that missed a start with forced quorum has its own history of updates. So has
+        // a forced partition that runs without a majority: it and the majority may each lack the
+        // other's commits.
         if snapshot.tag.authority() < self.newest.authority() || super::grace::is_forced(snapshot) {
             return Ok(());
         }

@@ -2,8 +2,9 @@
 //! address or name. An overlap is a period in which several nodes do.
 //!
 //! The exemptions of [`Grace`] apply. Windows fails a role over without waiting for its lost owner
-//! to stop, so it has overlaps too. They are reported as findings, not as violations, until the
-//! stop deadline: the time by which the survivors expect that owner to have stopped.
+//! to stop, so Windows has overlaps too. Such overlaps are reported as findings (mere consequences
+//! of the settings), not as violations, until the stop deadline: the time by which the survivors
+//! expect the lost owner to have stopped.
 
 use base::{NodeId, NodeSet, ResourceId};
 
@@ -19,7 +20,8 @@ pub(super) struct Shared {
     pub(super) what: String,
     /// The resource; `None` for an address or a name.
     pub(super) resource: Option<ResourceId>,
-    /// The nodes that remain active only because of an unexpired lease, each with its exemption.
+    /// The nodes that remain active only because of an unexpired SQL Server lease, each with its
+    /// exemption.
     pub(super) by_lease: Vec<(NodeId, Reason)>,
 }
 
@@ -79,8 +81,8 @@ impl Exclusive {
         &self.exempt
     }
 
-    /// Returns why an overlap is exempt, with the node that is late in stopping if that is the
-    /// reason.
+    /// Returns why an overlap is exempt; `None` if it is not. If the reason is that a node has not
+    /// stopped yet, also returns that node.
     fn reason(&self, scene: &Scene<'_>, shared: &Shared) -> Option<(Reason, Option<NodeId>)> {
         let paused = |node| self.grace.paused(scene, node);
         let mut left: NodeSet = shared

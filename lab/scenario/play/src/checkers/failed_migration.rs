@@ -1,5 +1,6 @@
-//! A virtual machine whose host has refused a live migration stays where it is (reference section
-//! 16): the cluster reports the failure before it may move the machine for any other reason.
+//! A virtual machine stays on its node if that node has refused to live-migrate it (reference
+//! section 16): the cluster reports the failure before it may move the machine for any other
+//! reason.
 
 use std::collections::BTreeMap;
 

@@ -24,8 +24,8 @@ pub(super) struct Grace {
 /// The identity of one side of a forced quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Authority {
-    /// The forced start that this side's cluster database descends from; 0 if quorum was never
-    /// forced.
+    /// The start with forced quorum that this side's cluster database descends from; 0 if quorum
+    /// was never forced.
     forced_start: u64,
     /// The side runs without enough votes, so it cannot keep a quorate side from running too.
     lacks_votes: bool,
@@ -96,7 +96,8 @@ impl Grace {
         self.pauses.reason(scene.now, node)
     }
 
-    /// Returns whether two nodes are on different sides, or were too recently to have stopped.
+    /// Returns whether two nodes are on different sides of a forced quorum, or were on different
+    /// sides so recently that they may not have stopped their resources yet.
     pub(super) fn are_apart(&self, scene: &Scene<'_>, one: NodeId, other: NodeId) -> bool {
         let (now, bound) = (scene.now, stop_bound(scene.plan));
         let sides = |node| {

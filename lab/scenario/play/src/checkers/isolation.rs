@@ -1,7 +1,7 @@
-//! The exit of a resource host fails only its own resources (RCM-12): an online resource that fails
-//! on that node at the same instant was opened in that host, or depends on one that was. If several
-//! hosts exit at one instant, as when a frozen machine resumes, any of them may be the cause. So
-//! each instant is checked after it has ended.
+//! The exit of a resource host process fails only that host's resources (RCM-12): an online
+//! resource that fails on the same node at the same instant was opened in that host, or depends on
+//! a resource that was. If several hosts exit at one instant, as when a frozen machine resumes, any
+//! of them may be the cause. So each instant is checked after it has ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 

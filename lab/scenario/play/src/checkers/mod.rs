@@ -1,8 +1,8 @@
-//! The invariant checkers, one per file, each with the clause that it checks.
+//! The invariant checkers, one per file, each with the clause of the specification that it checks.
 //!
-//! They run at each observable change and every ten seconds of virtual time, never on the heartbeat
-//! path. Each has a test with a history that violates its rule. A checker is disabled after its
-//! first violation, because a broken rule tends to break again at every step.
+//! The checkers run at each observable change and every ten seconds of virtual time, but not for
+//! each heartbeat. Each has a test with a history that violates its rule. A checker is disabled
+//! after its first violation, because a broken rule tends to break again at every step.
 
 mod address_unique;
 mod bounds;
@@ -64,7 +64,7 @@ pub use overlaps::{Exempt, Overlap, Reason};
 /// Why an incarnation (one run) of a cluster service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// By its own decision.
+    /// The service halted by its own decision.
     Halted(HaltReason),
     /// Its process died.
     Killed,
@@ -112,9 +112,9 @@ pub enum Change<'a> {
     },
     /// A resource has actually started or stopped running on a node.
     Runs(RunChange),
-    /// The models of SQL Server, Hyper-V and Storage Spaces Direct were updated.
+    /// The lab's models of SQL Server, Hyper-V and Storage Spaces Direct were updated.
     Products,
-    /// A resource was opened in a host.
+    /// A resource was opened in a resource host process.
     Opened {
         /// The node of the host.
         node: NodeId,
@@ -123,7 +123,7 @@ pub enum Change<'a> {
         /// The resource that was opened.
         resource: ResourceId,
     },
-    /// The holder of a disk's reservation changed at the target.
+    /// The holder of a disk's reservation changed at the SCSI target.
     Holder {
         /// Which disk.
         disk: DiskId,
@@ -160,7 +160,8 @@ pub enum Change<'a> {
     },
     /// The scenario is over and the backend has taken the lab down.
     LabEnded {
-        /// The processes, containers and files that survived that, each described for people.
+        /// The processes, containers and files that survived the teardown, each described for
+        /// people.
         leftovers: &'a [String],
     },
 }

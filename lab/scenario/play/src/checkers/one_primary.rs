@@ -1,10 +1,10 @@
-//! Of two active membership views without a common member, only one commits, and the other halts as
-//! soon as it can detect its loss of quorum (MM-10, QRM-1).
+//! Of two active membership views without a common member, only one commits updates, and the other
+//! halts as soon as it can detect its loss of quorum (MM-10, QRM-1).
 //!
 //! Nodes detect a loss at different times, so a view that has lost a member or the witness may stay
-//! active for a while after its successor has opened. It commits nothing meanwhile. It may take
-//! longer while a member is paused or has just resumed. Only forced quorum ([`Grace`]) is exempt
-//! from the rule about commits.
+//! active for a while after its successor has become active. The old view commits nothing
+//! meanwhile. It may take longer to halt while a member is paused or has just resumed. Only forced
+//! quorum ([`Grace`]) is exempt from the rule about commits.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,8 +29,8 @@ pub(super) struct OnePrimary {
 #[derive(Clone, Copy, Debug)]
 struct Split {
     views: [NodeSet; 2],
-    /// The time from which one of the views can detect its loss of quorum; `limit` is the time
-    /// allowed.
+    /// The time from which one of the views can detect its loss of quorum. That view must halt
+    /// within `limit` of this time.
     since: Timestamp,
     limit: Duration,
     /// The sequence number of each node's database when the split began.

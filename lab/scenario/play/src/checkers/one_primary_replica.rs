@@ -43,8 +43,8 @@ impl Checker for OnePrimaryReplica {
                 .contains(node)
                 .then_some((node, Reason::ServiceHung)),
         };
-        // Skip availability groups whose model is outdated: its update follows at once and is
-        // checked too.
+        // Skip the check while the lab's model of SQL Server is outdated. The model is updated at
+        // once, and that update is checked too.
         let products = scene.outside.products();
         let groups = products
             .availability_groups()

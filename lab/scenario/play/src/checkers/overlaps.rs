@@ -1,7 +1,7 @@
 //! Records exempted overlaps with their reason and length. An overlap is a period in which
 //! something exclusive, such as a resource or an address, is active on several nodes. An exempted
-//! overlap does not count as a violation; a finding is one that follows from the cluster's
-//! settings.
+//! overlap does not count as a violation. A finding is an exempted overlap that follows from the
+//! cluster's settings.
 
 use std::time::Duration;
 
@@ -23,7 +23,8 @@ pub enum Reason {
     ForcedQuorum,
     /// A finding: the survivors did not wait for a lost owner, which had not stopped yet.
     LostOwner,
-    /// A finding: the cluster service of a primary replica has died, and its lease had not expired.
+    /// A finding: the cluster service on the node of a SQL Server primary replica has died, and the
+    /// replica's lease has not expired yet.
     Lease,
     /// Only in stored results of earlier versions of looksalive: a view had just lost a member.
     MemberLost,
@@ -35,8 +36,8 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Returns whether the overlap follows from the cluster's settings, so that its user can and
-    /// should do something about it.
+    /// Returns whether the overlap is a finding: it follows from the cluster's settings, so the
+    /// user can and should do something about it.
     #[must_use]
     pub fn is_finding(self) -> bool {
         matches!(self, Self::LostOwner | Self::Lease)
@@ -85,7 +86,7 @@ impl Exempt {
     }
 }
 
-/// An exempted overlap from its start to its end. When the reason changes, a new one starts.
+/// An exempted overlap from its start to its end. When the reason changes, a new `Overlap` starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Overlap {
     /// The checker that exempted it.

@@ -1,9 +1,9 @@
 //! Tracks the nodes that cannot have detected that other nodes have taken over their roles: those
 //! that are paused or hung, and those that have only just resumed.
 //!
-//! A resumed node can detect it once it installs a current view, and at the latest once it has had
-//! time to miss its peers' heartbeats. It then gets the time that a service may take to stop
-//! (`regroup.halt`).
+//! A resumed node can detect the takeover once it installs a current membership view, and at the
+//! latest once it has had time to miss its peers' heartbeats. The node then gets the time that a
+//! service may take to stop (`regroup.halt`).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,8 @@ use node::NodeSnapshot;
 
 use super::{Change, Reason, Scene};
 
-/// The exempt nodes, as of the last change passed to `see`.
+/// The nodes that are exempt from the single-owner rules because of a pause, as of the last change
+/// passed to `see`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pauses {
     frozen: NodeSet,

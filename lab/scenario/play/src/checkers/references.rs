@@ -1,5 +1,5 @@
-//! Everything in the cluster database belongs to an object that exists, and names only such objects
-//! (OM-1, DM-1).
+//! Every key in the cluster database belongs to an object that exists, and its values refer only to
+//! objects that exist (OM-1, DM-1).
 
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! Replicas of the cluster database with equal Paxos tags (versions) have equal content, and the
 //! tag of a node's replica never goes back (DM-5, QRM-11).
 //!
-//! A node that joins a running cluster takes that cluster's database, so one that comes from the
-//! other side of a forced quorum gives up its own history.
+//! There is one exception. A node that joins a running cluster takes that cluster's database, so a
+//! node from the other side of a forced quorum gives up its own history, and its tag may go back.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Replies to administrators are true: an acknowledged pause or resume takes effect, and a definite
-//! refusal has no effect.
+//! Replies to administrators are true: an acknowledged request to pause or resume a node takes
+//! effect, and a request that was definitely refused has no effect.
 
 use std::time::Duration;
 
@@ -69,8 +69,8 @@ impl ReplyTruth {
             self.done = Some((scene.now, node, wanted));
         }
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
-        // The replies do not reveal the order of two concurrent requests for one node. Neither is
-        // checked.
+        // The replies do not reveal the order of two concurrent requests for one node, so neither
+        // request is checked.
         let open = |(other, asked): (&RequestId, &crate::backend::Asked)| {
             *other != request
                 && asked.reply.is_none()

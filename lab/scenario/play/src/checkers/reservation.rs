@@ -1,6 +1,6 @@
 //! A node that reports holding a disk is the holder according to the SCSI target (DISK-1, DISK-2).
-//! After a preemption the loser detects it at its next reservation check, which comes every few
-//! seconds. For a paused node, that time starts when it resumes.
+//! After a preemption, the former holder may go on reporting the disk until its next reservation
+//! check, which comes every few seconds. For a paused node, that allowance starts when it resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,6 +1,6 @@
-//! Only the coordinator writes the file system of a cluster shared volume, and there is at most one
-//! (BOT-4): the writer holds the disk's reservation, and no two members of one view report being
-//! the coordinator.
+//! A cluster shared volume has at most one coordinator node, and only that node writes its file
+//! system (BOT-4): the writer holds the disk's reservation, and no two members of one membership
+//! view report being the coordinator.
 
 use base::{DiskId, NodeId};
 

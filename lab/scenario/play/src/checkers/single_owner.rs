@@ -1,8 +1,8 @@
 //! At most one node runs a resource (RCM-8).
 //!
-//! A resource that depends on a disk starts only after the disk's reservation is won. Others are
-//! safe only if survivors wait for the lost owner. The exemptions and findings are those of
-//! [`Exclusive`].
+//! A resource that depends on a disk starts only after its node has won the disk's reservation.
+//! Other resources are safe from running twice only if the surviving nodes wait for a lost owner to
+//! stop. [`Exclusive`] defines the cases that are tolerated.
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};

@@ -14,7 +14,7 @@ use super::{Change, Checker, Scene, is_active};
 #[derive(Clone, Debug, Default)]
 pub(super) struct StaleIncarnation {
     grace: Grace,
-    /// The active view of each node, and since when it has it.
+    /// The view in which each node is active, and the time at which it became active in that view.
     views: BTreeMap<NodeId, (ViewId, Timestamp)>,
     /// For each node, since when a later active view has excluded it.
     outside_since: BTreeMap<NodeId, Timestamp>,
@@ -91,8 +91,9 @@ impl StaleIncarnation {
         }
     }
 
-    /// Returns whether a node on the same side of any forced quorum has installed a view without
-    /// this node, later than this node installed its own.
+    /// Returns whether another node has installed a view that excludes the node of `snapshot`,
+    /// later than that node installed its own view. Nodes on the other side of a forced quorum do
+    /// not count.
     fn is_excluded(
         &self,
         scene: &Scene<'_>,

@@ -13,7 +13,7 @@ use super::{Change, Checker, Scene};
 #[derive(Clone, Debug, Default)]
 pub(super) struct States {
     last: BTreeMap<(NodeId, ResourceId), ResourceState>,
-    /// The resources that each node has logged since its latest snapshot.
+    /// The resources for which each node has logged a state change since its latest snapshot.
     logged: BTreeMap<NodeId, Vec<ResourceId>>,
 }
 

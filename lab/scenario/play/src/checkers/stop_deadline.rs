@@ -60,8 +60,8 @@ impl StopDeadline {
             return Ok(());
         };
         let is_paused = |node| self.grace.paused(scene, node).is_some();
-        // Only an active member relies on its deadline. Any other starts no resources, and records
-        // a new deadline in its next membership view.
+        // Only an active member relies on its deadline. An inactive recorder starts no resources,
+        // and records a new deadline in its next membership view.
         let relies_on_it = scene.snapshot(recorder).is_some_and(is_active);
         if !relies_on_it
             || is_paused(lost)

@@ -1,7 +1,7 @@
-//! The votes add up (QRM-1). Every vote count that a node reports needs a majority for quorum, and
-//! claims quorum exactly when it has that majority. The count of an active node equals a recount
-//! from its database and its membership view, and that recount has a majority unless quorum was
-//! forced.
+//! The votes add up (QRM-1). In every vote count that a node reports, the votes needed are a
+//! majority of the total, and quorum is claimed exactly when they are present. The count of an
+//! active node equals a recount from its database and its membership view, and that recount has a
+//! majority unless quorum was forced.
 //!
 //! The recount shares no code with the quorum manager.
 

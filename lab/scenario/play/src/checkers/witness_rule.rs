@@ -1,6 +1,6 @@
-//! A node arbitrates for the witness only when exactly one vote is missing (QRM-3, QRM-4), by the
-//! vote count that the node had at that time. The count may differ afterwards, because the
-//! witness's copy of the database may be newer than the node's own replica.
+//! A node arbitrates for the witness only when it is exactly one vote short of quorum (QRM-3,
+//! QRM-4), by the vote count that the node had at that time. The count may differ afterwards,
+//! because the witness's copy of the database may be newer than the node's own replica.
 
 use base::Notice;
 

@@ -1,5 +1,5 @@
-//! The rows of the sections System and Operational of a cluster log, which have a Windows event's
-//! text but not its id.
+//! The rows (log lines) in the sections System and Operational of a cluster log. Each has a Windows
+//! event's text but not its id.
 //!
 //! Source: reference section 17. A row has the key phrase by which tools recognise its event, with
 //! the names quoted as in Windows. The rest of the wording is our own.
@@ -55,7 +55,7 @@ const SYSTEM: &[(u16, &str)] = &[
     (5142, "Shared Volume '{resource}' is no longer accessible"),
 ];
 
-/// Returns the text of event `id`, which `routes.me` has logged for this notice.
+/// Returns the text of the System event `id` for a notice. `routes.me` is the node that logs it.
 pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
     let plan = routes.plan;
     let words = notice_text(notice, &plan.names);

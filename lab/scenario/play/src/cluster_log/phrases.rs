@@ -1,4 +1,4 @@
-//! The rows that administrators and their tools search a cluster log for.
+//! The rows (log lines) that administrators and their tools search a cluster log for.
 //!
 //! Facts: reference sections 1.2, 4.2, 9, 13 and 17. Only the key phrases are those of Windows; the
 //! rest of each row is ours, and so are the rows on route history and on the end of the service.
@@ -243,7 +243,8 @@ impl<'a> Phrases<'a> {
     ) -> Vec<(Component, String)> {
         let (names, count) = (&self.plan.names, self.failovers.entry(group).or_default());
         *count += u32::from(cause == StateChangeCause::Failover);
-        // After the loss of a node Windows names the new owner twice.
+        // After the loss of a node, Windows logs the new owner as both the source and the target of
+        // the move.
         let (kind, from) = match cause {
             StateChangeCause::Move => ("Manual", from),
             // No source gives the MoveType of a shutdown, so this name is made up.

@@ -1,5 +1,5 @@
-//! The rows of the cluster log that tools search for, about heartbeats and routes (reference
-//! sections 13 and 17).
+//! The rows (lines) of the cluster log about heartbeats and routes, worded so that tools which
+//! search for them find them (reference sections 13 and 17).
 
 use base::{Diagnostic, Feature, NetworkId, NodeId, Notice, Timestamp, WallTime};
 use plan::Plan;
@@ -131,7 +131,8 @@ impl Routes<'_> {
         rows
     }
 
-    /// Returns a node's address on a network, or else its first one, with the port of heartbeats.
+    /// Returns a node's address on a network, followed by the heartbeat port. Uses the node's first
+    /// address if it has none on that network.
     fn endpoint(&self, node: NodeId, network: NetworkId) -> String {
         let member = self.plan.member(node);
         let adapters = member.map_or(&[][..], |it| &it.machine.adapters);

@@ -127,8 +127,8 @@ fn table<const N: usize>(columns: &str, rows: impl Iterator<Item = [String; N]>)
     [columns.to_owned()].into_iter().chain(rows).collect()
 }
 
-/// Returns the rows of an event section; each begins with the section's `label`. Critical events
-/// have the level DBG in these sections.
+/// Returns the rows of a section that lists Windows events. Each row begins with the section's
+/// `label`. Critical events have the level DBG in these sections.
 fn event_rows(
     routes: &Routes<'_>,
     label: &str,

@@ -1,8 +1,9 @@
 //! Crash states: the disks of a role as a power loss could have left them.
 //!
-//! A backend records each write and flush of a mounted disk ([`CrashDisks`]). A state is a prefix
-//! of that record: all writes before a disk's last flush, and a part of each later one. [`choose`]
-//! picks the states, and the player's step starts the server on each.
+//! A backend records each write and flush of a mounted disk ([`CrashDisks`]). A crash state is
+//! built from a prefix of that recording: all writes before a disk's last flush, and a part of each
+//! later write. [`choose`] picks the states, and a step of the scenario starts the user's server on
+//! each of them.
 
 mod points;
 
@@ -23,8 +24,8 @@ pub struct DiskEvent {
     pub disk: DiskId,
     /// The blocks of a write; empty for a flush.
     pub blocks: Range<u64>,
-    /// The range from the first to the last block whose content it changed. A power loss that cuts
-    /// the write off outside this range cannot leave it visibly half done.
+    /// The range from the first to the last block whose content the write changed. A power loss
+    /// that cuts the write off outside this range cannot leave it visibly half done.
     pub changed: Range<u64>,
 }
 
@@ -44,8 +45,8 @@ pub struct Recording {
 pub struct DiskState {
     /// How many events came before the power loss.
     pub events: usize,
-    /// The unflushed writes among those events, oldest first: each with its index and the half-open
-    /// range of its blocks that reached the disk.
+    /// The unflushed writes among those events, oldest first. Each is given as its index in the
+    /// recording, and the half-open range of its blocks that reached the disk.
     pub unflushed: Vec<(usize, (u64, u64))>,
 }
 
@@ -59,11 +60,11 @@ pub trait CrashDisks {
     /// One of them was not recorded.
     fn take_recording(&mut self, owner: NodeId, disks: &[DiskId]) -> Result<Recording, String>;
 
-    /// Mounts a state of the recording from [`Self::take_recording`] over the real disks. States
-    /// come in ascending order.
+    /// Mounts a state of the recording from [`Self::take_recording`] over the real disks. Callers
+    /// pass the states in ascending order.
     ///
     /// # Errors
-    /// It cannot be built or mounted.
+    /// The state cannot be built or mounted.
     fn mount_state(&mut self, owner: NodeId, state: &DiskState) -> Result<(), String>;
 
     /// Mounts copies of the images in a folder over these disks.
@@ -76,10 +77,10 @@ pub trait CrashDisks {
     /// Removes the mounted state, if there is one.
     fn unmount_state(&mut self);
 
-    /// Builds the latest mounted state once more, without the changes that the server under test
-    /// has made to it since.
+    /// Builds disk images of the latest mounted state, without the changes that the server under
+    /// test has made since it was mounted.
     ///
     /// # Errors
-    /// There is no room for it.
+    /// There is no room for the images.
     fn keep_state(&mut self, state: &DiskState) -> Result<Images, String>;
 }

@@ -1,13 +1,13 @@
 //! Chooses the crash states to test (disk contents as a power loss could leave them) from a
 //! recording of disk writes and flushes.
 //!
-//! Any state that a disk can have between two flushes, it can also have just before the second one
-//! completes, and by then the server has acknowledged the most writes. So every state is taken just
-//! before a flush completes.
+//! Any state that a disk can have between two flushes, it can also have just before the second
+//! flush completes, and by then the server under test has acknowledged the most writes to its
+//! clients. So every state is taken at a point just before a flush completes.
 //!
 //! Most such points are alike. They are grouped by their pattern of writes and acknowledgements,
-//! and the groups take turns, rarest first, so that one log rotation among a thousand commits is
-//! tested.
+//! and states are drawn from the groups in turn, rarest group first. That way even one log rotation
+//! among a thousand commits is tested.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -17,7 +17,7 @@ use base::{DiskId, Rng, Timestamp};
 
 use super::{DiskState, Recording};
 
-/// The random stream of crash states.
+/// The id of the random number stream from which crash states are drawn.
 const STREAM: u64 = 0x303;
 /// The most draws per requested state; a short recording has only a few distinct states.
 const DRAWS: usize = 8;
@@ -32,12 +32,13 @@ struct Point {
     unflushed: Vec<usize>,
     /// The number of writes that the server has acknowledged since the previous flush.
     acknowledged: usize,
-    /// The previous flush is at least [`SLOW`] ago, so even a slow client has recorded the
-    /// acknowledgements that followed that flush.
+    /// Whether the previous flush is at least [`SLOW`] ago, so that even a slow client has recorded
+    /// the acknowledgements that followed that flush.
     is_slow: bool,
 }
 
-/// Returns at most `count` different states in ascending order. `acknowledgements` are sorted.
+/// Returns at most `count` different states in ascending order. `acknowledgements` are the times at
+/// which clients had writes acknowledged, and must be sorted.
 pub(crate) fn choose(
     recording: &Recording,
     acknowledgements: &[Timestamp],

@@ -9,7 +9,8 @@ const PRIME: u128 = 0x0000_0000_0100_0000_0000_0000_0000_013b;
 pub fn guid(names: &[&str]) -> String {
     let mut hash = OFFSET;
     for name in names {
-        // The byte after each name keeps `a`, `bc` and `ab`, `c` apart.
+        // The separator byte after each name gives `["a", "bc"]` and `["ab", "c"]` different
+        // hashes.
         for byte in name.bytes().chain([0xff]) {
             hash = (hash ^ u128::from(byte)).wrapping_mul(PRIME);
         }

@@ -1,10 +1,10 @@
 //! Builds the [`Snapshot`] of a cluster: the description of all its objects for the administration
 //! API.
 //!
-//! Properties come from the members: one describes all objects, and each other one the objects that
-//! it is responsible for. The plan and the backend supply the rest: machines without power, disk
-//! sizes, the location of the witness share. Ids are GUIDs derived from the lab's name and the
-//! object's number, so they survive a rename and a restart of the lab.
+//! Properties come from the members: one member describes all objects, and each other member
+//! describes the objects that it is responsible for. The plan and the backend supply the rest:
+//! machines without power, disk sizes, the location of the witness share. Ids are GUIDs derived
+//! from the lab's name and the object's number, so they survive a rename and a restart of the lab.
 
 mod guid;
 mod objects;

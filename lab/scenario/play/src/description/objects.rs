@@ -64,7 +64,7 @@ pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInf
     let Object::Node { node } = described.entry.object else {
         return None;
     };
-    // The members cannot report a node as Joining, so use that node's own snapshot.
+    // Other members cannot report a node as Joining, so use the state that the node itself reports.
     let is_member = |other| {
         world
             .snapshot(other)
@@ -116,7 +116,8 @@ pub(super) fn group(world: &dyn Backend, described: &Described) -> Option<GroupI
     })
 }
 
-/// Returns a group's GUID. That of Available Storage is the same before and after its creation.
+/// Returns a group's GUID. The GUID of Available Storage is derived from its name, so that it is
+/// the same before and after that group is created.
 fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
     match name {
         AVAILABLE_STORAGE => id(plan, "group", AVAILABLE_STORAGE),
@@ -124,8 +125,8 @@ fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
     }
 }
 
-/// Returns a placeholder for Available Storage, which is created only with its first disk. It is
-/// empty and has the properties of a new group.
+/// Returns a placeholder for the group Available Storage, which is created only with its first
+/// disk. The placeholder is empty and has the properties of a new group.
 pub(super) fn available_storage(world: &dyn Backend, objects: &[&Described]) -> GroupInfo {
     let core = objects.iter().find(|it| it.entry.object == Object::Cluster);
     let owner: Option<NodeId> = core.and_then(|it| it.entry.owner);

@@ -37,8 +37,8 @@ pub(super) fn corrupt_first_file(
     })
 }
 
-/// Restores what a fault overwrote, unless another fault needs the damage or the damaged on-disk
-/// entry has been rewritten since.
+/// Restores the bytes that a fault overwrote, unless another active fault has made the same damage,
+/// or the damaged bytes have been rewritten since.
 pub(super) fn restore(lab: &mut dyn Backend, id: FaultId) -> Result<(), Unable> {
     let active = &mut lab.state_mut().faults.corruptions;
     for (_, disk, corruption) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
@@ -63,7 +63,8 @@ pub(super) fn corrupt(
     for piece in new.preparation.iter().chain([&new.broken]) {
         lab.apply(FaultCommand::WriteDisk(disk, piece.offset, &piece.bytes))?;
     }
-    // An earlier active fault on the same entry has the intact bytes, so reuse its record.
+    // If an earlier active fault has made the same damage, only its record has the intact bytes, so
+    // reuse that record.
     let corruption = in_force(lab, disk, &new).unwrap_or(new);
     lab.state_mut()
         .faults

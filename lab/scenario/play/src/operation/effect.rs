@@ -1,7 +1,8 @@
 //! Checks that an operation which the cluster reports as done has had its effect.
 //!
-//! The cluster only sees what entry points return. This module also checks that a moved role serves
-//! on its new node, and that a migrated guest has not rebooted.
+//! The cluster only sees what the entry points of resources return. This module also checks that a
+//! moved role serves clients on its new node, and that the guest of a migrated virtual machine has
+//! not rebooted.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::serving;
 /// The state of the roles before an operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Before {
-    /// The owner of each served role on a node that is being drained.
+    /// The roles that serve clients on a node that is being drained, each with that node.
     drained: BTreeMap<GroupId, NodeId>,
     /// The boot count of each running guest that must not reboot.
     boots: BTreeMap<ResourceId, u32>,

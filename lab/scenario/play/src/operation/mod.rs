@@ -22,7 +22,7 @@ use effect::Before;
 pub(crate) use service::ServiceWait;
 use task::TaskWait;
 
-/// How long a step waits for the end of an operation; the cmdlets' default is the same.
+/// How long a step waits for the end of an operation. The PowerShell cmdlets have the same default.
 pub const OPERATION_MAX: Duration = Duration::from_secs(3_600);
 
 /// The outcome of an operation, or of one part of it.
@@ -101,13 +101,15 @@ impl Underway {
         }
     }
 
-    /// Returns the requests that it began with; [`crate::LabState::asked`] has their replies.
+    /// Returns the requests that the operation began with; [`crate::LabState::asked`] has their
+    /// replies.
     #[must_use]
     pub fn requests(&self) -> &[RequestId] {
         &self.requests
     }
 
-    /// Returns whether it continues, or may continue, after the cluster has answered its requests.
+    /// Returns whether the operation continues, or may continue, after the cluster has answered its
+    /// requests.
     #[must_use]
     pub fn takes_time(&self, world: &dyn Backend) -> bool {
         self.left.iter().any(|part| match part {
@@ -116,7 +118,7 @@ impl Underway {
         })
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the operation has to be polled even if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         match self.left.front()? {
@@ -126,7 +128,7 @@ impl Underway {
         }
     }
 
-    /// Advances it, and returns its outcome once all parts have ended.
+    /// Advances the operation, and returns its outcome once all parts have ended.
     pub fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
         while let Some(part) = self.left.front_mut() {
             let (outcome, next) = match part {
@@ -143,7 +145,7 @@ impl Underway {
         Some(self.outcome.clone())
     }
 
-    /// Describes the part that it is waiting for, for a message.
+    /// Describes the part that the operation is waiting for, for a message.
     #[must_use]
     pub fn waits_for(&self, world: &dyn Backend) -> String {
         let names = &world.plan.names;

@@ -1,5 +1,6 @@
-//! Waits for a node's cluster service to end or to join. A cluster cannot report that for its last
-//! or first member, so it is read from the machines, as the service control manager does.
+//! Waits for a node's cluster service to end or to join the cluster. A cluster cannot report the
+//! end of its last member or the start of its first, so the service's state is read from the
+//! machines, as the service control manager does.
 
 use std::time::Duration;
 
@@ -24,7 +25,8 @@ enum Awaited {
     End,
     /// A service that is started from now on becomes a member.
     Start,
-    /// As `Start`, for one that needs no other node to form a cluster.
+    /// Like `Start`, for a service that is started with forced quorum and so needs no other node to
+    /// form a cluster.
     ForcedStart,
 }
 
@@ -127,7 +129,8 @@ impl ServiceWait {
         if run_state == RunState::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
-        // Nodes are started one by one, and the first of them cannot have quorum alone.
+        // Nodes are started one by one, and the first of them cannot have quorum alone. So a node
+        // that has tried for `FORM_MAX` while others are missing counts as started.
         let nodes = world.plan.all();
         let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
         let may_wait = self.awaited == Awaited::Start && lacks_nodes;
@@ -153,8 +156,9 @@ impl ServiceWait {
     }
 }
 
-/// Returns the incarnation whose process exists. A real process outlives its last snapshot, and no
-/// other can be started until it has exited.
+/// Returns the incarnation of the node's cluster service whose process exists, if any. The node's
+/// snapshot cannot tell that: a real process outlives its last snapshot, and no other process can
+/// be started until it has exited.
 fn running(world: &dyn Backend, node: NodeId) -> Option<u32> {
     let machine = world.machine(node).filter(|it| it.runs)?;
     Some(machine.incarnation)

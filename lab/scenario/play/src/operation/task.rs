@@ -21,7 +21,7 @@ const RETRY: Duration = Duration::from_millis(250);
 /// arbitration has either regained quorum or stopped the cluster service.
 const NO_QUORUM_MAX: Duration = Duration::from_secs(90);
 
-/// One incarnation of a member's cluster service.
+/// A member, with the incarnation (run) of its cluster service.
 type Member = (NodeId, Incarnation);
 
 #[derive(Clone, Copy, Debug)]
@@ -96,8 +96,8 @@ impl TaskWait {
         None
     }
 
-    /// Returns the owner of the task's group, or the task's node, if that is an active member;
-    /// otherwise any active member.
+    /// Returns the member to ask about the task: the owner of the task's group, or the node being
+    /// drained, if that is an active member; otherwise any active member.
     fn responsible(&self, world: &dyn Backend) -> Option<Member> {
         let any = authority(world)?;
         let owner = |group| any.groups.get(&group).map(|it| it.owner);

@@ -3,8 +3,9 @@
 use admin::{MigrationType, Operation, StartOption, Value, Witness};
 use file::model::{Action, Ending, Step};
 
-/// Formats a step's action, without `do:`, with the error that it is expected to end with. It uses
-/// the key `role` only if the step does, so that reports of older files keep their text.
+/// Formats a step's action, without `do:`, with the error that the action is expected to end with.
+/// The key for a group is spelled `role` only if the step spells it so, so that reports of older
+/// files keep their text.
 pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> String {
     let error = |key, code: Option<u32>| match code {
         Some(code) => format!(", {key}: {code}"),

@@ -19,8 +19,8 @@ pub struct Act {
 /// All manual acts of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Acts {
-    /// The acts in chronological order. The first one ends the scenario's steps and expectations;
-    /// its active faults still heal at their scheduled times.
+    /// The acts in chronological order. The first act ends the scenario's steps and expectations;
+    /// the scenario's active faults still heal at their scheduled times.
     pub list: Vec<Act>,
     /// The earliest time at which the run may end.
     pub until: Timestamp,
@@ -55,7 +55,7 @@ impl<'s> ManualActs<'s> {
         self.left.is_empty() && self.under_way.is_empty() && player.now() >= self.until
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the acts have to be polled even if nothing changes.
     pub(super) fn deadline(&self, now: Timestamp) -> Option<Timestamp> {
         let next = self.left.first().map(|act| act.at);
         let end = Some(self.until).filter(|until| *until > now);

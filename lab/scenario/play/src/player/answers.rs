@@ -24,8 +24,8 @@ pub(super) struct Answers<'s> {
     action: &'s Action,
     ending: Ending,
     row: usize,
-    /// The operation; `None` while no member can be asked. After each loss of a node the cluster is
-    /// between two views for some seconds, and accepts calls again after that.
+    /// The operation; `None` while no member can be asked. After each loss of a node, the cluster
+    /// accepts no calls for some seconds, until it has a new membership view.
     underway: Option<Underway>,
     since: Timestamp,
 }
@@ -42,7 +42,7 @@ impl<'s> Answers<'s> {
         }
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the step has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Timestamp {
         let next = self.underway.as_ref().and_then(Underway::deadline);
         next.unwrap_or(Timestamp::NEVER)
@@ -133,7 +133,7 @@ impl<'s> Answers<'s> {
             .then_some(to)
     }
 
-    /// Returns the verdict from the replies alone, once one is wrong or all have come.
+    /// Returns the verdict from the replies alone, as soon as one reply is wrong or all have come.
     fn by_replies(&self, session: &Session) -> Option<Decision> {
         let requests = self.underway.as_ref()?.requests();
         let replies = || requests.iter().filter_map(|it| session.answer(*it));
@@ -216,7 +216,8 @@ fn failed(why: String) -> Decision {
 }
 
 impl Player<'_> {
-    /// Warns of the operations that fail after their steps have passed.
+    /// Polls the operations whose steps passed without waiting for their end, and adds a warning to
+    /// the step's report row if an operation fails.
     pub(super) fn watch_unawaited(&mut self) {
         let (world, rows) = (self.session.world_mut(), &mut self.rows);
         self.unawaited.retain_mut(|(row, underway)| {

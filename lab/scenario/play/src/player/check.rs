@@ -18,8 +18,8 @@ pub(super) struct Check {
     pub(super) row: usize,
     /// Whether it is a `when` condition, whose failure is inconclusive and skips the guarded steps.
     is_condition: bool,
-    /// In files older than `lab: 4`: the time limit that the expectation would have in a newer
-    /// file, which is used for a warning.
+    /// Only in files with a schema version before `lab: 4`: the time limit that the expectation
+    /// would have from that version on. Missing it causes a warning.
     newer_limit: Option<Box<StepLimit>>,
 }
 
@@ -72,7 +72,7 @@ impl Check {
         self.watch.deadline()
     }
 
-    /// Checks it; returns whether its step can continue.
+    /// Checks the expectation; returns whether its step can continue.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let found = match self.watch.poll(&mut player.facts()) {
             Some(found) => found,
@@ -86,8 +86,8 @@ impl Check {
         true
     }
 
-    /// Decides it at the end of the scenario, unless its command or its workload is still running.
-    /// Returns whether it was decided.
+    /// Decides the expectation at the end of the scenario, unless its command or its workload is
+    /// still running. Returns whether it was decided.
     pub(super) fn close(&mut self, player: &mut Player<'_>) -> bool {
         let is_client_done = self.watch.client(&player.clients).map(Record::is_done);
         let may_change = self.watch.is_running() || is_client_done.is_some();
@@ -123,7 +123,7 @@ impl Check {
         }
     }
 
-    /// Returns the warning for an expectation that has passed, but would fail in a newer file.
+    /// Returns the warning for an expectation that has passed, but would fail from `lab: 4` on.
     fn warning(&self) -> Option<String> {
         let (limit, held_at) = (self.newer_limit.as_ref()?, self.watch.holds_since()?);
         let came_late = held_at > limit.limit.max(self.watch.began());

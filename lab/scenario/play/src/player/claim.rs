@@ -21,8 +21,9 @@ use crate::words;
 
 pub(super) type Found = Result<(), String>;
 
-/// Checks a claim. A claim about several groups starts at `blocker` and stores the failing group
-/// there, so that each check ends at once while thousands of groups come online one by one.
+/// Checks a claim. For a claim about several groups, the check starts at the group `blocker` and
+/// stores the first failing group there. That way repeated checks end at once while thousands of
+/// groups come online one by one.
 pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut GroupId) -> Found {
     let mut evaluate = Evaluator { session };
     match claim {
@@ -142,7 +143,7 @@ impl Evaluator<'_> {
         })
     }
 
-    /// Observes a member; `None` for a spare server.
+    /// Observes a member; `None` for a spare server, which has not been added to the cluster.
     pub(super) fn node(&self, node: NodeId) -> Option<NodeSeen> {
         let is_member = self.session.world().plan.all().contains(node);
         is_member.then(|| self.session.observer().node(node))
@@ -221,8 +222,9 @@ impl Evaluator<'_> {
         Ok(())
     }
 
-    /// Returns whether the owner in the cluster's group table is down and has lost the role. The
-    /// isolated host of a virtual machine has not, because the cluster waits for it.
+    /// Returns whether `owner`, the role's owner in the cluster's group table, is down and has lost
+    /// the role. An isolated node keeps a role with a virtual machine, because the cluster waits
+    /// for it.
     fn has_lost_its_role(&self, owner: NodeId, group: GroupId) -> bool {
         let seen = self.session.observer().node(owner);
         let mut resources = self.session.world().plan.model.of_group(group);

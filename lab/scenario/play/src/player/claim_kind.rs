@@ -18,7 +18,8 @@ enum Kind {
     Failed,
     /// A count, an owner or another value that the cluster's reaction may change.
     Value,
-    /// An event, or a state that is part of a reaction: it counts the moment that it holds.
+    /// An event, or a state that is part of the cluster's reaction. Such a claim counts as soon as
+    /// it holds.
     Momentary,
 }
 

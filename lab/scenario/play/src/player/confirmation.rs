@@ -1,10 +1,10 @@
 //! Confirms expectations that have passed before the cluster had settled, that is, finished
 //! reacting to earlier faults and actions.
 //!
-//! Before `lab: 4` a step does not wait for settling, so its expectation is still watched while
-//! later steps run. A later fault or action could falsify it, so the simulator first plays the rest
-//! of the reaction on a copy of the lab. On other backends, an expectation that stops holding after
-//! such a step is inconclusive.
+//! Before schema version `lab: 4` a step does not wait for settling, so its expectation is still
+//! watched while later steps run. A later fault or action could falsify the expectation, so before
+//! such a step the simulator plays the rest of the cluster's reaction on a copy of the lab. On
+//! other backends, an expectation that stops holding after such a step is inconclusive.
 
 use base::Timestamp;
 
@@ -12,7 +12,7 @@ use super::watch::Watch;
 use super::{Nobody, Player, Watcher};
 use crate::report::{Step, Verdict};
 
-/// An expectation whose row has passed provisionally.
+/// An expectation whose row in the report has passed provisionally.
 #[derive(Debug)]
 pub(super) struct Unconfirmed {
     pub(super) row: usize,
@@ -69,7 +69,7 @@ impl Player<'_> {
     }
 
     /// Decides the unconfirmed expectations on a copy of the lab that runs on without further
-    /// steps. Returns whether the backend can make a copy.
+    /// steps. Returns false if there are any and the backend cannot make a copy.
     pub(super) fn look_ahead(&mut self) -> bool {
         if self.unconfirmed.is_empty() {
             return true;

@@ -48,7 +48,8 @@ pub(super) struct CrashTest<'s> {
 }
 
 impl<'s> CrashTest<'s> {
-    /// Begins the step; `None` if its row is decided already.
+    /// Begins the step that has this row of the report. Returns `None` if the step cannot run,
+    /// after marking the row as inconclusive.
     pub(super) fn new(
         row: usize,
         role: &str,

@@ -1,4 +1,5 @@
-//! Measures how long each role is not served, for the limit `failover-p99` and for scripts.
+//! Measures how long each role does not serve clients, for the lab file's limit `failover-p99` and
+//! for scripts.
 //!
 //! The log shows a failover only for a role that changed owner. This module also finds the roles
 //! that stay down, or come back late on their old node.
@@ -51,8 +52,8 @@ impl Downtime {
         }
     }
 
-    /// Begins to measure all outages of the roles that are served, also those that an administrator
-    /// asks for.
+    /// Begins to measure the outages of the roles that serve clients now. Outages of any length
+    /// count, including those that an administrator causes by taking a role offline.
     #[must_use]
     pub fn of_all_outages(world: &dyn Backend) -> Self {
         let mut downtime = Self {
@@ -127,13 +128,13 @@ impl Downtime {
         }
     }
 
-    /// Returns whether a role is down that could still come back within the limit.
+    /// Returns whether any role is down and could still come back within the limit.
     pub(super) fn is_undecided(&self, now: Timestamp) -> bool {
         let mut all = self.down_since.values();
         all.any(|since| now.since(*since) <= self.limit)
     }
 
-    /// Returns the outages that are longer than the limit, those that go on included.
+    /// Returns the outages that are longer than the limit, including those that have not ended.
     pub(super) fn too_long(&self, world: &dyn Backend) -> Vec<Outage> {
         let open = self.down_since.iter();
         let open = open.filter_map(|(role, since)| self.outage(*role, *since, true, world));

@@ -22,7 +22,7 @@ pub(super) struct Awaiting<'s> {
     step: &'s DrillStep,
     row: usize,
     began: Timestamp,
-    /// The length of the log when the step began.
+    /// The number of entries in the lab's log when the step began.
     entries: usize,
     pub(super) deadline: Timestamp,
 }
@@ -64,7 +64,7 @@ pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player
     }
 }
 
-/// Begins a burst, unless the reads have already shown that the run fails.
+/// Begins a burst, unless the workloads' reads have already shown that the run fails.
 fn burst<'s>(row: usize, clients: u32, lasts: Duration, player: &mut Player<'_>) -> Task<'s> {
     if let Some(why) = player.certain_failure() {
         player.decide(row, Verdict::Failed, Some(why));
@@ -133,7 +133,8 @@ impl Player<'_> {
             .filter_map(Record::command_client_mut)
     }
 
-    /// Makes the `command` workloads read before a fault; returns whether all of them are done.
+    /// Makes the `command` workloads read their data back before a fault; returns whether all of
+    /// them are done.
     pub(super) fn clients_have_read(&mut self) -> bool {
         let now = self.now();
         let waiting = self.command_clients().map(|it| it.has_read(now));

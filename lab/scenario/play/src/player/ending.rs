@@ -10,8 +10,8 @@ use crate::workload::Record;
 const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 impl Player<'_> {
-    /// Ends the scenario, and passes the `always` expectations that have held throughout. It waits
-    /// for running commands and for the final reads of workloads.
+    /// Ends the scenario, and passes the `always` expectations that have held throughout. Waits for
+    /// running commands and for the final reads of workloads.
     pub(super) fn close(&mut self) {
         self.await_reaction();
         let ended = self.now();

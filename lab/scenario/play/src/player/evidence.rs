@@ -15,14 +15,16 @@ use crate::workload::Record;
 
 /// The longest wait for evidence after the scenario; a machine may take that long to shut down.
 const CLOSING_MAX: Duration = SHUTDOWN_TIMEOUT.saturating_add(Duration::from_secs(10));
-/// The interval at which clients are polled, because their replies do not count as a change.
+/// The interval at which clients are polled, because the backend does not report their replies as a
+/// change of the lab.
 const CLIENT_POLL: Duration = Duration::from_millis(100);
 
 /// The evidence that a row of the report still needs.
 #[derive(Debug)]
 pub(super) enum Awaited {
     Targets(Injection),
-    /// An answer to a client after `since`, before its outage exceeds `at_most`.
+    /// An answer to the client with the index `client`, which must come after `since` and before
+    /// that client's outage exceeds `at_most`.
     Answer {
         client: usize,
         since: Timestamp,
@@ -43,7 +45,8 @@ impl Player<'_> {
         self.awaited.push((row, Awaited::Targets(injection)));
     }
 
-    /// Writes the targets into the row of their fault, which gets `verdict` if one was not hit.
+    /// Writes the targets of a fault (the objects that it should hit) into the fault's row. The row
+    /// gets `verdict` if a target was not hit.
     pub(super) fn list_targets(&mut self, row: usize, verdict: Verdict, injection: &Injection) {
         let targets = injection.targets();
         if let Some(misses) = Target::misses(&targets) {
@@ -55,8 +58,8 @@ impl Player<'_> {
     }
 
     /// Keeps checking a passed expectation that limits a client's outages. If the client has had no
-    /// answer since the latest fault, or has none now, that outage counts too, however late it
-    /// ends. So does the outage that an undetected fault will cause.
+    /// answer since the latest fault, or has none now, its current outage counts too, however late
+    /// it ends. So does an outage that a fault will cause once the cluster detects it.
     pub(super) fn await_answer(&mut self, row: usize, expectation: &Expectation) {
         let Claim::Workload {
             name,

@@ -1,4 +1,4 @@
-//! The commands of `do: exec` and `expect: { exec }`.
+//! Runs the shell commands of `do: exec` and `expect: { exec }`.
 
 use std::time::Duration;
 
@@ -72,7 +72,8 @@ impl Run {
         })
     }
 
-    /// Carries out `do: exec`; `None` if its row is decided already.
+    /// Starts the command of a `do: exec` step that has this row of the report. Returns `None` if
+    /// the command cannot run, after writing that verdict into the row.
     pub(super) fn of_action(
         player: &mut Player<'_>,
         row: usize,
@@ -106,8 +107,9 @@ impl Run {
 
 /// The command of an expectation, which is run repeatedly.
 ///
-/// Without a `timeout`, a run may take all of `within`. It may be slow, or it may hang on a server
-/// that is gone, so after [`EXEC_TIMEOUT`] short runs are tried in parallel to it.
+/// Without a `timeout`, a run may take all of the expectation's `within`. A long run may just be
+/// slow, or it may hang on a server that is gone. So after [`EXEC_TIMEOUT`], short runs are tried
+/// in parallel to the long one.
 #[derive(Debug)]
 pub(super) struct Probe {
     line: String,
@@ -158,7 +160,7 @@ impl Probe {
         Some(Ok(()))
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the command has to be polled even if nothing changes.
     pub(super) fn deadline(&self, schedule: Schedule) -> Option<Timestamp> {
         let unstarted = self.runs.iter().find(|it| it.running.is_empty());
         unstarted.map(|it| it.started).or(self.next_start(schedule))

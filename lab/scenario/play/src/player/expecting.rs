@@ -13,7 +13,7 @@ use crate::session::Session;
 #[derive(Debug)]
 pub struct Expecting {
     began: Timestamp,
-    /// The result of each expectation, with its watch until it is decided.
+    /// The result of each expectation, with the `Watch` that checks it until it is decided.
     all: Vec<(ExpectationResult, Option<Watch>)>,
 }
 
@@ -29,7 +29,7 @@ impl Expecting {
         Ok(Self { began, all })
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the expectations have to be polled even if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         let watches = self.all.iter().filter_map(|(_, watch)| watch.as_ref());
@@ -51,7 +51,8 @@ impl Expecting {
         is_over.then(|| self.verdict(session))
     }
 
-    /// Returns the overall verdict. As in a run, a violated invariant fails it in any case.
+    /// Returns the overall verdict. As in a scenario run, a violated invariant makes the verdict
+    /// Failed, whatever the expectations' results are.
     fn verdict(&self, session: &Session) -> Response {
         let rules = &session.lab().invariants.rules;
         let violations = session.world().checkers.violations().iter();

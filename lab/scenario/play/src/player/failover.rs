@@ -183,7 +183,8 @@ impl Move<'_> {
         }
     }
 
-    /// Returns when the wait for the lost owner to stop ended, if the group had to wait that long.
+    /// Returns when the new owner's wait for the lost owner to stop ended; `None` if there was no
+    /// such wait, or it had not ended by `until`.
     fn wait_end(&self, began: usize, until: Timestamp) -> Option<Timestamp> {
         let entries = self.entries[began..].iter().take_while(|it| it.at <= until);
         let own = entries.filter_map(|entry| match &entry.what {

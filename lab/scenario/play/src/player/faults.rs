@@ -16,7 +16,8 @@ impl Player<'_> {
         }
     }
 
-    /// Draws a random fault and injects it. A kind that the backend lacks is not drawn again.
+    /// Draws a random fault and injects it. A kind of fault that the backend does not support is
+    /// not drawn again.
     pub(super) fn draw(&mut self, step: &Step, random: &RandomFaults, drawing: &mut Drawing) {
         let Some(drawn) = self.session.draw_fault(random, drawing) else {
             return;
@@ -37,7 +38,7 @@ impl Player<'_> {
     }
 
     /// Injects a fault that may find nothing to break. Returns whether the step waits for evidence
-    /// that the fault has hit its targets; `None` if the backend does not support it.
+    /// that the fault has hit its targets; `None` if the backend does not support the fault.
     pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
         match self.session.inject(fault) {
             Ok(injection) if fault.may_miss || injection.misses().is_some() => {

@@ -1,7 +1,8 @@
 //! Grades a student's free-text answer.
 //!
-//! Every function returns `None` for text that it cannot interpret. Such answers go to the trainer,
-//! because a guess marks wrong answers right as often as right ones wrong.
+//! The grading functions return whether the answer is right, or `None` for text that they cannot
+//! interpret. Such answers go to the trainer, because a guess would mark wrong answers right as
+//! often as right answers wrong.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ const FILLERS: &str = "a about after and are at be both by exactly go goes in is
 /// Words that change the meaning of an answer, so they are never ignored, even if the question has
 /// them too.
 const MODIFIERS: &str = "no not never or than more less over under until";
-/// Words that may follow "yes" or "no" without a comma.
+/// Words that may follow "yes" or "no" without a comma, as in "no it stays".
 const SUBJECTS: &str = "it they the there because since both";
 const REFUSALS: [&str; 6] = [
     "no idea",
@@ -68,7 +69,8 @@ pub(super) fn truth(given: &str, holds: bool) -> Option<bool> {
     (stands_alone && !says_both).then_some(given_answer == holds)
 }
 
-/// Grades the answer to a question for nodes: their names or sites, or the selector itself.
+/// Grades the answer to a question that asks for nodes. The student may give their names, their
+/// sites, or the selector with which the lab file picks them.
 pub(super) fn nodes(
     given: &str,
     selector: &Selector,
@@ -120,8 +122,8 @@ fn quantity<'a>(given_answer: &'a [String], question: &str) -> Option<&'a String
     (numbers.len() == 1 && others.into_iter().all(is_asked)).then(|| numbers[0])
 }
 
-/// Returns the only option that contains all words of the answer, provided that those make up at
-/// least half of the option's words.
+/// Returns the only multiple-choice option that contains all words of the answer, provided that
+/// those make up at least half of the option's words.
 fn option<'a>(given_answer: &[String], options: &'a [String]) -> Option<&'a String> {
     let fits = |option: &&String| {
         let own = terms(option);

@@ -16,8 +16,8 @@ pub trait Pupil {
     /// Asks the question of the step that is about to run. Returns `None` for no answer.
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String>;
 
-    /// Asks the student to do the task of the question at this position in the file. The attempt
-    /// gets a run of its own, so that it cannot disturb the lesson's cluster.
+    /// Asks the student to do a task; `_question` is its position in the lab file. The attempt gets
+    /// a run of its own, so that it cannot disturb the lesson's cluster.
     fn attempt(&mut self, _asking: &Asking<'_>, _question: Position) -> Option<Attempt> {
         None
     }
@@ -154,7 +154,8 @@ pub fn picture(session: &Session) -> Vec<String> {
 }
 
 impl Player<'_> {
-    /// Asks the question of a step. Returns the answer and, for a task, whether it was achieved.
+    /// Asks the question of a step. Returns the student's answer and, for a task, whether it was
+    /// achieved.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
         self.call_watcher();
         let mut asking = Asking {

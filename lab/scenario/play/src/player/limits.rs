@@ -58,7 +58,8 @@ fn too_slow(
     Some(what)
 }
 
-/// Describes a violation of the memory limit. Memory that cannot be measured counts as one.
+/// Describes a violation of the memory limit, if any. Memory use that cannot be measured counts as
+/// a violation.
 fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
     let most = lab.invariants.node_memory_max?;
     let mib = |bytes: u64| bytes >> 20;
@@ -73,8 +74,8 @@ fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
 }
 
 /// Returns the 99th percentile (nearest rank) of failover times. A failover lasts until its group
-/// is online on any node, or else until the end of the run. An outage that no move has measured
-/// counts as a failover.
+/// is online on any node, or else until the end of the run. An outage that matches no move in
+/// `failovers` also counts as a failover.
 fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) -> Option<Millis> {
     let took = |(place, it): (usize, &Failover)| {
         let mut later = failovers[place..]
@@ -95,7 +96,8 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
     all.get(rank.checked_sub(1)?).copied().map(Millis)
 }
 
-/// Returns whether an outage has ended with this move, give or take the resolution of outages.
+/// Returns whether this move accounts for an outage: it began no later than the outage and ended
+/// with it, give or take the resolution at which outages are measured.
 fn measures(failover: &Failover, outage: &Outage) -> bool {
     let (start, end) = (
         Millis::from(outage.time.start).0,

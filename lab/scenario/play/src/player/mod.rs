@@ -1,8 +1,8 @@
 //! Plays the scenario of a lab file and checks its expectations.
 //!
-//! Steps run in order. Faults return at once, and actions when they have ended or are accepted.
-//! Expectations wait as their timing keys specify; those with `always` are checked at every change
-//! until the end.
+//! Steps run in order. A fault step returns at once, and an action step when the action has ended
+//! or was accepted. Expectations wait as their timing keys specify; those with `always` are checked
+//! at every change until the end. Each step writes its verdict into a row of the report.
 
 mod action;
 mod acts;
@@ -70,7 +70,8 @@ pub fn play_in(session: &mut Session, seed: u64, progress: &mut dyn FnMut(&Step)
     play_watched(session, seed, progress, &mut |_| true)
 }
 
-/// Plays like [`play_in`], and calls `watch` after every change; it returns whether to continue.
+/// Plays like [`play_in`], and calls `watch` after every change. The run ends if `watch` returns
+/// false.
 #[must_use]
 pub fn play_watched(
     session: &mut Session,
@@ -147,9 +148,10 @@ struct Player<'p> {
     session: &'p mut Session,
     rows: Vec<Step>,
     always: Vec<Check>,
-    /// The expectations that have passed before the cluster had settled.
+    /// The expectations that passed before the cluster had finished reacting to faults, and so are
+    /// still being watched.
     unconfirmed: Vec<Unconfirmed>,
-    /// The limits of the expectations whose steps have begun.
+    /// The time limits (`within`) of the expectations whose steps have begun.
     step_limits: Vec<StepLimit>,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
@@ -280,7 +282,8 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Calls the watcher before a step acts. Whether to continue is asked again later.
+    /// Calls the watcher before a step acts, and ignores its answer: the watcher is asked again
+    /// later whether to continue.
     fn call_watcher(&mut self) {
         self.goes_on();
     }
@@ -352,8 +355,8 @@ impl<'p> Player<'p> {
         }
     }
 
-    /// Returns whether the next step is skipped because one has failed, and notes that on the
-    /// failed row.
+    /// Returns whether the next step is skipped because an earlier step has failed, and notes that
+    /// on the failed step's row.
     fn stop_after_failure(&mut self) -> bool {
         let stops = self.session.lab().stops_at_failure && !self.taken_over;
         let failed = self.first_failure.filter(|_| stops);

@@ -91,8 +91,8 @@ impl Evaluator<'_> {
         member.ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
     }
 
-    /// Returns whether a network has the role None. It carries no heartbeats, so its state is
-    /// derived from its links.
+    /// Returns whether a network has the role None. Such a network carries no heartbeats, so
+    /// members cannot report its state, which is derived from the lab's links instead.
     fn is_unmonitored(&self, network: NetworkId) -> bool {
         let settings = self.session.world().plan.settings.networks.get(&network);
         settings.is_some_and(|it| it.role == NetworkRole::None)

@@ -11,9 +11,9 @@ use super::claim::{Evaluator, Found, text, within};
 use crate::serving;
 
 impl Evaluator<'_> {
-    /// Returns the nodes with a primary replica of the availability group in a cluster group, if it
-    /// has one. They count as the group's owners, because a replica that stays RESOLVING serves no
-    /// client.
+    /// Returns the nodes with a primary replica of the availability group in the cluster group
+    /// `group`; `None` if it contains no availability group. Only these nodes count as the group's
+    /// owners, because a replica that stays RESOLVING serves no client.
     pub(super) fn primaries(&self, group: GroupId) -> Option<NodeSet> {
         let world = self.session.world();
         let mut resources = world.plan.model.of_group(group);

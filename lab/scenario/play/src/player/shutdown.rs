@@ -1,5 +1,6 @@
-//! Waits for a graceful fault, such as `reboot`. Its step ends only when the node has left the
-//! cluster; otherwise the next steps would see the node's state from before the fault.
+//! Waits for a fault that stops a cluster service gracefully, such as `reboot`. The fault's step
+//! ends only when the node has left the cluster; otherwise the next steps would see the node's
+//! state from before the fault.
 
 use base::Timestamp;
 
@@ -16,8 +17,9 @@ pub(super) struct Shutdown {
 }
 
 impl Shutdown {
-    /// Creates the wait for the fault that this row has just injected; `None` if it stopped no
-    /// service, or steps do not wait in this lab file.
+    /// Creates the wait for the fault that has just been injected; `row` is its row in the report.
+    /// Returns `None` if the fault stopped no service, or if steps do not wait in the lab file's
+    /// schema version.
     pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
         let (session, world) = (&player.session, player.session.world());
         let asked = |entry: &Entry| match entry.what {

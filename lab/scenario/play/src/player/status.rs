@@ -1,8 +1,8 @@
-//! Builds the status text that `status-contains` searches: the nodes' messages about a resource
-//! since it last began to come online.
+//! Builds the status text that the expectation key `status-contains` searches: the nodes' messages
+//! about a resource since it last began to come online.
 //!
-//! It omits the resource's own name, its earlier states and the lines of the scenario, because
-//! those could match regardless of what the resource does.
+//! The text omits the resource's own name, its earlier states and the lines of the scenario,
+//! because those could match regardless of what the resource does.
 
 use std::cell::Cell;
 
@@ -39,7 +39,8 @@ fn begins_online(notice: &Notice, of: ResourceId) -> bool {
         if *resource == of)
 }
 
-/// A naming that records whether a formatted notice mentions one resource or its disk.
+/// A [`Naming`] that records whether a formatted notice mentions a given resource or its disk, and
+/// calls that object "it".
 struct About<'a> {
     names: &'a Names,
     resource: ResourceId,

@@ -1,7 +1,8 @@
 //! Checks an expectation's time limit `within` as counted from the start of its step, while the
 //! step's fault, action or `run` is still going on.
 //!
-//! From `lab: 4` an expectation that misses this limit fails. In older files it gets a warning.
+//! From schema version `lab: 4`, an expectation that misses this limit fails. In older files it
+//! gets a warning.
 
 use base::Timestamp;
 use file::model::{Expectation, Step, StepKind};
@@ -12,7 +13,8 @@ use super::watch::Watch;
 /// The time limit of an expectation whose step has begun.
 #[derive(Debug)]
 pub(super) struct StepLimit {
-    /// Checks the claim from the limit on, until the expectation itself begins.
+    /// Checks the expectation's claim (its condition) from the time `limit` on, until the regular
+    /// check of the expectation begins.
     watch: Watch,
     pub(super) began: Timestamp,
     pub(super) limit: Timestamp,
@@ -40,7 +42,8 @@ impl Player<'_> {
         }
     }
 
-    /// Checks the claims whose limit has passed before their expectation has begun.
+    /// Checks the claims whose time limit has passed before the regular check of their expectation
+    /// has begun.
     pub(super) fn watch_step_limits(&mut self) {
         let (now, mut limits) = (self.now(), std::mem::take(&mut self.step_limits));
         for limit in &mut limits {

@@ -15,7 +15,8 @@ use crate::report::{
 use crate::workload::{Disruption, Record};
 use crate::{Applications, database_text};
 
-/// Returns whether these rules enable a checker. Checkers without a rule of their own always run.
+/// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
+/// Checkers that belong to no such invariant always run.
 pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
     let rule = match checker {
         "single-owner" | "stop-deadline" => Invariant::SingleOwner,
@@ -126,8 +127,8 @@ impl Player<'_> {
     /// Returns the faults and disruptive actions that were carried out.
     fn disruptions(&self) -> Vec<Disruption> {
         let disruption = |(row, at): &(usize, Timestamp)| {
-            // A random fault that found nothing to break also has the verdict Passed; its `detail`
-            // tells it apart.
+            // A random fault that found nothing to break also has the verdict Passed, but unlike a
+            // fault that hit, it has a `detail`.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
             let row = self.rows.get(*row).filter(is_done)?;
             let key = format!("{}:", row.step.label());

@@ -29,9 +29,9 @@ pub(super) enum Task<'s> {
     Parallel(Vec<Self>),
     /// Time passes.
     Until { at: Timestamp, row: usize },
-    /// The cluster has been asked for something.
+    /// A `do` step waits for the cluster's reply, or for the end of its operation.
     Answers(Answers<'s>),
-    /// A graceful fault takes effect.
+    /// A fault that stops a cluster service gracefully waits until the node has left the cluster.
     Shutdown(Shutdown),
     /// Expectations that are checked concurrently.
     Watches(Vec<Check>),
@@ -67,7 +67,8 @@ impl<'s> Task<'s> {
         }
     }
 
-    /// Begins the parts of one step, from whose start their `within` may count.
+    /// Begins the parts of one step, such as its fault and its expectations. The expectations'
+    /// `within` may count from this moment.
     fn parts(steps: &'s [Step], player: &mut Player<'_>) -> Self {
         player.begin_step_limits(steps);
         Self::serial(steps)
@@ -150,7 +151,7 @@ impl<'s> Task<'s> {
         is_over.then_some(Self::Done)
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the task has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self {
             Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
@@ -184,8 +185,9 @@ fn changes_lab(step: &Step) -> bool {
     )
 }
 
-/// Returns whether a step begins with something that may lose writes. Clients read before the whole
-/// step, so that the read is not counted in its `within`.
+/// Returns whether a step begins with something that may lose writes, so that workload clients must
+/// read their data back first. They read before the whole step, so that the read is not counted in
+/// the step's `within`.
 fn needs_read(step: &Step) -> bool {
     match &step.kind {
         StepKind::Fault(_) | StepKind::Random(_) | StepKind::Drill(DrillStep::Burst { .. }) => true,
@@ -312,7 +314,8 @@ fn watches(
     for expectation in expectations {
         let check = Check::begin(expectation, name, StepType::Expect, player);
         match expectation.timing.always {
-            // Check it at once, because the next step may change the lab at this same instant.
+            // Check an `always` expectation at once, because the next step may change the lab at
+            // this same instant.
             true => {
                 let open = check.and_then(|mut it| (!it.poll(player)).then_some(it));
                 player.always.extend(open);
@@ -332,7 +335,8 @@ pub(super) struct Asked<'s> {
     given: (Option<String>, bool),
     /// The steps that run before the answer is graded.
     inner: Box<Task<'s>>,
-    /// Checks an answer that is an expectation, once the steps are over.
+    /// If the question is whether an expectation holds: checks that expectation once the steps are
+    /// over.
     answer: Option<Box<Watch>>,
 }
 
@@ -376,8 +380,8 @@ impl<'s> Asked<'s> {
         watch.poll(&mut player.facts()).map(|it| it.is_ok())
     }
 
-    /// Grades the answer once the steps are over; returns whether it has. A wrong answer does not
-    /// fail the lab.
+    /// Grades the answer once the steps are over; returns whether the answer has been graded. A
+    /// wrong answer does not fail the lab.
     fn poll(&mut self, player: &mut Player<'_>) -> bool {
         if !self.inner.poll(player) {
             return false;

@@ -1,6 +1,6 @@
-//! Tracks an expectation while it is checked, in a scenario or against a running lab. Its claim is
-//! the condition that must hold; the cluster has settled when it has finished reacting to all
-//! faults.
+//! Tracks an expectation while it is checked, in a scenario or against a running lab. An
+//! expectation's claim is the condition that must hold. The cluster has settled when it has
+//! finished reacting to all faults.
 
 use std::time::Duration;
 
@@ -57,16 +57,16 @@ pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duratio
     ))
 }
 
-/// Whether a claim that holds counts, while the cluster may still be reacting to a fault.
+/// Whether it counts that a claim holds, given that the cluster may still be reacting to a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Evidence {
-    /// It has not been checked yet.
+    /// The claim has not been checked yet.
     Unchecked,
-    /// It has been checked, and its result is not a leftover from before a fault.
+    /// The claim has been checked, and its result is not a leftover from before a fault.
     Own,
-    /// It counts once the cluster has settled; settling is checked again at this time.
+    /// The claim counts once the cluster has settled; settling is checked again at this time.
     Provisional(Option<Timestamp>),
-    /// It counts the moment that it holds.
+    /// The claim counts as soon as it holds.
     Immediate,
 }
 
@@ -118,7 +118,8 @@ impl Watch {
         }
     }
 
-    /// Lets the claim count the moment that it holds, as the condition of a step does.
+    /// Lets the claim count as soon as it holds, without waiting for the cluster to settle. A
+    /// step's `when` condition is checked this way.
     pub(super) fn count_at_once(&mut self) {
         self.evidence = Evidence::Immediate;
     }
@@ -149,7 +150,7 @@ impl Watch {
         self.holds_since
     }
 
-    /// Returns whether it would have passed by now, had the cluster settled.
+    /// Returns whether the expectation would have passed by now, had the cluster settled.
     pub(super) fn only_awaits_settling(&self) -> bool {
         matches!(self.evidence, Evidence::Provisional(Some(_)))
     }
@@ -158,8 +159,8 @@ impl Watch {
         matches!(self.claim(), Claim::Workload { .. })
     }
 
-    /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails. A
-    /// claim about state that the members must agree on is not checked during a regroup.
+    /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
+    /// During a regroup, a claim about state that the members must agree on is not failed.
     pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
         let found = facts.check(&self.expectation.claim, &mut self.blocker);
         found.or_else(|why| match self.is_unknown(facts.session) {
@@ -176,7 +177,7 @@ impl Watch {
         self.holds_since.is_some()
     }
 
-    /// Returns whether its command is running.
+    /// Returns whether the command of an `exec` claim is running.
     pub(super) fn is_running(&self) -> bool {
         self.probe.as_ref().is_some_and(Probe::is_running)
     }
@@ -190,7 +191,7 @@ impl Watch {
         all.find(|it| it.name() == name && it.runs_commands())
     }
 
-    /// Returns when it has to be polled even if nothing changes.
+    /// Returns when the expectation has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match &self.probe {
             Some(probe) => probe.deadline(self.schedule()),
@@ -198,7 +199,7 @@ impl Watch {
         }
     }
 
-    /// Checks it now; returns its result once that is known.
+    /// Checks the expectation now; returns its result once that is known.
     pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let result = self.collect(facts);
         let schedule = self.schedule();
@@ -301,8 +302,8 @@ impl Watch {
         }
     }
 
-    /// Fails a command that has succeeded only after `within`, from `lab: 3` on. The last run
-    /// starts at the end of `within`, and is allowed [`LAST_RUN`].
+    /// Fails a command that has succeeded only after `within`, from schema version `lab: 3` on. The
+    /// last run starts at the end of `within`, and may take up to [`LAST_RUN`].
     fn check_in_time(&self, session: &Session) -> Found {
         let (world, within) = (session.world(), self.expectation.timing.within);
         let is_late = world.now() > self.first_by() + LAST_RUN + world.info.lateness;

@@ -70,8 +70,9 @@ pub enum Class {
 
 impl Class {
     /// Returns whether one run must not have both classes, because together they can leave a
-    /// cluster that cannot be recovered: two partitions may give one id to different objects, evict
-    /// each other or end up on incompatible releases, or no node has a vote.
+    /// cluster that cannot be recovered. With forced quorum, two partitions may give one id to
+    /// different objects, evict each other or end up on incompatible releases. With changed votes,
+    /// the cluster may be left without any node that has a vote.
     #[must_use]
     pub fn excludes(self, other: Self) -> bool {
         use Class::{Disks, Force, Members, Objects, Upgrade, Weights};
@@ -113,7 +114,7 @@ pub fn template(name: &str) -> &'static str {
     kind.map_or("", |it| it.template)
 }
 
-/// The faults. Those that the step `random` picks have its keyword as their name.
+/// The faults. A fault that a lab file's `random` step can pick is named after its key in `pick`.
 #[rustfmt::skip]
 pub const FAULTS: &[Kind] = &[
     named("power-off", Class::Power, "node: <victim>, do: power-off, for: <lasts>"),
@@ -294,8 +295,8 @@ pub(super) fn phrase(word: &str) -> Option<&'static str> {
     Some(match word {
         "flag" => "<true|false>",
         "lasts" => "<500..120000>ms",
-        // Three ranges of durations: below DeadlockTimeout, up to above it, and up to above the
-        // watchdog's timeout.
+        // One of three ranges of durations: below DeadlockTimeout, reaching beyond DeadlockTimeout,
+        // and reaching beyond the watchdog's timeout.
         "long" => "<<1..120>|<1..600>|<1..2400>>s",
         "lossy" => {
             "{ delay: <1..100>ms, jitter: <1..50>ms, loss: <1..25>%, duplicate: <1..10>%, \

@@ -1,8 +1,8 @@
-//! The generator of random faults and operations, which are steps of a lab file.
+//! The generator of random faults and operations, which are written as steps of a lab file.
 //!
 //! [`catalog`] has a template for each kind of step, and a [`Generator`] fills it with the names of
-//! a lab. Its callers decide only which kinds come when: the step `random`, and the simulator's
-//! swarm and races.
+//! a lab. The generator's callers decide only which kinds come when. They are a lab file's `random`
+//! step, and the simulator's randomized test runs (swarm and races).
 
 pub mod catalog;
 mod properties;
@@ -18,8 +18,8 @@ use top::restype::{ResourceKind as Type, Runner};
 
 /// Fills templates with the names of a lab and with random numbers.
 ///
-/// In a template `<a|b>` is one of the alternatives, `<1..9>` a number of that range, and `<word>`
-/// something of the lab, such as `<node>`.
+/// In a template, `<a|b>` stands for one of the alternatives, `<1..9>` for a number in that range,
+/// and a placeholder such as `<node>` for the name of a random object of that kind.
 #[derive(Debug)]
 pub struct Generator<'a> {
     lab: &'a Lab,
@@ -163,7 +163,7 @@ impl<'a> Generator<'a> {
         Some(())
     }
 
-    /// Draws an endpoint as the witness of an operation.
+    /// Draws one of the lab's witness endpoints, and formats it as the `witness` of an operation.
     fn draw_endpoint(&mut self) -> Option<String> {
         let endpoint = self.rng.pick(&self.lab.endpoints)?;
         let kind = match endpoint.kind {
@@ -238,7 +238,8 @@ impl<'a> Generator<'a> {
     }
 }
 
-/// Returns the resource type that runs a program, which needs no other resource.
+/// Returns the name of the resource type that runs a program. A resource of that type needs no
+/// other resource.
 fn program_type() -> &'static str {
     let mut kinds = Type::ALL.iter();
     let kind = kinds.find(|kind| matches!(kind.runner(), Runner::Program { .. }));

@@ -101,7 +101,8 @@ const TYPE: Table = &[
     ("MaximumMonitors", &["1", "4294967295"]),
 ];
 
-/// Draws the keys `name` and `value` from a table; `None` if the release lacks the property.
+/// Draws a property and a value from the table with this name, and formats them as the YAML keys
+/// `name` and `value`. Returns `None` if the Windows release lacks the property.
 pub(super) fn draw(table: &str, release: Generation, rng: &mut Rng) -> Option<String> {
     let (_, owner, table) = TABLES.iter().find(|it| it.0 == table)?;
     let (name, values) = *rng.pick(table)?;

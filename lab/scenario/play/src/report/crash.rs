@@ -34,7 +34,8 @@ pub struct CrashState {
     pub unflushed: Vec<Unflushed>,
     /// The data that each workload must be able to read.
     pub expected: Vec<Expected>,
-    /// The images of the disks, while they are not saved.
+    /// The images of the disks, ready to be saved; `None` for a state that was loaded from a
+    /// folder.
     #[serde(skip)]
     pub images: Option<Images>,
 }
@@ -63,7 +64,8 @@ pub struct Expected {
     pub unique: Ranges,
 }
 
-/// Writes the images of a crash state's disks into a folder. It outlives the lab.
+/// A function that writes the images of a crash state's disks into a folder. It can be called after
+/// the lab has ended.
 #[derive(Clone)]
 pub struct Images(pub Arc<SaveImages>);
 

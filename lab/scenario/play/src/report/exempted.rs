@@ -33,7 +33,8 @@ impl std::fmt::Display for Exempted {
 }
 
 impl RunReport {
-    /// Summarises the exempted overlaps in one line, with the longest; `None` without any.
+    /// Summarises the exempted overlaps in one line that also describes the longest; `None` if
+    /// there are none.
     #[must_use]
     pub fn exempted_summary(&self) -> Option<String> {
         let all = &self.exempted_overlaps;

@@ -17,7 +17,8 @@ pub struct Finding {
     pub reason: Reason,
     /// The node that was late to stop.
     pub node: String,
-    /// The main overlap: that of primary replicas, or else of the resource that overlapped longest.
+    /// The description of the main overlap: two primary replicas of SQL Server if there were such,
+    /// or else the resource that overlapped longest.
     pub what: String,
     /// The other overlaps in that period.
     pub also: BTreeSet<String>,

@@ -8,10 +8,11 @@ use serde::Serialize;
 
 use super::{Step, StepType, Verdict};
 
-/// Short timers and properties without effect, each once.
+/// The timers that were too short for Windows and the properties that had no effect, each listed
+/// once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Settings {
-    /// The timers that were shorter than the release allows.
+    /// The timers that were shorter than the Windows release allows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub short_timers: Vec<Setting>,
     /// The properties that were set and had no effect.

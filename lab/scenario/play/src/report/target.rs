@@ -1,4 +1,5 @@
-//! The targets of a fault in a report, and whether each was hit.
+//! The targets of a fault in a report: the objects that the fault should hit, and whether each was
+//! hit.
 
 use serde::Serialize;
 

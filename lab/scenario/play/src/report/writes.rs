@@ -8,7 +8,8 @@ use serde::Serialize;
 use super::Millis;
 use super::ranges::{Ranges, SHOWN_MAX};
 
-/// The write counts of a workload. Counts that need the final read are `None` without one.
+/// The write counts of a workload. Counts that need the final read, which follows the scenario, are
+/// `None` if that read did not take place.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Writes {
     /// Writes that exited with 0.
@@ -51,7 +52,7 @@ pub struct AnomalySeen {
     pub at: Millis,
     /// The description for people.
     pub what: String,
-    /// Whether it fails the run; the lab file or its version may allow it.
+    /// Whether the anomaly fails the run; the lab file or its schema version may allow it.
     pub fails: bool,
 }
 
@@ -74,7 +75,7 @@ pub struct Call {
 /// The counts of the writes that began in one short interval.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Interval {
-    /// When the first of them began.
+    /// When the first of these writes began.
     pub at: Millis,
     /// How many were acknowledged.
     pub acknowledged: usize,
@@ -103,9 +104,9 @@ pub struct LostWrites {
     pub acknowledged_from: Millis,
     /// When the last was acknowledged.
     pub acknowledged_until: Millis,
-    /// The latest time at which the server is known to have still had the first of them.
+    /// The latest time at which the server is known to have still had the first number.
     pub last_seen: Millis,
-    /// The end of the first read that lacked them; absent for `sql-writes`.
+    /// The end of the first read that lacked the numbers; absent for `sql-writes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_missed: Option<Millis>,
     /// The first line of output of the first lost write. It is kept because some clients exit with
@@ -116,7 +117,8 @@ pub struct LostWrites {
     /// The fault that caused `failover`, if any did; without a failover, the first fault after the
     /// lost writes began.
     pub next_fault: Option<StepRef>,
-    /// The failover or restart that lost them: the first between `last_seen` and `first_missed`.
+    /// The failover or restart that lost the writes: the first between `last_seen` and
+    /// `first_missed`.
     pub failover: Option<FailoverRef>,
 }
 

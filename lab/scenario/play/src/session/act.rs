@@ -91,7 +91,8 @@ impl Session {
         Ok(nodes.iter().map(|it| names.of_node(*it)).collect())
     }
 
-    /// Writes a registry key, or the key container that a resource has under this name.
+    /// Writes a value on the selected nodes. `key` is taken as a registry key, unless a resource
+    /// checkpoints a crypto key container of that name and none checkpoints such a registry key.
     fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
         let [key, container] =
             [CheckpointKind::Registry, CheckpointKind::Crypto].map(|kind| CheckpointKey {

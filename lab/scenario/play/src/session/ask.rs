@@ -1,6 +1,7 @@
 //! Synchronous requests of an administrator: reading properties and performing actions.
 //!
-//! Replies are converted to plain text, so that callers need none of the managers' types.
+//! Replies are converted to plain text, so that callers need none of the cluster service's internal
+//! types.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -55,7 +56,8 @@ pub enum Told {
 }
 
 impl Session {
-    /// Reads a property through a node; through the lowest active member where none is named.
+    /// Reads a property through the node `through`, or else through the active member with the
+    /// lowest number.
     ///
     /// # Errors
     /// There is no such object, or no node can be asked.
@@ -80,11 +82,11 @@ impl Session {
         Ok(self.await_reply(request))
     }
 
-    /// Performs an action and waits for its replies. Of several, the first that is not `Done` is
-    /// returned.
+    /// Performs an action and waits for its replies. If there are several replies, returns the
+    /// first that is not `Done`.
     ///
     /// # Errors
-    /// Its selector matches nothing at the moment, or no node can be asked.
+    /// The action's selector matches nothing at the moment, or no node can be asked.
     pub fn answered(&mut self, action: &Action) -> Result<Told, Unfit> {
         let requests = self.act_once_heard(action)?;
         let told: Vec<Told> = requests
@@ -96,10 +98,10 @@ impl Session {
     }
 
     /// Begins an action like [`Session::act`], but waits up to a minute for a member that accepts
-    /// calls, as none does while the membership changes.
+    /// calls, because no member does while the membership changes.
     ///
     /// # Errors
-    /// Its selector matches nothing at the moment, or no node can be asked.
+    /// The action's selector matches nothing at the moment, or no node can be asked.
     pub fn act_once_heard(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
         let underway = match self.act(action) {
             Err(Unfit::NobodyToAsk) => {
@@ -141,7 +143,7 @@ impl Session {
         })
     }
 
-    /// Lists all objects with their states, as the node's object manager knows them.
+    /// Lists all objects with their states, as the object manager of the node `through` knows them.
     ///
     /// # Errors
     /// There is no such node.
@@ -151,10 +153,10 @@ impl Session {
         Ok(self.await_reply(request))
     }
 
-    /// Sends a command to the lowest active member.
+    /// Sends a command to the active member with the lowest node number.
     ///
     /// # Errors
-    /// Nobody can be asked.
+    /// No node can be asked.
     pub fn request(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
         let at = self.observer().quorate().first();
         Ok(requests::ask(

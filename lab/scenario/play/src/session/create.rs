@@ -1,7 +1,8 @@
-//! Commands that create groups and resources: defined in lab file syntax, or empty, to be
-//! configured afterwards.
+//! Commands that create groups and resources, either from a definition in lab file syntax, or
+//! empty, to be configured afterwards.
 //!
-//! The names of empty ones are not validated here; lab files allow fewer characters.
+//! The names of empty groups and resources are not validated here, because the rules of lab files
+//! allow fewer characters than a cluster does.
 
 use std::collections::BTreeMap;
 
@@ -43,9 +44,10 @@ impl Session {
         }
     }
 
-    /// Returns the command that creates an unconfigured resource of a built-in or registered type.
-    /// An address gets the first client network. A network name depends on the addresses of its
-    /// group, because it requires one. A disk resource needs `disk`, which has to be free.
+    /// Returns the command that creates an unconfigured resource of the built-in or registered type
+    /// `label`. An IP address gets the first client network. A network name is made to depend on
+    /// the addresses of its group, because it requires an address. A disk resource needs `disk`,
+    /// which has to be free.
     pub(super) fn bare_resource(
         &self,
         group: &str,

@@ -8,8 +8,8 @@ use super::{Session, Unfit};
 use crate::description::{self, Told};
 use crate::requests;
 
-/// The describe requests to the members. The first asks for all objects, and each other one for the
-/// objects that its member is responsible for.
+/// The describe requests to the members. The first request asks for all objects, and each other
+/// request for the objects that its member is responsible for.
 #[derive(Debug)]
 pub struct Inquiry(Vec<(NodeId, RequestId)>);
 
@@ -32,8 +32,9 @@ impl Session {
         Ok(Inquiry(asked))
     }
 
-    /// Returns the snapshot once the first member has replied; its data stands in for missing
-    /// replies. With `waits_for_all` it returns `None` until all have replied.
+    /// Returns the snapshot once the member that was asked for all objects has replied; that
+    /// member's data stands in for missing replies. With `waits_for_all`, returns `None` until all
+    /// members have replied.
     #[must_use]
     pub fn learned(&self, inquiry: &Inquiry, waits_for_all: bool) -> Option<Snapshot> {
         let answers = inquiry.0.iter().map(|(node, request)| {

@@ -295,7 +295,8 @@ impl Session {
         })
     }
 
-    /// Converts a resource fault. A restart repairs the resource unless `for` keeps it broken.
+    /// Converts a resource fault. A restart repairs a failed or hung resource, unless `stays` is
+    /// set because the fault has a duration (`for`).
     fn resource_fault(
         &self,
         resource: ResourceId,
@@ -319,7 +320,8 @@ impl Session {
         })
     }
 
-    /// Returns one fault for each selected node, or one for all nodes.
+    /// Converts a fault of a resource's entry points. Returns one backend fault for each selected
+    /// node, or a single one for all nodes if none is selected.
     fn call_faults(&mut self, resource: ResourceId, fault: &CallFault) -> Result<Vec<Made>, Unfit> {
         let entry = fault.entry;
         let behaviour = Behaviour::of(fault.effect, entry);
@@ -405,9 +407,9 @@ impl Session {
 pub(super) enum Made {
     Fault(Fault),
     Rules(Vec<Rule>),
-    /// Remove these network rules before their fault heals.
+    /// Remove these network rules now, without waiting for the fault that added them to heal.
     Lift(Vec<Rule>),
-    /// Power on a member's machine before its fault heals.
+    /// Power on a member's machine now, without waiting for the fault that switched it off to heal.
     PowerOn(NodeId),
     /// A fault of a machine that is not a cluster node; `None` powers it on.
     Other(Station, Option<MachineFault>),

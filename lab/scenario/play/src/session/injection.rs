@@ -1,8 +1,10 @@
-//! Checks whether a fault has hit its targets, by what the backend observes.
+//! Checks whether a fault has hit its targets (the objects that it is meant to break), by what the
+//! backend observes.
 //!
-//! A fault that leaves its target in a state, such as `power-off`, has hit it when the target is in
-//! that state. One that is an event, such as `crash`, also needs a running target. Evidence may
-//! come late: a graceful stop takes time, and real processes confirm a moment later.
+//! A fault that leaves its target in a state, such as `power-off`, has hit when the target is in
+//! that state. A fault that is an event, such as `crash`, also needs a target that was running.
+//! Evidence may come late: a graceful stop takes time, and real processes confirm a fault a moment
+//! later.
 
 mod calls;
 mod machines;
@@ -24,7 +26,7 @@ enum Finding {
     Hit(String),
     /// The target counts as hit once the backend's processes have confirmed the fault.
     Told(String),
-    /// It has not been hit so far.
+    /// The target has not been hit so far, but may still be.
     Pending(String),
     Missed(String),
 }
@@ -38,7 +40,8 @@ impl Finding {
         Self::Missed(observed.to_owned())
     }
 
-    /// Returns the result for a fault that is visible at once, or never.
+    /// Returns the result for a fault whose effect is visible either at once or never. `is_shown`
+    /// says whether it is visible.
     fn shown(is_shown: bool, observed: &str) -> Self {
         match is_shown {
             true => Self::Told(observed.to_owned()),
@@ -139,8 +142,8 @@ impl Injection {
     }
 }
 
-/// Returns the targets of `made`. `whole` has all backend actions that the lab file's fault
-/// translates to, including `made`.
+/// Returns the name and the check of each object that the backend action `made` should hit. `whole`
+/// has all backend actions that the lab file's fault translates to, including `made`.
 fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {

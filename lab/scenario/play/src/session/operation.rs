@@ -1,7 +1,7 @@
 //! Converts operations of the administration API to commands for the cluster: names become ids.
 //!
-//! Nothing is decided here. Operations on machines, such as starting a service, are executed at
-//! once.
+//! Whether an operation is allowed is left to the cluster. Operations on machines, such as starting
+//! a service, are executed at once.
 
 use admin::Operation;
 use base::NodeId;
@@ -19,7 +19,7 @@ impl Session {
     /// kept until [`requests::forget`].
     ///
     /// # Errors
-    /// It names something that does not exist, or no node can be asked.
+    /// The operation names something that does not exist, or no node can be asked.
     pub fn operate(&mut self, operation: &Operation) -> Result<Underway, Unfit> {
         match operation {
             Operation::StartNodes {
@@ -101,7 +101,8 @@ impl Session {
                     true => AdminCommand::RemovePossibleOwner { resource, node },
                 })
             }
-            // Available Storage has no resources to start or stop before it is created.
+            // Until the cluster has created the group Available Storage, that group has no
+            // resources to start or stop.
             Operation::OnlineGroup { group } | Operation::OfflineGroup { group }
                 if self.is_future_storage(group) =>
             {

@@ -24,7 +24,8 @@ impl Session {
             .collect())
     }
 
-    /// Returns the nodes that a fault selects, or else those where its resource runs.
+    /// Returns the nodes for a fault of the SQL Server resource `of`: those that the selector `on`
+    /// picks, or without a selector, those where the resource runs.
     fn server_nodes(
         &mut self,
         of: ResourceId,

@@ -1,4 +1,4 @@
-//! Values of properties in the types that the cluster database stores.
+//! Converts the values of properties to the types that the cluster database stores.
 
 use admin::{Target, Value};
 use middle::database::Value as Stored;
@@ -40,8 +40,8 @@ impl Session {
         })
     }
 
-    /// Returns the documented type of a private property; one that an administrator created has
-    /// none.
+    /// Returns the documented type of a private property; `None` for a property that an
+    /// administrator created.
     fn private_form(&self, object: &Object, name: &str) -> Option<Form> {
         let Object::Resource { resource } = object else {
             return None;
@@ -54,7 +54,8 @@ impl Session {
     }
 }
 
-/// Converts the value of a common property. The cluster refuses a value of the wrong type.
+/// Converts the value of a common property. A value of the wrong type is passed on as text, for the
+/// cluster to refuse.
 fn common(form: Option<Form>, text: String) -> Stored {
     match (form, text.parse()) {
         (Some(Form::Texts), _) => {

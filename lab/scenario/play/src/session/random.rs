@@ -17,7 +17,7 @@ type Planned = (Timestamp, Drawn);
 /// The interval at which a swizzle clogs (delays the traffic of) one node after another, and heals
 /// them.
 const SWIZZLE_STEP: Duration = Duration::from_secs(1);
-/// The random stream of a `random` step that has its own seed.
+/// The id of the random number stream of a `random` step that has its own seed.
 const STREAM: u64 = 0x301;
 
 /// The state of a running `random` step.
@@ -53,7 +53,7 @@ pub struct Drawn {
 }
 
 impl Drawing {
-    /// Returns when it has to be polled next.
+    /// Returns when the step has to be polled next.
     #[must_use]
     pub fn deadline(&self) -> Timestamp {
         let next = if self.next < self.until {
@@ -207,7 +207,8 @@ impl Session {
         None
     }
 
-    /// Draws a member that is not under a fault, if enough members and whole sites stay unaffected.
+    /// Draws a member that is not under a fault. Returns `None` if a fault on any such member would
+    /// leave fewer members or whole sites unaffected than the step's `keep` requires.
     fn victim(&mut self, random: &RandomFaults, drawing: &Drawing) -> Option<NodeId> {
         let gone: NodeSet = drawing.disturbed.iter().map(|(node, _)| *node).collect();
         let calm = self.world.plan.all().difference(gone);

@@ -24,8 +24,8 @@ pub(super) enum Drawn {
     Anew,
     /// A new draw among the members that are neither powered off nor frozen, for faults.
     Victims,
-    /// The latest draw of the same selector, for expectations. They must check the nodes that were
-    /// acted on, and the same ones at each check.
+    /// The result of the latest draw of the same selector, for expectations. An expectation must
+    /// check the nodes that were acted on, and the same nodes at each check.
     Before,
 }
 
@@ -33,7 +33,7 @@ impl Session {
     /// Returns the members that a selector picks now, in the order of their numbers.
     ///
     /// # Errors
-    /// It picks none.
+    /// The selector picks no member.
     pub fn nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
         let picked = self.pick(selector, Drawn::Anew)?;
         self.members(picked, selector)
@@ -43,7 +43,7 @@ impl Session {
     /// latest draw.
     ///
     /// # Errors
-    /// It picks none, or none were drawn.
+    /// The selector picks no member, or is random and has not been drawn before.
     pub fn expected_nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
         let picked = self.pick(selector, Drawn::Before)?;
         self.members(picked, selector)
@@ -69,7 +69,8 @@ impl Session {
         self.stations(selector, Drawn::Before)
     }
 
-    /// Returns all machines that a selector picks now; every part of a list has to pick one.
+    /// Returns all machines that a selector picks now. If the selector is a list, each of its parts
+    /// has to pick at least one machine.
     pub(super) fn stations(&mut self, selector: &Selector, how: Drawn) -> Result<Stations, Unfit> {
         if let Selector::List(parts) = selector {
             let add = |all: Stations, part| Ok(all.union(self.stations(part, how)?));
@@ -83,13 +84,14 @@ impl Session {
         }
     }
 
-    /// Returns the machines that `do: exec` runs on. A pattern that matches members picks only
-    /// those.
+    /// Returns the machines that `do: exec` runs on. A pattern that matches any member picks only
+    /// members; otherwise it picks machines outside the cluster.
     pub(crate) fn command_machines(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
         self.members_or_others(selector, Drawn::Anew)
     }
 
-    /// Returns the machines that the `exec` of an expectation runs on; it makes no new draw.
+    /// Returns the machines that the `exec` of an expectation runs on. A random selector repeats
+    /// its latest draw.
     pub(crate) fn expected_command_machines(
         &mut self,
         selector: &Selector,
@@ -154,10 +156,11 @@ impl Session {
         Ok(picked)
     }
 
-    /// Returns the groups that a selector picks; the core group only by its own name.
+    /// Returns the groups that a selector picks. The core group and Available Storage are picked
+    /// only by name, not by a pattern.
     ///
     /// # Errors
-    /// It picks none, or a part of its list does.
+    /// The selector, or a part of it if it is a list, picks no group.
     pub fn groups(&self, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
         if let Selector::List(parts) = selector {
             parts.iter().try_for_each(|it| self.groups(it).map(drop))?;
@@ -251,14 +254,15 @@ impl Session {
             let machine = &member.machine;
             selector.surely_picks(&machine.name, machine.site.as_deref(), machine.kind)
         };
-        // Patterns mean members; a spare server is picked by its name.
+        // Patterns pick only members. A spare server, which has not been added to the cluster, is
+        // picked only by its name.
         let is_named = matches!(selector, Selector::Name(_));
         let members = members.filter(|it| is_named || it.spare.is_none());
         members.filter(picks).map(|member| member.id).collect()
     }
 
-    /// Returns a group's owner. Faults that begin together all get the same owner: the one from
-    /// before the first of them.
+    /// Returns a group's owner. Faults that begin at the same instant all get the node that was the
+    /// owner before the first of them.
     fn owner(&self, group: GroupId, how: Drawn) -> Option<NodeSet> {
         let owner = match how == Drawn::Victims && self.is_mark_current {
             true => self.mark.owners.get(&group).copied(),

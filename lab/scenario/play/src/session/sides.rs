@@ -1,4 +1,5 @@
-//! Picks the sides of a partition or of a link together, so that no machine is on two sides.
+//! Picks the machines for all sides of a partition, or both ends of a link, in one go, so that no
+//! machine is on two sides.
 
 use base::{NodeId, NodeSet};
 use file::model::{PartitionShape, Selector};
@@ -57,8 +58,8 @@ impl Session {
         }
     }
 
-    /// Returns the cuts of a random partition of this shape. In later expectations, `any 1` is the
-    /// isolated node or the bridge node.
+    /// Returns the cuts of a random partition of this shape. In later expectations, the selector
+    /// `any 1` means the isolated node for the shape `one`, and the node in between for `bridge`.
     pub fn shaped(&mut self, shape: PartitionShape) -> Result<Vec<Cut>, Unfit> {
         let all = self.world.plan.all();
         let sides = match shape {

@@ -20,7 +20,7 @@ pub struct Tried {
 }
 
 impl Tried {
-    /// Returns whether the node that was asked has ended without an answer.
+    /// Returns whether the cluster service that was asked has ended without answering.
     fn is_lost(&self, world: &dyn Backend) -> bool {
         let unanswered = world.asked(self.request).filter(|it| it.reply.is_none());
         unanswered.is_some_and(|asked| {

@@ -1,6 +1,6 @@
-//! The restarts and failovers that a node has decided on and has not begun.
+//! Tracks the restarts and failovers that a node has decided on and has not begun.
 //!
-//! Both wait for Terminate of the failed resource, which can take seconds and changes no state.
+//! Both wait for the failed resource's Terminate call, which can take seconds and changes no state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,8 +10,8 @@ use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 use crate::backend::Backend;
 use crate::log::{Entry, What};
 
-/// The time allowed for a role to leave for its chosen owner. It is bounded because the move may be
-/// abandoned without a notice.
+/// How long a role counts as about to move after its next owner was chosen. The time is bounded
+/// because the move may be abandoned without a log entry.
 const DEPARTURE_MAX: Duration = Duration::from_secs(30);
 
 /// The pending restarts and moves.

@@ -1,4 +1,5 @@
-//! Computes how long a cluster may take to detect each fault, and tracks which it has detected.
+//! Computes how long a cluster may take to detect each fault (the fault's detection time), and
+//! tracks which faults it has detected.
 
 use std::time::Duration;
 
@@ -29,22 +30,22 @@ enum Sign {
     Removed(NodeId),
     /// The resource has failed, or is not online on this node (with `None`: on any node).
     Failed(ResourceId, Option<NodeId>),
-    /// The watchdog has stopped this machine, or none of its I/O is still stuck.
+    /// The watchdog has stopped this machine, or no I/O on the machine is stuck any more.
     BugCheck(NodeId),
-    /// There is no evidence, so the whole detection time is waited.
+    /// There is no such evidence, so the fault counts as undetected for its whole detection time.
     None,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Undetected {
-    /// The fault whose healing ends the wait for detection; `None` if the cluster reacts even to
-    /// the healed fault.
+    /// The fault whose healing ends the wait for detection; `None` if the cluster reacts to the
+    /// fault even after it has healed.
     fault: Option<FaultId>,
     sign: Sign,
     until: Timestamp,
 }
 
-/// A fault of a resource that a restart does not end.
+/// A lasting fault: a fault of a resource that restarting the resource does not end.
 #[derive(Clone, Copy, Debug)]
 struct Lasting {
     fault: FaultId,
@@ -65,7 +66,8 @@ pub(super) struct Detection {
 }
 
 impl Detection {
-    /// Returns the earliest end of a detection time; `None` if every fault is detected.
+    /// Returns the earliest time at which an undetected fault's detection time ends; `None` if
+    /// every fault is detected.
     pub(super) fn until(&mut self, world: &dyn Backend) -> Option<Timestamp> {
         earliest(&mut self.undetected, world)
     }
@@ -290,8 +292,8 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
     }
 }
 
-/// Returns how long a fault of calls holds up the health check that reveals it; `None` if no health
-/// check does.
+/// Returns how long a fault of a resource's entry points delays the health check that reveals the
+/// fault; `None` if no health check reveals it.
 fn call_delay(
     world: &dyn Backend,
     resource: ResourceId,

@@ -18,9 +18,9 @@ use crate::log::{Entry, What, WorldEvent};
 use decisions::Decisions;
 use detection::Detection;
 
-/// The time after the latest fault or action at which a cluster counts as settled in any case,
-/// since a resource can be restarted for ever. The slowest reaction at default settings, the
-/// watchdog of a resource host, takes 26 minutes.
+/// The time after the latest fault or action at which a cluster counts as settled in any case. A
+/// limit is needed because a resource can be restarted for ever. The slowest reaction at default
+/// settings, that of the watchdog of a resource host, takes 26 minutes.
 const SETTLING_MAX: Duration = Duration::from_secs(30 * 60);
 /// The longest pause between two steps of one reaction, such as a failure and the move after it.
 const QUIET: Duration = Duration::from_secs(1);
@@ -127,7 +127,8 @@ impl Settling {
         }
     }
 
-    /// Records a repair. The cluster is active until the nodes' next heartbeats have detected it.
+    /// Records a repair. The cluster counts as reacting until the nodes' next heartbeats have
+    /// detected the repair.
     fn repair(&mut self, at: Timestamp, world: &dyn Backend) {
         (self.disturbed_at, self.repaired_at) = (Some(at), Some(at));
         self.follows_repair = true;

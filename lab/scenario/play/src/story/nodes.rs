@@ -25,7 +25,8 @@ pub(super) struct Nodes {
     stopping: NodeSet,
     /// When each machine was last thawed.
     thawed: BTreeMap<NodeId, Timestamp>,
-    /// Nodes that the cluster treats as isolated; that ends a moment after they have joined.
+    /// Nodes that the cluster treats as isolated. A node's isolation ends a moment after it has
+    /// rejoined.
     isolated: NodeSet,
     /// Nodes whose drain has ended and has no sentence yet.
     drained: NodeSet,
@@ -93,8 +94,9 @@ impl Nodes {
         self.members
     }
 
-    /// Returns whether a lost peer deserves a sentence. It does not if the node itself was frozen
-    /// while it missed the heartbeats, or if the peer is already outside its view.
+    /// Returns whether it is worth a sentence that `node` has lost `peer`. It is not if `node`
+    /// itself was frozen while it missed the heartbeats, or if `peer` is already outside its
+    /// membership view.
     pub(super) fn has_missed(&self, node: NodeId, peer: NodeId, last_heard: Timestamp) -> bool {
         let was_frozen = self.thawed.get(&node).is_some_and(|it| last_heard < *it);
         !was_frozen && self.view_of(node).contains(peer)
@@ -114,8 +116,8 @@ impl Nodes {
         self.views.get(&node).copied().unwrap_or(NodeSet::one(node))
     }
 
-    /// Returns whether a cluster service runs on a machine that is not in this node's membership
-    /// view.
+    /// Returns whether a cluster service runs on a machine that is not in the membership view of
+    /// `node`.
     pub(super) fn run_without(&self, node: NodeId) -> bool {
         let view = self.view_of(node);
         self.started.keys().any(|it| !view.contains(*it))
@@ -278,7 +280,8 @@ impl Nodes {
     }
 }
 
-/// Returns whether a machine fault causes lab events with their own sentences, so it needs none.
+/// Returns whether a machine fault causes lab events that get their own sentences, so that the
+/// fault itself needs no sentence.
 pub(super) fn has_own_events(fault: MachineFault) -> bool {
     matches!(
         fault,

@@ -4,15 +4,16 @@
 use base::{NodeId, NodeSet, Placement, PlacementRule};
 use plan::Names;
 
-/// Describes the rule that chose `to`, and why nodes that a reader would expect were passed over.
-/// `members` are those of the view in which it was chosen.
+/// Describes the rule that chose `to` as a role's owner, and why nodes that a reader would expect
+/// were passed over. `members` are the members of the cluster at the time of the choice.
 pub(super) fn why_there(
     placement: &Placement,
     (from, to): (Option<NodeId>, NodeId),
     members: NodeSet,
     names: &Names,
 ) -> String {
-    // If anti-affinity excludes every node, it is not the reason why any was passed over.
+    // If the chosen node is itself avoided, anti-affinity excluded every node, and so is not the
+    // reason why any node was passed over.
     let avoided = match placement.avoided.contains(to) {
         true => NodeSet::EMPTY,
         false => placement.avoided.intersection(placement.possible),

@@ -18,7 +18,7 @@ pub(super) struct Roles {
     chosen: BTreeMap<GroupId, (NodeId, Placement, NodeSet)>,
     /// The roles that are not online for a reason other than a planned move.
     interrupted: BTreeSet<GroupId>,
-    /// When the last fault began; none after a planned stop.
+    /// When the latest fault began; `None` if that fault was a planned stop, such as a reboot.
     broken_at: Option<Timestamp>,
 }
 

@@ -34,7 +34,8 @@ impl Subject {
         self.noun(plan) == MACHINES
     }
 
-    /// Returns the plural noun for its kind. Only subjects with the same one share a line.
+    /// Returns the plural noun for the subject's kind. Only subjects with the same noun share a
+    /// line.
     pub(super) fn noun(self, plan: &Plan) -> &'static str {
         let of_kind = |kind: ResourceKind| match kind {
             _ if kind.is_machine() => Some(MACHINES),
@@ -57,7 +58,8 @@ impl Subject {
     }
 }
 
-/// Returns the phrase that names sorted subjects, and their list separately if it is too long.
+/// Returns the phrase that names these sorted subjects. If their list is too long for that phrase,
+/// the phrase only counts them and the list is returned separately.
 pub(super) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String>) {
     let list = listed(subjects.iter().map(|it| it.name(plan)));
     let is_short = list.chars().count() <= LIST_LENGTH_MAX;

@@ -1,9 +1,9 @@
 //! Builds the summary of a run: the lines that the command `run` prints and the web page steps
 //! through.
 //!
-//! They are the sentences of the story without its details, the warnings and errors of the event
-//! log, every wait of more than 5 s, and the failures. An event that repeats for many objects is
-//! one line.
+//! The lines are the sentences of the story (the run's narrative) without its details, the warnings
+//! and errors of the event log, every wait of more than 5 s, and the failures. An event that
+//! repeats for many objects is one line.
 
 mod forms;
 mod grouping;
@@ -41,13 +41,14 @@ pub struct Line {
     /// The names of its objects, if the sentence gives only their count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<String>,
-    /// Whether a shortened summary must keep it: a cause, quorum, a failure or a long wait.
+    /// Whether a shortened summary must keep the line, because it is about a cause (such as a
+    /// fault), quorum, a failure or a long wait.
     #[serde(skip)]
     pub is_decisive: bool,
-    /// The number of log entries up to and including its own.
+    /// The number of log entries up to and including the last entry that the line covers.
     #[serde(skip)]
     pub heard: usize,
-    /// Whether it is exactly the story's sentence for the last of those entries.
+    /// Whether the line is exactly the story's sentence for that entry.
     #[serde(skip)]
     pub is_sentence: bool,
 }

@@ -12,14 +12,15 @@ use super::{Wording, because, plainly};
 pub(super) struct Votes {
     /// The total number of votes when quorum was last held.
     total: Option<u32>,
-    /// The view in which each node has found quorum, and with what total.
+    /// For each node, the members of the view in which it has found quorum, and the total of votes
+    /// that it counted.
     counted: BTreeMap<NodeId, (NodeSet, u32)>,
 }
 
 impl Votes {
-    /// Records a node's vote count; returns whether every member of its membership view has the
-    /// same total. Until then some members still have the previous count, and a joining node may
-    /// count by its old database.
+    /// Records a node's total of votes; returns whether every member of its membership view has the
+    /// same total. Until they all have, some members still have the previous count, and a joining
+    /// node may count by its old database.
     fn is_agreed(&mut self, node: NodeId, total: u32, nodes: &Nodes) -> bool {
         let view = nodes.view_of(node);
         self.counted.insert(node, (view, total));

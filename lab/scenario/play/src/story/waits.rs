@@ -1,6 +1,8 @@
-//! Finds the long waits of a run in its log, each with the property that sets or limits it.
+//! Finds in a run's log the periods in which the cluster waited long for something, each with the
+//! property that sets or limits the wait.
 //!
-//! Lengths are measured between two entries, so they are right also after a property has changed.
+//! Lengths are measured between two log entries, so they are right even after a property has
+//! changed.
 
 mod groups;
 mod nodes;
@@ -132,8 +134,8 @@ impl Timers {
         self.begun.get(&key).map(|it| self.now.since(it.since))
     }
 
-    /// Ends a wait, which has expired if it has lasted for `limit`; returns its length. The timer
-    /// of a node may have begun a moment before the entry that shows it.
+    /// Ends a wait and returns its length. The wait counts as expired if it has lasted for `limit`,
+    /// less 1%, because a node's timer may have begun a moment before the log entry that shows it.
     fn end_by(&mut self, key: Key, limit: Duration) -> Option<Duration> {
         let has_expired = self.lasted(key)? >= limit - limit / 100;
         self.end(key, Ending::of(has_expired))
@@ -174,7 +176,8 @@ impl Timers {
         }
     }
 
-    /// Records that a part of a wait is reported as another wait.
+    /// Records that `span` of a wait is reported as another wait, and so does not count towards
+    /// making this wait a long one.
     fn cover(&mut self, key: Key, span: Duration) {
         if let Some(begun) = self.begun.get_mut(&key) {
             begun.covered += span;

@@ -89,7 +89,8 @@ fn between(
     Sides::Between(between)
 }
 
-/// Reports sides that must share a node, as far as that can be determined without running the lab.
+/// Reports an error if two sides are certain to have a node in common, as far as that can be
+/// determined without running the lab.
 fn check_apart(sides: &[&Selector], span: Span, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) {
     let lab = cx.lab;
     let mut named: Vec<&str> = Vec::new();

@@ -1,4 +1,4 @@
-//! Resolves a fault on a site to the same fault on each of its machines.
+//! Resolves a fault on a site to the same fault on each machine of that site.
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{EndpointHost, Lab, Selector};
@@ -7,7 +7,7 @@ use crate::rule::Rule;
 use crate::syntax::{At, Decoder, Name, OneOrMany};
 
 /// Selects the machines of the sites. Warns about an endpoint or array on a site's networks,
-/// because the fault does not affect it.
+/// because a site fault affects only machines.
 pub(super) fn machines(
     sites: &OneOrMany<At<Name>>,
     cx: &Selecting<'_>,

@@ -1,7 +1,8 @@
-//! Passes the keys that stand for properties, with their values, to the [`Validator`].
+//! Passes the lab file keys that stand for Windows properties, with their values, to the
+//! [`Validator`].
 //!
-//! A key that takes only keywords cannot have an invalid value. It is omitted here if another check
-//! already ensures that the release has its property.
+//! A key that takes only keywords cannot have an invalid value. Such a key is omitted here if
+//! another check already ensures that the Windows release has the key's property.
 
 use std::time::Duration;
 
@@ -90,7 +91,7 @@ pub(in crate::resolve) fn of_resource(spec: &ResourceSpec, lab: &Lab, decoder: &
     }
 }
 
-/// The keys of one kind of object.
+/// A validator for the keys of one kind of object.
 struct Keys<'d, 's> {
     owner: Owner,
     validator: Validator<'d, 's>,
@@ -102,8 +103,8 @@ impl<'d, 's> Keys<'d, 's> {
         Self { owner, validator }
     }
 
-    /// Finds the declarations of a property. Of the private properties only those of network names
-    /// are searched, since no others have numeric keys.
+    /// Finds the declarations of a property. Among private properties, only those of network names
+    /// are searched, since no other resource type has a private property with a numeric key.
     fn rows(&self, name: &str) -> Vec<&'static Property> {
         let private = ResourceKind::NetworkName.descriptor().properties;
         let all = self.owner.declared().chain(private);

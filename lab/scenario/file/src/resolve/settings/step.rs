@@ -16,8 +16,9 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, StepSpec};
 
-/// Validates a step that sets a property, unless it expects a refusal. From `lab: 4` the value may
-/// have any form that the property's key accepts, and is converted to the property's number.
+/// Validates a step that sets a property, if the step expects the cluster to accept it. From schema
+/// version `lab: 4`, the value may have any form that the property's lab file key accepts, such as
+/// `2s`, and is converted to the number that Windows stores.
 pub(in crate::resolve) fn of_step(
     spec: &StepSpec,
     (action, ending): (&mut Action, Ending),

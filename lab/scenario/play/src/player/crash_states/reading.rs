@@ -14,7 +14,8 @@ use crate::workload::Record;
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 pub(super) struct Reading {
-    /// The reads that have not passed yet; the last one is under way.
+    /// The reads that have not passed yet. They are run from the end of the list, so the last
+    /// element is under way.
     left: Vec<Expected>,
     began: Timestamp,
     running: Option<CommandId>,

@@ -11,14 +11,15 @@ use crate::observation::Observer;
 use crate::requests;
 use crate::workload::roles;
 
-/// The interval at which a request is resent; the cluster refuses one for a pending resource.
+/// The interval at which a request is resent, because the cluster refuses requests for a resource
+/// in a pending state.
 const REPEAT_AFTER: Duration = Duration::from_secs(1);
 
 /// A start or a stop that is under way.
 #[derive(Clone, Copy)]
 struct Attempt {
     began: Timestamp,
-    /// The length of the log when it began.
+    /// The number of entries in the lab's log when the attempt began.
     entries: usize,
     next_request: Timestamp,
 }
@@ -53,7 +54,7 @@ impl Server {
         })
     }
 
-    /// Takes the programs offline; returns whether they are.
+    /// Takes the programs offline; returns whether they all are offline.
     pub(super) fn stop(&mut self, world: &mut dyn Backend) -> Result<bool, String> {
         let observer = Observer::of(world);
         let runs = |it: &ResourceId| observer.resource(*it).state() != Some(ResourceState::Offline);
@@ -64,7 +65,7 @@ impl Server {
         self.pursue(commands, "stop", world)
     }
 
-    /// Brings the role online; returns whether it is.
+    /// Brings the role online; returns whether it is online.
     pub(super) fn start(&mut self, world: &mut dyn Backend) -> Result<bool, String> {
         let news = world
             .log
@@ -99,7 +100,8 @@ impl Server {
         Observer::of(world).group(self.role).owner() == Some(self.owner)
     }
 
-    /// Sends the commands that are still needed; returns whether there are none.
+    /// Sends the commands that are still needed, at most once per [`REPEAT_AFTER`]. Returns true if
+    /// none is needed, and an error if the attempt has timed out.
     fn pursue(
         &mut self,
         commands: Vec<AdminCommand>,

@@ -14,7 +14,8 @@ use crate::workload::Record;
 
 pub(super) struct Source<'s> {
     wanted: &'s CrashStates,
-    /// The recording and its chosen states, once the server has first stopped.
+    /// The recording and the states chosen from it; set once the server under test has first
+    /// stopped.
     drawn: Option<(Recording, Vec<DiskState>)>,
     /// How many states were mounted.
     mounted: usize,
@@ -48,7 +49,7 @@ impl<'s> Source<'s> {
         }
     }
 
-    /// Returns the images of the mounted state; `None` if it is saved already.
+    /// Returns disk images of the mounted state; `None` if the state was loaded from saved images.
     pub(super) fn keep(&self, world: &mut dyn Backend) -> Result<Option<Images>, String> {
         let state = self
             .drawn

@@ -13,9 +13,10 @@ use crate::log::{Entry, What, WorldEvent};
 const HEARTBEAT_MAX: Duration = Duration::from_secs(4);
 
 impl Move<'_> {
-    /// Returns the index of the fault behind a failover, or else of the latest fault, heal or
-    /// request, or else of the latest symptom. Later, unrelated faults and heals do not restart the
-    /// clock.
+    /// Returns the index of the log entry from which a move is timed. For a failover that is the
+    /// fault behind it, so later, unrelated faults and heals do not restart the clock. Otherwise it
+    /// is the latest fault, heal or administrator's request, or failing that, the latest symptom of
+    /// a failure.
     pub(super) fn trigger(&self, cause: StateChangeCause) -> usize {
         let before = &self.entries[..self.place];
         let is_stimulus = |entry: &&Entry| {
@@ -63,8 +64,8 @@ impl Move<'_> {
             .or_else(|| until.iter().rposition(|entry| is_cause(entry)))
     }
 
-    /// Returns whether an entry logs the group's previous move, or its coming online on the old
-    /// owner.
+    /// Returns whether an entry logs the group's previous move, or that the group came online on
+    /// the old owner.
     fn is_settled(&self, entry: &Entry) -> bool {
         match &entry.what {
             What::Notice(node, Notice::GroupState { group, state }) => {
@@ -76,7 +77,7 @@ impl Move<'_> {
     }
 
     /// Returns when the old owner last answered a heartbeat, if the entry is the new owner's report
-    /// of its loss.
+    /// that it has lost contact with the old owner.
     fn last_heard(&self, entry: &Entry) -> Option<Timestamp> {
         match &entry.what {
             What::Notice(node, Notice::PeerLost { peer, last_heard }) => {

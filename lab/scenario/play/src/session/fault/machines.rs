@@ -11,8 +11,8 @@ use crate::session::select::Drawn;
 use crate::session::{Open, Session, Unfit};
 
 impl Session {
-    /// Translates a fault of machines. A pattern skips the machines to which the fault cannot
-    /// apply, unless it matches no others.
+    /// Translates a fault of machines. Machines to which the fault cannot apply are skipped, unless
+    /// the selector gives them by name or picks no other machine.
     pub(super) fn node_faults(
         &mut self,
         nodes: &Selector,
@@ -20,7 +20,8 @@ impl Session {
         stays_off: bool,
     ) -> Result<Vec<Made>, Unfit> {
         let fault = machine_fault(fault, stays_off);
-        // `power-on` means the nodes that the same selector has switched off.
+        // With a random selector such as `any 1`, `power-on` means the nodes that this selector
+        // picked last, which an earlier fault has switched off.
         let picked = match self.stations(nodes, fault.map_or(Drawn::Before, |_| Drawn::Victims)) {
             Err(Unfit::NotDrawn(_)) => self.stations(nodes, Drawn::Anew)?,
             picked => picked?,
@@ -57,8 +58,8 @@ impl Session {
         }
     }
 
-    /// Injects a fault into a machine that is not a cluster node. It shuts down at once, and takes
-    /// as long to boot as a node.
+    /// Injects a fault into a machine that is not a cluster node. Such a machine shuts down at
+    /// once, and takes as long to boot as a node.
     pub(super) fn break_other(&mut self, id: FaultId, at: Station, fault: Option<MachineFault>) {
         let (off, paused) = (Rule::Off(at), Rule::Paused(at));
         let is_off = self.world.networks.has(off);

@@ -1,5 +1,5 @@
-//! Checks whether a fault of some entry points of a resource has hit. It has once the cluster has
-//! made a call that the fault applies to.
+//! Checks whether a fault of some entry points of a resource has hit. Such a fault has hit once the
+//! cluster has made a call that the fault applies to.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,8 @@ use crate::backend::Backend;
 use crate::log::{Entry, What, WorldEvent};
 use crate::words::fault_text;
 
-/// The time after the end of its interval by which a health check has surely been answered.
+/// The margin after a poll interval has ended, within which the health check has surely been
+/// answered.
 const CALL_DELAY_MAX: Duration = Duration::from_secs(1);
 
 /// Follows the log for a call that a fault applies to.
@@ -32,7 +33,8 @@ pub(super) struct Probe {
     is_called: bool,
 }
 
-/// Returns the target of a fault that is limited to an entry point or to `nodes`.
+/// Returns the resource's name and the check, for a fault that is limited to an entry point or to
+/// `nodes`.
 pub(super) fn of(
     (resource, behaviour, scope): (ResourceId, Behaviour, Scope),
     nodes: Vec<Option<NodeId>>,
@@ -60,7 +62,7 @@ pub(super) fn of(
             .and_then(|it| it.running.get(&resource));
         match state {
             // An Online call that is already pending counts as hit, since the fault decides its
-            // result. A fault that only slows calls down does not affect it.
+            // result. A fault that only slows calls down does not affect a pending call.
             Some(ResourceState::OnlinePending) if !matches!(behaviour, Behaviour::Slow(_)) => {
                 probe.call(EntryName::Online);
             }

@@ -10,7 +10,7 @@ use surroundings::net::{Networks, Rule, Station, Stations};
 use super::{Finding, Named};
 use crate::backend::Backend;
 
-/// The most machines that are named in one finding.
+/// The most machines that the description of a result lists by name.
 const NAMES_MAX: usize = 8;
 
 const NO_LINK: &str = "it has no link to the other end on these networks";
@@ -26,21 +26,22 @@ pub(super) struct Probe {
     observed: String,
 }
 
-/// The data collected for one target from the fault's rules.
+/// The data collected from the fault's rules for one target: a network, an adapter or a machine.
 #[derive(Default)]
 struct Draft {
     rules: Vec<Rule>,
-    /// The other ends of its links.
+    /// The machines at the other ends of the target's links.
     peers: Stations,
-    /// The fault can have an effect on it.
+    /// Whether the fault can have an effect on the target.
     is_affected: bool,
 }
 
-/// The identity of a target: a network, an adapter, or (without a network) one end of links.
+/// The identity of a target: a network alone, a machine and a network for an adapter, or a machine
+/// alone for one end of links.
 type Key = (Option<Station>, Option<NetworkId>);
 
-/// Returns the targets of network rules. A target that the fault cannot affect is omitted if only a
-/// pattern has picked it and other targets remain.
+/// Returns the name and the check of each target of these network rules. A target that the fault
+/// cannot affect is omitted if only a pattern has picked it and other targets remain.
 pub(super) fn of(
     rules: &[Rule],
     is_made: bool,
@@ -93,7 +94,8 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) 
     let networks = &world.networks;
     let linked = |it, on| Stations(networks.wired(it, on).0 & peers.0);
     if rule.cut().is_some() {
-        // Machines that no network connects are already separated, without this fault.
+        // A machine that no network connects to its peers counts as cut off, although it would be
+        // so without this fault.
         let all = || world.plan.settings.networks.keys();
         let is_apart = |it| all().all(|on| linked(it, *on).0 == 0);
         return station.is_none_or(|it| linked(it, network).0 != 0 || is_apart(it));

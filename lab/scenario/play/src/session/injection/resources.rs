@@ -18,7 +18,7 @@ use crate::words::fault_text;
 pub(super) struct Probe {
     resource: ResourceId,
     fault: Fault,
-    /// The nodes on which it ran before the fault.
+    /// The nodes on which the resource ran before the fault.
     ran_on: NodeSet,
 }
 
@@ -38,7 +38,8 @@ impl Probe {
         let Some(settings) = plan.model.resources.get(&resource) else {
             return Finding::missed("it was deleted");
         };
-        // Disks and witnesses have no resource host; their faults are those of the storage.
+        // Disks and witnesses have no resource host, so their faults show as storage that cannot be
+        // reached.
         let serves = |node: NodeId| match settings.parameters {
             ResourceParameters::PhysicalDisk { disk, .. } => Some(world.serves(node, disk)),
             ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness => {
@@ -77,8 +78,9 @@ impl Probe {
     }
 }
 
-/// Returns the target of a fault of Active Directory or DNS. These services and the products are
-/// models in this process, so a fault has hit if its target exists.
+/// Returns the name of the service that a fault of Active Directory, DNS or NetBIOS affects, with
+/// the check of that fault. These services are models in this process, so a fault has hit if the
+/// thing that it affects exists.
 pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named {
     let (plan, directory) = (&world.plan, world.outside.names());
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);

@@ -59,7 +59,8 @@ pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Named> {
     from.iter().map(path).collect()
 }
 
-/// Returns the target of a fault that preempts a reservation from `by`, or else clears it.
+/// Returns the disk's name and the check, for a fault in which the node `by` preempts the disk's
+/// reservation. If `by` is `None`, the fault clears the reservation.
 pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Named {
     let probe = match world.holder(disk) {
         None => super::Probe::Known(Finding::missed("no node holds its reservation")),

@@ -8,7 +8,8 @@ use crate::log::{Entry, What, WorldEvent};
 use crate::story::nodes::Nodes;
 use crate::story::subjects::Subject;
 
-/// A sentence in the plural: `before`, the subjects, `after`, and the node where it happened.
+/// A sentence in the plural. It consists of `before`, the names of the subjects, `after`, and the
+/// node where the event happened (`place`).
 #[derive(Clone, Debug)]
 pub(super) struct Form {
     pub(super) subject: Subject,

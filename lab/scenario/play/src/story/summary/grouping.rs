@@ -1,5 +1,5 @@
-//! Merges the items of a run's summary that report the same event for several objects at about the
-//! same time into one line.
+//! Merges the items (single events) of a run's summary into lines. Items that report the same event
+//! for several objects at about the same time form a group, which becomes one line.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,14 +14,14 @@ use crate::story::subjects::{Subject, named};
 use crate::story::waits::Ending;
 use crate::story::{ECHO, Topic};
 
-/// Faults within this time count as simultaneous. Others stay on separate lines, because their
-/// order and spacing may affect the outcome.
+/// Faults within this time count as simultaneous and may share a line. Other faults stay on
+/// separate lines, because their order and spacing may affect the outcome.
 const SIMULTANEOUS: Duration = Duration::from_millis(250);
 /// Virtual machines start and migrate one after another, so their events share a line if they are
 /// at most this far apart.
 const MACHINE_GAP: Duration = Duration::from_secs(60);
-/// The fewest roles or resources that are merged into one line. Fewer keep their own sentences,
-/// which give reasons.
+/// The fewest roles or resources that are merged into one line. If there are fewer, each keeps its
+/// own sentence, which also gives the reason.
 const ROLES_MIN: usize = 3;
 /// The longest time from a node's detection as down to its removal, for both to share a line.
 const REMOVAL_GAP: Duration = Duration::from_secs(30);
@@ -35,7 +35,8 @@ type Key = (String, String, &'static str, Option<u16>, bool);
 struct Group {
     items: Vec<(usize, Item)>,
     subjects: BTreeSet<Subject>,
-    /// The id of the event that has removed its nodes from the cluster.
+    /// If the items report nodes as down: the Windows event id of these nodes' removal from the
+    /// cluster.
     removal: Option<u16>,
 }
 

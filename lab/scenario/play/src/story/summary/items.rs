@@ -27,8 +27,8 @@ pub(super) enum Source {
     Failure,
     /// A notice of the event log, which several nodes may log identically.
     EventLog,
-    /// A node was removed from the cluster. This joins the line that reports the node as detected
-    /// down, if there is one.
+    /// A node was removed from the cluster. The item is merged into the line that reports the node
+    /// as detected down, if there is one.
     Removal(NodeId),
     /// A long wait of the cluster; its text is built from the item's `form`.
     Wait(Wait),
@@ -38,7 +38,7 @@ pub(super) enum Source {
 #[derive(Clone, Debug)]
 pub(super) struct Item {
     pub(super) at: Timestamp,
-    /// The number of log entries up to and including its own.
+    /// The number of log entries up to and including the item's entry.
     pub(super) heard: usize,
     pub(super) source: Source,
     pub(super) sentence: Sentence,
@@ -157,13 +157,15 @@ impl Selector {
         }
     }
 
-    /// Returns whether a node without quorum only repeats what an earlier attempt has shown.
+    /// Records a sentence about a node. Returns whether the node is without quorum and the sentence
+    /// was already shown for an earlier attempt to regain quorum.
     fn is_retry(&mut self, node: NodeId, words: &str) -> bool {
         let known = self.attempts.get_mut(&node);
         known.is_some_and(|it| !it.insert(words.to_owned()))
     }
 
-    /// Returns the item of a wait, unless it repeats one of a node that is retrying for quorum.
+    /// Returns the item for a wait; `None` if a node without quorum has had the same wait in an
+    /// earlier attempt to regain quorum.
     pub(super) fn select_wait(&mut self, wait: Wait, heard: usize) -> Option<Item> {
         match wait.subject {
             Subject::Node(node) if self.is_retry(node, &format!("{:?}", wait.reason)) => None,
@@ -237,7 +239,8 @@ fn summary_only_sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(
         Notice::AntiAffinityConflict { .. } | Notice::DiskWithoutReservations { .. } => {
             logged(Source::EventLog)
         }
-        // The story has sentences for these notices. One that has none here is a repetition.
+        // The story has sentences for these notices. A notice that gets here without a sentence is
+        // a repetition.
         Notice::Halted { .. }
         | Notice::OfProduct { .. }
         | Notice::NodeIsolated { .. }
@@ -253,7 +256,8 @@ fn summary_only_sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(
     }
 }
 
-/// Returns whether an event without a sentence explains why a product does not serve.
+/// Returns whether an event that has no sentence in the story explains why SQL Server, a virtual
+/// machine or a storage pool does not serve.
 fn is_product_trouble(event: ProductEvent) -> bool {
     matches!(
         event,
@@ -267,7 +271,8 @@ fn is_product_trouble(event: ProductEvent) -> bool {
     )
 }
 
-/// Returns whether an entry is a cause, is about quorum, or reports a failure.
+/// Returns whether a shortened summary must keep an entry: it is an event of the lab, such as a
+/// fault, or is about quorum, or reports a failure.
 fn is_decisive(entry: &Entry, topic: Topic, id: Option<u16>) -> bool {
     let What::Notice(_, notice) = &entry.what else {
         return true;

@@ -1,4 +1,5 @@
-//! Shortens a long summary for a terminal, keeping its decisive lines.
+//! Shortens a long summary of a run for a terminal. Decisive lines, such as those about faults,
+//! quorum and failures, are never folded away.
 
 use std::collections::BTreeMap;
 

@@ -135,8 +135,8 @@ fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
             };
             let timeout = plan.model.cluster.group_dependency_timeout;
             timers.end_by(here(Slot::Provider, group), timeout);
-            // End the wait for the lost owner too: it may have announced that it stopped, which
-            // shortens the wait.
+            // End the wait for the lost owner too: that node may have announced that it has
+            // stopped, which shortens the wait.
             let mut providers = plan.model.of_group(group);
             if !providers.any(|it| disk_of(plan, it.0).is_some()) {
                 timers.end(here(Slot::LostOwner, group), Early);

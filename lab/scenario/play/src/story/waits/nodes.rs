@@ -97,7 +97,7 @@ fn restart_delay(node: NodeId, plan: &Plan) -> Duration {
     member.map_or(Duration::ZERO, |it| it.service_restart)
 }
 
-/// Begins the waits of the members that expect heartbeats of a node.
+/// Begins the waits of the members that expect heartbeats from `peer`, which has gone silent.
 fn falls_silent(timers: &mut Timers, peer: NodeId, nodes: &Nodes, plan: &Plan) {
     for node in nodes.members().without(peer).iter() {
         let key = (Some(node), Slot::Heartbeats, Subject::Node(peer));
@@ -204,8 +204,8 @@ fn of_quorum(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, 
     }
 }
 
-/// Returns the wait before a witness answers, other than the wait for a disk's holder to defend its
-/// reservation.
+/// Returns the reason why a witness answers late, if there is one besides the wait for a disk's
+/// holder to defend its reservation.
 fn witness_delay(plan: &Plan) -> Option<Reason> {
     match plan.settings.witness {
         Witness::Share | Witness::Cloud => Some(reasons::WITNESS.by("ArbitrationDelay")),
@@ -216,7 +216,8 @@ fn witness_delay(plan: &Plan) -> Option<Reason> {
     }
 }
 
-/// Records that the members of a node's view have spent `span` waiting for its arbitration.
+/// Records that the members of a node's view have spent `span` waiting for that node's arbitration,
+/// so that this time is not reported again as their own wait.
 fn cover_view(timers: &mut Timers, node: NodeId, span: Duration, nodes: &Nodes) {
     for member in nodes.view_of(node).iter() {
         timers.cover(of_service(member, Slot::Quorum), span);

@@ -14,7 +14,7 @@ use crate::story::subjects::Subject;
 #[derive(Debug, Default)]
 pub(super) struct Products {
     primaries: BTreeMap<ResourceId, NodeId>,
-    /// The secondaries that commits wait for.
+    /// The synchronized secondary replicas, which a primary's commits wait for.
     synchronized: BTreeSet<(NodeId, ResourceId)>,
 }
 
@@ -93,7 +93,8 @@ impl Products {
     }
 }
 
-/// Reports the wait of a primary that drops a secondary one session timeout after a fault.
+/// Reports a primary's wait for a secondary, if the primary has dropped that secondary about one
+/// session timeout after the latest fault.
 fn session_ended(timers: &mut Timers, resource: ResourceId, plan: &Plan) {
     let server = plan.products.sql.get(&resource);
     if let Some((server, fault)) = server.zip(timers.last_fault)
