@@ -9,8 +9,9 @@ pub(crate) use rhs::launch::mounts::Bind;
 use crate::live::resolver;
 use crate::{LabFolder, mounts};
 
-/// Returns the binds of a machine, a member or not, in mount order. Their sources have to exist
-/// before the machines are created. The lab file's binds override the lab's own.
+/// Returns the bind mounts of a machine, whether or not it is a cluster member, in mount order.
+/// Their sources have to exist before the machines are created. A bind from the lab file overrides
+/// one that the lab itself needs on the same target.
 pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
     let mut binds = mounts::binds(plan, lab, &machine.name);
     binds.extend(of_lab_file(plan, machine));

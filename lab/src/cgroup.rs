@@ -1,7 +1,8 @@
 //! The cgroups (version 2) of a lab on backend `local`, if this user may create any.
 //!
-//! Supervisors track a machine's processes in any case. A cgroup still tracks them after the
-//! supervisors were killed, as by `pkill -9`, so that `gc` finds every daemon.
+//! The lab's supervisor processes track a machine's processes even without cgroups. A cgroup still
+//! tracks them after the supervisors were killed, as by `pkill -9`, so that `looksalive gc` finds
+//! every daemon.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,7 +42,7 @@ pub(crate) fn own() -> Result<PathBuf, String> {
     Ok(own)
 }
 
-/// Returns the processes in a cgroup and its descendants, except this one.
+/// Returns the processes in a cgroup and its descendants, except the calling process.
 pub(crate) fn processes(cgroup: &Path) -> Vec<Pid> {
     let listed = fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
     let own = listed

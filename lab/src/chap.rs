@@ -15,7 +15,7 @@ use crate::LabError;
 
 /// The CHAP user of every lab.
 const USER: &str = "looksalive";
-/// The Windows initiator takes secrets of 12 to 16 characters.
+/// The length of a generated secret. The Windows initiator takes secrets of 12 to 16 characters.
 const SECRET_CHARACTERS: usize = 16;
 /// 64 characters that need no quoting in a URL, in YAML or in a shell.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._";
@@ -62,7 +62,7 @@ pub(crate) fn store_external(
 /// When its file cannot be read.
 pub fn read_external(lab: &Path, array: &str) -> Result<Option<Credentials>, LabError> {
     let path = external_file(lab, array);
-    // The parser's error could quote the secret.
+    // Drop the parser's error, because it could quote the secret.
     let parse =
         |text: String| serde_json::from_str(&text).map_err(|_| io::ErrorKind::InvalidData.into());
     match fs::read_to_string(&path).and_then(parse) {

@@ -38,8 +38,8 @@ fn probe(folder: LabFolder) -> Found {
     }
 }
 
-/// Returns whether a process holds the lab's lock. A lab that has no lock file yet counts as held
-/// for a moment after its creation.
+/// Returns whether a process holds the lab's lock. For a lab that has no lock file yet, returns
+/// true for a moment after the creation of its folder.
 #[must_use]
 pub fn is_kept(folder: &LabFolder) -> bool {
     match File::open(folder.lock()) {
@@ -74,10 +74,11 @@ pub enum NotFound {
     },
 }
 
-/// Finds the lab with this name or id prefix; without one, the only lab that is up.
+/// Finds the running lab whose name or id prefix is `wanted`; if that is `None`, finds the only lab
+/// that is up.
 ///
 /// # Errors
-/// When there is none or more than one.
+/// No lab matches, or several do.
 pub fn find(root: &Path, wanted: Option<&str>) -> Result<LabFolder, NotFound> {
     let labs: Vec<Found> = labs(root).into_iter().filter(|it| it.answers).collect();
     let list = |labs: &[Found]| {

@@ -44,7 +44,8 @@ pub fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
     .map(|(name, value)| (name.to_owned(), value))
 }
 
-/// Gives a command on a node of backend `local` the path and the variables of cluster.exe.
+/// Adds cluster.exe to the PATH of a command that runs on a node of backend `local`, and sets the
+/// environment variables that cluster.exe needs.
 ///
 /// # Errors
 /// As [`install`].

@@ -13,8 +13,8 @@ use crate::{LabError, Uid};
 const SOCKET_PATH_MAX: usize = 107;
 
 /// Returns the root folder of this user's labs: `LOOKSALIVE_STATE`, or a per-user folder in the
-/// system's temporary folder, since labs do not survive a reboot and socket paths must be short. It
-/// is absolute, because a lab's processes are recognised by their paths.
+/// system's temporary folder, since labs do not survive a reboot and socket paths must be short.
+/// The path is absolute, because a lab's processes are recognised by their paths.
 #[must_use]
 pub fn root() -> PathBuf {
     match env::var_os("LOOKSALIVE_STATE") {
@@ -109,9 +109,9 @@ impl LabFolder {
         self.path.join("nodes").join(name)
     }
 
-    /// Prepares a command to run as a process of a machine, a member or not: in its network and its
-    /// directory, with its binds, environment and user. [`Launch::command`] starts it, on every
-    /// backend.
+    /// Prepares a command to run as a process of a machine, whether or not that is a cluster
+    /// member: in the machine's network and directory, with its bind mounts, environment and user.
+    /// [`Launch::command`] starts the command, on every backend.
     ///
     /// # Errors
     /// When the lab has not made such a machine.
@@ -126,7 +126,8 @@ impl LabFolder {
         self.path.join("machines").join(format!("{machine}.json"))
     }
 
-    /// Returns the directory with our program for the images of users.
+    /// Returns the directory that is mounted into containers of users' images, to provide our
+    /// program there.
     pub(crate) fn injected(&self) -> PathBuf {
         self.path.join("injected")
     }

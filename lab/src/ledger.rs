@@ -19,7 +19,8 @@ pub(crate) enum LedgerEntry {
         /// The process's name, for messages.
         what: String,
     },
-    /// The cgroup of the lab, which its first command creates.
+    /// The cgroup of the lab. It is created when the first command is run on one of the lab's
+    /// machines.
     Cgroup {
         /// Its directory.
         path: PathBuf,

@@ -94,8 +94,8 @@ impl Local {
             .collect())
     }
 
-    /// Starts the process that holds a machine's namespaces. A machine without binds or NICs has
-    /// none, so that it needs no privileges.
+    /// Starts the process that holds a machine's namespaces. A machine without bind mounts or NICs
+    /// gets no such process, so that it needs no privileges.
     fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
             return Ok(None);
@@ -157,7 +157,8 @@ impl Machines for Local {
     }
 }
 
-/// Returns whether a lab tests an application's data.
+/// Returns whether a lab tests an application's data: it has a `command` workload or a mounted
+/// disk.
 pub(crate) fn has_data(plan: &plan::Plan) -> bool {
     plan.programs.have_workload || mounts::disks(plan).next().is_some()
 }
@@ -173,7 +174,8 @@ pub(crate) fn bound_to_this(program: &Path) -> Command {
     command
 }
 
-/// Returns the command that runs a node or target, bound to the calling thread.
+/// Returns the command that runs a node or an iSCSI target, and is killed when the calling thread
+/// ends.
 pub(crate) fn command(program: &Path, part: &Part) -> Result<Command, LabError> {
     let errors = File::options().create(true).append(true).open(&part.log);
     let errors = errors.map_err(LabError::path("write to", &part.log))?;

@@ -25,7 +25,7 @@ pub(crate) enum MachineId {
     Node(NodeId),
     /// An array, by its index in the plan.
     Array(usize),
-    /// A machine that is not a member, by its station number.
+    /// A machine that is not a member, by its number on the lab's software switch.
     Other(usize),
 }
 
@@ -97,7 +97,7 @@ pub(crate) trait Machine: Debug + Send {
     /// Asks its part to stop.
     fn stop(&mut self);
 
-    /// Kills its part and everything that this has started.
+    /// Kills its part and every process that the part has started.
     fn kill(&mut self);
 
     /// Freezes or resumes all of its processes.
@@ -131,7 +131,7 @@ pub(crate) trait Machines: Debug + Send {
     /// Creates the machines of a lab in the order of `wanted`, and powers them on.
     ///
     /// # Errors
-    /// One cannot be created; those that were are in the ledger.
+    /// A machine cannot be created. Those that were created are recorded in `ledger`, for removal.
     fn make(
         &mut self,
         folder: &LabFolder,

@@ -1,4 +1,5 @@
-//! Derives from a lab file the options of the agent that provides one machine's virtual NICs.
+//! Derives from a lab file the options of the agent, the process that provides one machine's
+//! virtual NICs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -27,7 +28,7 @@ pub struct NicStart {
     pub node: Option<PathBuf>,
     /// The socket at which it listens for the machine's resource hosts.
     pub addresses: Option<PathBuf>,
-    /// Time between two probes for an address.
+    /// The time between two ARP probes that check whether an address is already in use.
     pub probe_every: Duration,
 }
 

@@ -63,7 +63,8 @@ pub fn outline(entries: &[Entry], plan: &Plan) -> Vec<Piece> {
         .collect()
 }
 
-/// Returns the pieces in which two runs differ; a run that ends early lacks those of the other.
+/// Returns the pieces in which two runs differ. If one run ends early, the other run's remaining
+/// pieces count as differences.
 #[must_use]
 pub fn differences(first: &[Piece], second: &[Piece]) -> Vec<Difference> {
     let count = first.len().max(second.len());
@@ -261,8 +262,8 @@ impl Chain {
         self.links.push(link);
     }
 
-    /// Appends a link, replacing the last one if that is of the same kind, since the number of such
-    /// steps depends on timing.
+    /// Appends an event, replacing the last event if that is of the same kind, since the number of
+    /// such steps depends on timing.
     fn replace(&mut self, kind: &str, link: String) {
         if self.links.last().is_some_and(|it| it.starts_with(kind)) {
             self.links.pop();

@@ -15,7 +15,7 @@ const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The interval at which the sizes of logs are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Rotates the logs in a folder until it is dropped.
+/// A guard that rotates the logs in a folder until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct Cutter {
     _until_dropped: Sender<()>,
@@ -53,8 +53,8 @@ fn cut_all(folder: &Path, most: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Copies the tail of a log to `NAME.log.1`, and truncates it. Its writers append, so they continue
-/// at its beginning; what they write between the two steps is lost.
+/// Copies the tail of a log to `NAME.log.1`, and truncates the log. Writers append, so they
+/// continue at the log's beginning; what they write between the two steps is lost.
 fn cut(log: &Path, most: u64) -> io::Result<()> {
     let mut file = File::options().read(true).write(true).open(log)?;
     let length = file.metadata()?.len();

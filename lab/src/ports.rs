@@ -13,7 +13,7 @@ use rustix::net::{Shutdown, shutdown};
 use crate::LabError;
 use crate::docker::relay;
 
-/// A port at which this computer listens, until this is dropped.
+/// A published port: this computer listens at it until this value is dropped.
 #[derive(Debug)]
 pub(crate) struct Published(Arc<TcpListener>);
 
@@ -25,7 +25,8 @@ impl Published {
         })
     }
 
-    /// Publishes a port by relaying it into a network namespace, or else within this computer's.
+    /// Publishes a port by relaying it into the namespace `network`, or within this computer's own
+    /// network if that is `None`.
     pub(crate) fn of_network(port: Port, network: Option<PathBuf>) -> Result<Self, LabError> {
         Self::new(port, move |near| {
             relay::join(near, &connect(port, network.as_deref())?)

@@ -25,7 +25,7 @@ pub(crate) struct Programs {
     pub(crate) mark: String,
     /// The cgroup of the machine's commands.
     pub(crate) cgroup: Option<PathBuf>,
-    /// The machine's part: its cluster service, or its target.
+    /// The machine's part, its main process: a cluster service or an iSCSI target.
     pub(crate) part: Option<Child>,
 }
 

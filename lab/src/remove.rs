@@ -13,8 +13,9 @@ use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 /// Removes every container of a lab, ends its processes and removes its folder. It is idempotent.
 ///
 /// # Errors
-/// When it has containers and their engine is not there, or a disk cannot be unmounted; its folder
-/// stays then. Also when its keys cannot be removed from an external array.
+/// The lab has containers and their engine is not there, or a disk cannot be unmounted; the lab's
+/// folder then stays. Also fails if the lab's reservation keys cannot be removed from an external
+/// array.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
@@ -77,8 +78,9 @@ pub struct Collected {
     pub errors: Vec<String>,
 }
 
-/// Removes the containers, processes and folders of labs whose daemon is gone, and the images of
-/// other builds that no container uses.
+/// Removes the containers, processes and folders of labs whose daemon is gone, and the container
+/// images that other builds of this program have made and no container uses. `root` is the state
+/// folder that holds the labs' folders.
 #[must_use]
 pub fn collect(root: &Path) -> Collected {
     let found = docker::collect(root);
@@ -121,8 +123,8 @@ pub fn collect(root: &Path) -> Collected {
     }
 }
 
-/// Returns whether a live process holds the lab. A killed daemon keeps its lock until the kernel
-/// has torn it down, which takes a while on a busy machine.
+/// Returns whether a live process holds the lab's lock. A killed daemon keeps the lock until the
+/// kernel has torn the process down, which takes a while on a busy machine, so this waits for that.
 fn is_still_kept(folder: &LabFolder) -> bool {
     let until = Instant::now() + ENDING_MAX;
     while is_kept(folder) {

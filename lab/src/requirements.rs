@@ -102,7 +102,8 @@ fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
     }
 }
 
-/// Checks that machines on `local` can have mount namespaces. `ours` is the `looksalive` program.
+/// Checks that machines on backend `local` can have mount namespaces. `ours` is the `looksalive`
+/// program.
 ///
 /// # Errors
 /// The reason why they cannot.
@@ -110,7 +111,7 @@ pub fn mount_namespaces(ours: &Path) -> Result<(), String> {
     Holder::start(ours, None, &View::default()).map(drop)
 }
 
-/// Checks that labs on `local` can have cgroups.
+/// Checks that labs on backend `local` can have cgroups.
 ///
 /// # Errors
 /// The reason why they cannot.

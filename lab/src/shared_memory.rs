@@ -1,4 +1,4 @@
-//! The `/dev/shm` of a machine on `local`: a folder of the lab, which a power loss empties.
+//! The `/dev/shm` of a machine on backend `local`: a folder of the lab, which a power loss empties.
 //!
 //! If machines shared this computer's `/dev/shm`, data that a server keeps there would survive
 //! every failover.
@@ -17,8 +17,8 @@ fn folder(lab: &LabFolder, machine: &str) -> PathBuf {
     lab.path().join("shm").join(machine)
 }
 
-/// Creates a machine's folder and returns its bind; `None` if the bind would hide one of the
-/// `needed` paths.
+/// Creates a machine's folder and returns the bind mount that puts it at `/dev/shm`; `None` if that
+/// mount would hide one of the `needed` paths.
 pub(crate) fn create(lab: &LabFolder, machine: &str, needed: &[&Path]) -> io::Result<Option<Bind>> {
     if !Path::new(TARGET).is_dir() || needed.iter().any(|it| it.starts_with(TARGET)) {
         return Ok(None);

@@ -27,11 +27,12 @@ pub struct NodeStart {
     pub fabric: PathBuf,
     /// The control socket at which it listens for administrators.
     pub control: PathBuf,
-    /// Addresses of the targets, by array.
+    /// The address of each array's iSCSI target, by the array's name.
     pub portals: BTreeMap<String, SocketAddr>,
     /// The credentials for each array that requires CHAP.
     pub chap: BTreeMap<String, Credentials>,
-    /// The lab's socket to which resource hosts report what resources serve.
+    /// The lab's socket to which resource hosts report what their resources provide, such as
+    /// addresses and names.
     pub outside: Option<PathBuf>,
     /// The socket at which the machine's NIC agent adds IP addresses; absent without virtual NICs.
     pub adapters: Option<PathBuf>,

@@ -28,15 +28,17 @@ pub(crate) struct Wanted {
     pub(crate) software: Software,
     /// The files and directories of this computer that are mounted into it.
     pub(crate) binds: Vec<Bind>,
-    /// The lab file names a user for it, or for a resource that it may run.
+    /// Whether the lab file names a user for the machine, or for a resource that the machine may
+    /// run.
     pub(crate) has_users: bool,
     /// The settings for starting commands on it, before the backend adds its own. Arrays run none.
     pub(crate) launch: Launch,
 }
 
 impl Wanted {
-    /// Describes the members in the order of their numbers, then the arrays, then all other
-    /// machines. With containers, the others are included only if they have NICs or software.
+    /// Describes the cluster's members in the order of their numbers, then the arrays, then all
+    /// other machines. With containers, the other machines are left out if the lab has no virtual
+    /// NICs and they are all domain controllers without software settings.
     pub(crate) fn all(plan: &Plan, folder: &LabFolder, options: &LiveOptions) -> Vec<Self> {
         let of = |id, machine| Self::of(id, machine, plan, folder, options);
         let members = plan.members.iter();

@@ -1,8 +1,8 @@
 //! Task: builds the manual as a web site with search, with mdBook, from the files in `docs`.
 //!
 //! The pages link to each other and to files of the repository, so that they read well in a
-//! checkout. mdBook gets a copy that also has the pages from outside `docs`, and in which links to
-//! any other file lead to the repository's URL.
+//! checkout. mdBook gets a copy of the pages that also has those from outside `docs`. In that copy,
+//! links to files outside the book lead to the repository's URL.
 
 use crate::links::{links, resolve};
 use crate::tree::{self, Tree};

@@ -1,5 +1,5 @@
-//! Finds the binaries that the test build produces. The sample of simulator seeds and the
-//! third-party test suites run them.
+//! Finds the binaries that the test build produces. The task `sim` and the third-party test suites
+//! run them.
 //!
 //! Reusing these binaries lets `scripts/test` compile everything only once, and their debug
 //! assertions check the input from third-party tools.

@@ -1,8 +1,9 @@
 //! Task: checks that every bug that is deliberately planted in the nodes is caught by the checkers
 //! of the rule that it breaks.
 //!
-//! Each such fault is a trial of the simulator's test `sabotage`, all in one build. Two more trials
-//! check that every checker has a planted fault, and that correct nodes cause no violation.
+//! Each such planted fault is one trial (test case) of the simulator's test `sabotage`, all in one
+//! build. Two more trials check that every checker has a planted fault, and that correct nodes
+//! cause no violation.
 
 use crate::program;
 use anyhow::{Context, Result, bail};

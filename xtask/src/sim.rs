@@ -81,7 +81,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 }
 
 /// Runs a swarm and returns its output. Exit code 1 means that seeds failed, and is accepted here,
-/// because the caller compares them with the known seeds.
+/// because the caller compares the failed seeds with the known failures.
 fn printed(swarm: &mut Command) -> Result<String> {
     let output = swarm.output()?;
     match output.status.code() {

@@ -52,7 +52,8 @@ pub(crate) fn make(folder: &Path, rust: Option<&Path>) -> Result<Site> {
     Ok(Site { page, module })
 }
 
-/// Builds the module with the toolchain in `rust`, or with that of this command.
+/// Builds the module with the toolchain in the folder `rust`, or else with `rustc` and `cargo` from
+/// the PATH.
 fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
     let tool = |name: &str| rust.map_or(PathBuf::from(name), |folder| folder.join(name));
     let (rustc, cargo) = (

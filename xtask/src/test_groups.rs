@@ -93,8 +93,8 @@ impl Tests {
         }
     }
 
-    /// Returns whether an ignored test is expected. Only conformance cases that need a real machine
-    /// are: they never apply to the simulator.
+    /// Returns whether a test is expected to be ignored. That holds only for conformance cases that
+    /// need a real machine, which never apply to the simulator.
     fn may_ignore(&self, line: &str) -> bool {
         self.title() == "conformance simulator" && line.contains(NOT_ON_SIM)
     }

@@ -17,7 +17,8 @@ pub enum Agent {
 }
 
 impl Agent {
-    /// Returns the command that SSH starts, and the first input of that command.
+    /// Returns the command that SSH starts on the node, and the first input to send to that
+    /// command.
     pub(crate) fn over_ssh(self) -> (String, String) {
         match self {
             Self::PowerShell(commands) => powershell::over_ssh(commands),

@@ -140,7 +140,8 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
 ];
 
-/// Substrings of error messages, with the advice for remoting. They are tried before [`ADVICE`].
+/// Substrings of error messages, with the advice for PowerShell remoting. They are tried before
+/// [`ADVICE`].
 ///
 /// The single words are error ids of PowerShell, which are not translated. The fixes are those of
 /// Microsoft's about_Remote_Troubleshooting and about_Remote_Requirements.

@@ -1,5 +1,5 @@
-//! Finds the nodes of a Windows cluster for which there is no subject file, the file in which a
-//! user lists them.
+//! Finds the nodes of a Windows cluster by asking the cluster, for users who have not listed the
+//! nodes in a subject file (the description of a real cluster).
 
 use std::time::Instant;
 

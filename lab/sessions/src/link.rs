@@ -1,8 +1,10 @@
-//! A persistent session with the agent on a node. Each request and each answer is one line.
+//! A persistent session with the agent, the script that runs commands on a node. Each request and
+//! each answer is one line.
 //!
-//! The shell prints `#la-started` before it reads anything, and the agent `#la-ready` once it is
-//! loaded. The remoting relay prints `#la-failed` if it cannot reach its node. The last marker that
-//! arrived determines the error message of a failed session.
+//! The node's shell prints `#la-started` before it reads anything, and the agent prints `#la-ready`
+//! once it is loaded. With PowerShell remoting, the local script that relays requests prints
+//! `#la-failed` if it cannot reach its node. The last marker that arrived determines the error
+//! message of a failed session.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, Stdio};
@@ -26,7 +28,7 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 const LINES_MAX: usize = 256;
 /// The number of recent output lines, other than answers, that an error quotes.
 const QUOTED: usize = 4;
-/// The maximum number of such lines per session in the transcript.
+/// The maximum number of output lines, other than answers, that the transcript records per session.
 const RECORDED: usize = 1000;
 /// The timeout for a session's agent to start.
 const START_MAX: Duration = Duration::from_secs(60);
@@ -72,7 +74,7 @@ pub struct Link {
     agent: Agent,
     secrets: Secrets,
     process: Child,
-    /// Lines for its standard input, until that is closed.
+    /// Lines for the standard input of `process`; `None` once that input is closed.
     input: Option<SyncSender<String>>,
     lines: Receiver<String>,
     opened: Instant,
@@ -127,8 +129,8 @@ impl Link {
         let mut process = platform::ignore_interrupt(&mut command).spawn()?;
         let (input, requests) = mpsc::sync_channel::<String>(LINES_MAX);
         if let Some(mut pipe) = process.stdin.take() {
-            // Write from a thread: the agent exceeds a Windows pipe's buffer, and a hung shell
-            // never reads it.
+            // Write from a thread: the agent's script is larger than a Windows pipe's buffer, so
+            // the write would block for ever if the shell hangs.
             let write = move |line: String| pipe.write_all(line.as_bytes());
             thread::spawn(move || requests.into_iter().try_for_each(write));
         }

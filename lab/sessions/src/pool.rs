@@ -75,7 +75,8 @@ impl Sessions {
         self.links.retain(|(node, it), _| !closes(node, *it));
     }
 
-    /// Closes a session if its agent has left a request unanswered for longer than `time`.
+    /// Closes a session if the script on its node has left a request unanswered for longer than
+    /// `time`.
     pub fn close_if_silent(&mut self, node: &str, session: Session, time: Duration) {
         let is_named = |key: &(String, Session)| key.0 == node && key.1 == session;
         self.links
@@ -111,7 +112,8 @@ impl Sessions {
         })
     }
 
-    /// Returns a node's text without the secrets of the subject file, or anything like a key.
+    /// Returns text from a node with the secrets of the subject file, and anything that looks like
+    /// a key, hidden.
     #[must_use]
     pub fn hide_secrets(&self, text: &str) -> String {
         self.secrets.hide(text)

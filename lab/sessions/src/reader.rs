@@ -1,4 +1,4 @@
-//! Runs scripts that only read on the nodes of a Windows cluster, and fetches their output.
+//! Runs read-only scripts on the nodes of a Windows cluster, and fetches their output.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -9,7 +9,8 @@ use crate::agent::Agent;
 use crate::diagnosis::{DIAGNOSIS_MAX, advice};
 use crate::pool::{Session, Sessions};
 
-/// The agent of a reader, which has no command that changes a cluster.
+/// The script that answers a reader's requests on each node. It has no command that changes a
+/// cluster.
 const AGENT: Agent = Agent::PowerShell(include_str!("powershell/output.ps1"));
 
 /// The timeout of a script. Listing thousands of resources takes minutes.
@@ -22,7 +23,8 @@ const CHUNK: usize = 256 << 10;
 #[derive(Debug)]
 pub struct Reader {
     sessions: Sessions,
-    /// The nodes that answer, in the order of the subject file.
+    /// The nodes that answer, in the order of the subject file (the user's description of the
+    /// cluster).
     pub nodes: Vec<String>,
     /// The other nodes, each with the cause and the remedy.
     pub silent: BTreeMap<String, String>,

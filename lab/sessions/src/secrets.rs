@@ -37,7 +37,8 @@ impl Secrets {
             let password = login.split_once(':').map(|(_, it)| it);
             known.extend(password.map(|it| (it.to_owned(), HIDDEN.to_owned())));
         }
-        // In requests the program's quotes are doubled.
+        // Hide the file's `program` (a command line, which may contain secrets) both as written and
+        // with its quotes doubled, as it appears in PowerShell requests.
         for part in file.program.iter().flat_map(|it| it.split("{resource}")) {
             let forms = [part.replace('\'', "''"), part.to_owned()];
             let long = forms.into_iter().filter(|it| it.len() >= 6);

@@ -40,7 +40,7 @@ pub fn keep_in(folder: &Path) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Adds a line about a node, or with an empty name about the run.
+/// Appends a line about a node to the transcript. With an empty `node`, the line is about the run.
 pub fn write(node: &str, kind: &str, text: &str) {
     let mut transcript = TRANSCRIPT.lock();
     let Some(file) = transcript.as_mut() else {

@@ -1,7 +1,8 @@
 //! Starts a session with a node, by `ssh` or by PowerShell remoting.
 //!
 //! Either way a process of this machine takes requests on its standard input and prints answers.
-//! Its first input is the agent, which is too long for a command line.
+//! Its first input is the agent (the script that answers requests on the node), which is too long
+//! for a command line.
 
 use std::process::Command;
 

@@ -16,10 +16,10 @@ use crate::world::{Options, World};
 /// Virtual time in which a cluster forms and settles before anything is counted.
 const SETTLING: Duration = Duration::from_secs(60);
 
-/// Returns a formed cluster without a witness.
+/// Returns a simulated cluster without a witness, which has formed and settled.
 ///
 /// # Errors
-/// The shape cannot be built.
+/// A lab with these numbers of nodes and groups cannot be built.
 pub fn settled(nodes: u8, groups: u8, record_frames: bool) -> Result<World, PlanError> {
     let shape = Shape {
         nodes,
@@ -40,7 +40,7 @@ pub fn settled(nodes: u8, groups: u8, record_frames: bool) -> Result<World, Plan
 /// Returns the number of membership datagrams in the regroup that follows one node's power loss.
 ///
 /// # Errors
-/// The shape cannot be built.
+/// A lab with this number of nodes cannot be built.
 pub fn regroup_messages(nodes: u8) -> Result<usize, PlanError> {
     let mut world = settled(nodes, 0, true)?;
     let before = world.frames().len();

@@ -88,7 +88,8 @@ impl<T> Queue<T> {
         self.heap.push(Reverse(entry));
     }
 
-    /// Inserts an entry without a random draw, so that all other entries keep their order.
+    /// Inserts an entry without drawing a random tie, so that adding it does not change the order
+    /// of any other entries.
     pub(crate) fn push_passive(&mut self, at: Timestamp, what: T) {
         let (at, tie) = (at.0, self.inserted);
         self.inserted += 1;

@@ -49,7 +49,8 @@ pub trait Service: DynClone + Send {
     fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
         None
     }
-    /// Returns the node whose network and disk drivers keep running while its service hangs.
+    /// Returns the node logic, so that the caller can keep its network and disk drivers running
+    /// while the service hangs; `None` for services without drivers.
     fn drivers(&mut self) -> Option<&mut Node> {
         None
     }

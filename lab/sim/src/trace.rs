@@ -1,4 +1,5 @@
-//! The trace of a run: a hash that two runs of one seed must share, and a readable line per state.
+//! The trace of a run: a hash that is equal for any two runs of one seed, and a readable line for
+//! each state of a node.
 
 use std::fmt::{self, Write};
 use std::hash::Hash;

@@ -11,8 +11,8 @@ use top::eventlog::level;
 
 const SERVICES: &str = "Service Control Manager";
 
-/// Returns the events in the log of a node, oldest first; of all nodes, where none is named. With
-/// `system` they include the events of other providers than the cluster.
+/// Returns the events in the event log of `node`, or of all nodes if it is `None`, oldest first.
+/// With `system`, events of providers other than the cluster are included.
 pub(super) fn events(world: &dyn Backend, node: Option<&str>, system: bool) -> Response {
     let node = node.unwrap_or_default();
     let names = &world.plan.names;
@@ -107,7 +107,8 @@ fn system_event(
     }
 }
 
-/// Returns each node's cluster log in the format of Windows Server, or its last `minutes`.
+/// Returns the cluster log of the node `wanted`, or of each node, in the format of Windows Server.
+/// With `minutes`, only that many of the last minutes are included.
 pub(super) fn cluster(
     world: &dyn Backend,
     wanted: Option<&str>,
@@ -137,7 +138,7 @@ pub(super) fn cluster(
 
 /// A client of the timeline.
 pub(super) struct Follower {
-    /// The number of log entries that it has been sent.
+    /// The number of log entries that have been sent to the client.
     sent: usize,
     follows: bool,
     client: Sender<Response>,

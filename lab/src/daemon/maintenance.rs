@@ -5,7 +5,8 @@
 use admin::VirtualDiskState;
 use play::Backend;
 
-/// Turns maintenance mode on or off for all of these drives, or for none with an error.
+/// Turns maintenance mode on or off for these drives of the pool `name`. After an error, no drive
+/// has changed.
 pub(super) fn set(
     world: &mut dyn Backend,
     name: &str,

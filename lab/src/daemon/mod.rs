@@ -35,19 +35,20 @@ use watch::Watch;
 /// How often a starting lab is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Records a running lab for the live page.
+/// Records a running lab for its live web page.
 pub trait Recorder {
     /// Records the lab's state; called whenever it may have changed.
     fn observe(&mut self, session: &Session<Live>);
 
-    /// Returns the frames after `since`, which is in milliseconds since the lab started.
+    /// Returns the recorded frames (states of the lab) after `since`, which is in milliseconds
+    /// since the lab started.
     fn recording(&mut self, session: &Session<Live>, since: f64) -> serde_json::Value;
 }
 
 /// Serves a lab until it is taken down.
 ///
-/// `ready` is called once: with the status when the lab has started, or with the reason why it has
-/// not in time and is taken down.
+/// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
+/// `ready` gets the reason, and the lab is taken down.
 pub fn serve(
     lab: Lab,
     live: Live,
@@ -74,7 +75,7 @@ struct Daemon {
     /// Requests that wait for the end of a regroup, each with the time when it came.
     held: Vec<(Call, Timestamp)>,
     pending: Vec<Pending>,
-    /// The recovery that follows `heal`.
+    /// The recovery of the lab's machines and cluster that follows a `heal` request, while it runs.
     recovery: Option<Recovery>,
     /// The measurement of role outages; present once a client has asked for it.
     downtime: Option<Downtime>,

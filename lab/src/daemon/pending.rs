@@ -1,4 +1,5 @@
-//! An administrator's operation whose client waits for the cluster to answer it, or to finish it.
+//! An administrator's operation whose client waits until the cluster has answered or finished the
+//! operation.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
@@ -20,7 +21,8 @@ const TIMEOUT: Duration = Duration::from_secs(90);
 #[derive(Debug)]
 pub(super) struct Failure {
     reason: String,
-    /// Whether the request lacked a member or an owner that the next membership view may have.
+    /// Whether the request failed for lack of a member to ask or of a role's owner, so that it may
+    /// succeed after the current regroup.
     pub(super) is_transient: bool,
 }
 
@@ -127,7 +129,8 @@ impl Pending {
         true
     }
 
-    /// Returns the first refusal, the first reply once all have come, or a timeout.
+    /// Returns the response for the client, once there is one: the first refusal, the first reply
+    /// once all of the operation's requests are answered, or a timeout.
     fn answer(&self, session: &mut Session, stopping: bool) -> Option<Response> {
         let answer = self.replied(session, stopping).or_else(|| {
             let seconds = TIMEOUT.as_secs();

@@ -1,5 +1,5 @@
 //! Lists the processes of a lab's nodes. The daemon does this because a client in a user namespace
-//! cannot read the environment variables that mark them.
+//! cannot read the environment variables that mark those processes.
 
 use std::fs;
 

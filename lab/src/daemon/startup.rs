@@ -135,8 +135,8 @@ fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Optio
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }
 
-/// Returns the last lines that a node's programs have printed, since the log is deleted with the
-/// lab.
+/// Returns the last lines that a node's programs have printed. A failure message must quote them,
+/// because the node's log is deleted with the lab.
 fn log_tail(lab: &Live, node: &str) -> Vec<String> {
     let mut log = Vec::new();
     let _absent = crate::copy_log(&lab.folder().log(node), &mut log);

@@ -1,4 +1,5 @@
-//! A client that waits for a snapshot, alone or with the outcome of its operation.
+//! A client of the lab daemon that waits for a snapshot of the cluster's state, alone or with the
+//! outcome of the client's operation. The snapshot is obtained by asking the cluster's members.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
@@ -11,13 +12,14 @@ use play::{Backend, Session};
 use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};
 
-/// The timeout for the replies of the members after the first, any of which may have just died.
+/// How long to wait for the replies of all members. After that one reply suffices, because any of
+/// the other members may have just died.
 const OTHERS_MAX: Duration = Duration::from_millis(500);
 /// The timeout for the first member's reply, after which the request is sent again.
 const FIRST_MAX: Duration = Duration::from_secs(2);
 /// The delay between two attempts.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// The time for which no member may be available to ask, as while a cluster forms.
+/// How long to keep trying while there is no member to ask, as while a cluster forms.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// A client's pending request for a snapshot of the cluster.
@@ -70,7 +72,8 @@ impl Watch {
         next.min(self.until)
     }
 
-    /// Asks the members, collects their replies and responds to the client; returns whether it has.
+    /// Asks the members, collects their replies and responds to the client; returns whether the
+    /// client has been answered.
     pub(super) fn serve(&mut self, session: &mut Session) -> bool {
         let now = session.world().now();
         if let Some((inquiry, at)) = self.asked.take() {
@@ -106,7 +109,8 @@ impl Watch {
         false
     }
 
-    /// Returns whether waiting is futile: no service runs, or none has been a member for too long.
+    /// Returns whether waiting for a member is futile: no cluster service runs, or [`SILENCE_MAX`]
+    /// has passed and the cluster is not regrouping.
     fn is_silence(&self, now: Timestamp, world: &dyn Backend) -> bool {
         world.live().is_empty() || (now >= self.since + SILENCE_MAX && !is_regrouping(world))
     }

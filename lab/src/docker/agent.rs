@@ -29,18 +29,19 @@ pub struct MachineOptions {
     pub name: String,
     /// The lab's socket for machines.
     pub lab: PathBuf,
-    /// Ports of this machine that are offered to others as Unix sockets.
+    /// Ports of this machine that the agent makes available to other machines as Unix sockets.
     pub offers: Vec<(PathBuf, SocketAddr)>,
-    /// Unix sockets of other machines that are offered here as ports.
+    /// Unix sockets of other machines that the agent makes available on this machine as ports.
     pub reaches: Vec<(SocketAddr, PathBuf)>,
-    /// The socket at which it accepts commands.
+    /// The socket at which the agent accepts command lines to run on this machine.
     pub commands: Option<PathBuf>,
     /// The arguments for a helper process of our own program, which runs beside the part from the
-    /// start and prints a line when it is ready. The machine ends with it. Empty for no helper.
+    /// start and prints a line when it is ready. The machine ends when the helper does. Empty for
+    /// no helper.
     pub beside: Vec<String>,
 }
 
-/// Runs the agent until the lab is gone or ends it.
+/// Runs the agent until the lab is gone or tells the agent to exit.
 ///
 /// # Errors
 /// The lab cannot be reached, or a socket or the helper process cannot be set up.

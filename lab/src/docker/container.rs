@@ -92,7 +92,8 @@ fn start(engine: &Engine, container: &str, due: &Receiver<Job>) -> Option<Job> {
     let until = Instant::now() + START_MAX;
     while let Err(error) = engine.start(container) {
         if Instant::now() >= until {
-            // Only log the error: the lab notices it because the machine never connects.
+            // Only log the error: the lab notices the failed start because the machine never
+            // connects.
             tracing::error!("{error}");
             break;
         }
@@ -126,7 +127,8 @@ impl Machine for Container {
     }
 
     fn start(&mut self, part: &Part) -> Result<Box<dyn Read + Send>, LabError> {
-        // This also restarts the container of an array that was killed from outside.
+        // This also restarts the container of a storage array if it was killed from outside the
+        // lab.
         self.ask(Job::Start);
         let text = |it: &std::ffi::OsString| it.to_string_lossy().into_owned();
         let marks = part.environment.iter();
@@ -201,7 +203,8 @@ impl Machine for Container {
     }
 }
 
-/// The output of one incarnation of a part. The first read starts that incarnation.
+/// The output of one incarnation (run) of the machine's part. The first read starts that
+/// incarnation.
 #[derive(Debug)]
 struct PartOutput {
     line: Arc<Line>,

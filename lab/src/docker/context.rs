@@ -16,8 +16,8 @@ const SOCKETS: [&str; 3] = [
 /// The context that stands for `DOCKER_HOST` or the usual socket.
 const DEFAULT_CONTEXT: &str = "default";
 
-/// Returns the candidate sockets in order of preference: the one that `DOCKER_HOST` names, or that
-/// of the current Docker context, or the default ones of the system and of this user.
+/// Returns the candidate sockets in order of preference: the one that `DOCKER_HOST` names, or else
+/// that of the current Docker context, or else the default sockets of the system and of this user.
 ///
 /// # Errors
 /// When the named engine is not at a Unix socket, or the context does not exist.

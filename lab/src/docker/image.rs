@@ -72,8 +72,9 @@ impl Image {
     }
 }
 
-/// Returns the libraries that a program is linked with, including its loader, which lists them as
-/// it does for `ldd`. A static program just runs, and its output has no such lines.
+/// Returns the libraries that a program is linked with, including its loader. The loader is asked
+/// to list them, as `ldd` does. A static program just runs instead, and its output names no
+/// libraries.
 pub(super) fn libraries(program: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(trace(program)?.lines().filter_map(library).collect())
 }

@@ -1,8 +1,9 @@
 //! A record of the images that this user's labs have built; `looksalive gc` may remove only those.
 //!
-//! An image outlives its lab, so the lab's own list of things to remove cannot track it. Our label
-//! on an image does not prove that a lab built it, because any image built `FROM` ours inherits the
-//! label. So each image is recorded as an empty file with its name, in a state folder.
+//! An image outlives its lab, so the lab's own list of things to remove cannot track the image. Our
+//! label on an image does not prove that a lab built it, because any image built `FROM` ours
+//! inherits the label. So each image is recorded as an empty file, named after the image, in a
+//! state folder.
 
 use std::path::PathBuf;
 use std::{env, fs};

@@ -38,7 +38,8 @@ pub(super) fn prepare(program: &Path, directory: &Path) -> io::Result<()> {
     open(directory)
 }
 
-/// Replaces the loader's path in an ELF program. It is the first string, right after the headers.
+/// Replaces the loader's path in an ELF program. The first match of `old` is that path, because it
+/// is the file's first string, right after the headers.
 fn rename_loader(program: &mut [u8], old: &[u8]) -> io::Result<()> {
     let start = program.windows(old.len()).position(|it| it == old);
     let place = start.and_then(|it| program.get_mut(it..it + old.len()));

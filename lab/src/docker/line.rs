@@ -1,5 +1,6 @@
-//! The lab's connections to the agents in its containers: one for commands, and one for the output
-//! of each incarnation of the machine's part (its node or target).
+//! The lab's connections to the agents, the first processes of its containers. Each agent has one
+//! connection for commands, and one for the output of each incarnation (run) of the machine's part
+//! (its node or iSCSI target).
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader};
@@ -68,7 +69,7 @@ impl Line {
         let _no_power = self.state.lock().give(agent_command);
     }
 
-    /// Waits until the machine has power; returns whether it has.
+    /// Waits up to `timeout` until the machine has power; returns whether it has power.
     pub(crate) fn begun(&self, timeout: Duration) -> bool {
         let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_some())
@@ -76,7 +77,7 @@ impl Line {
             .is_some()
     }
 
-    /// Waits until the machine has ended; returns whether it has.
+    /// Waits up to `timeout` until the machine has ended; returns whether it has ended.
     pub(crate) fn ended(&self, timeout: Duration) -> bool {
         let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_none())

@@ -1,10 +1,11 @@
 //! Backend `docker`: machines are containers of Docker or Podman.
 //!
-//! A machine's image is either the user's, into which our program is injected, or the running
-//! program with its libraries. In the second case resources run this computer's own programs,
-//! mounted read-only. Containers have no network of the engine's; they reach the lab over sockets
-//! in its folder, which is mounted at the same path. Every container is labelled with the lab's
-//! unique id, so that the leftovers of a killed lab can be found.
+//! A machine's image is either the user's, into which our program is injected, or the default
+//! image, which has the running program with its libraries. With the default image, resources run
+//! this computer's own programs, mounted read-only. Containers are attached to none of the engine's
+//! networks; they reach the lab over sockets in the lab's folder, which is mounted at the same
+//! path. Every container is labelled with the lab's unique id, so that the leftovers of a killed
+//! lab can be found.
 
 mod agent;
 mod container;
@@ -59,7 +60,8 @@ const IMAGE_LABEL: &str = "looksalive.image";
 
 /// The device that virtual adapters need.
 const TUN: &str = "/dev/net/tun";
-/// The iSCSI port of the first array's target, on the array's machine and on every node's.
+/// The iSCSI port of the first array's target, both on the array's machine and on each node's
+/// machine, which relays it.
 const PORTAL: u16 = 3_260;
 
 /// Checks that a container engine answers on this computer.
@@ -266,7 +268,8 @@ impl Docker {
     }
 
     /// Checks inside the running containers that the configured users exist. A resource's user has
-    /// to exist on at least one member, since the others may not be its possible owners.
+    /// to exist on only one member, since the other members may not be possible owners of the
+    /// resource.
     fn check_users(
         &self,
         lab: &LabFolder,
@@ -397,8 +400,8 @@ impl Machines for Docker {
     }
 }
 
-/// Returns the address at which an array's target listens on its machine, and at which nodes reach
-/// it on theirs.
+/// Returns the loopback address at which an array's target listens on the array's machine. Nodes
+/// reach the target at the same address on their own machines, through a relay.
 fn portal(array: usize) -> SocketAddr {
     let port = u16::try_from(array).map_or(PORTAL, |it| PORTAL.saturating_add(it));
     SocketAddr::from(([127, 0, 0, 1], port))

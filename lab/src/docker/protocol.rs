@@ -1,4 +1,5 @@
-//! The messages between the lab and the agents in its containers: one JSON object per line.
+//! The messages between the lab and the agents, the first processes of its containers: one JSON
+//! object per line.
 
 use std::io::{self, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -9,13 +10,13 @@ use serde::{Deserialize, Serialize};
 /// Longest first line of a connection.
 const HELLO_MAX: usize = 1_024;
 
-/// The first line of a connection of a machine.
+/// The first line that a machine sends on each connection to the lab.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
     /// The machine's name.
     pub(crate) machine: String,
-    /// The incarnation of the part (node or target) whose output follows; absent for the connection
-    /// that takes commands.
+    /// The number of the run of the machine's part (its node or iSCSI target) whose output follows;
+    /// absent for the connection that takes commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) incarnation: Option<u64>,
 }

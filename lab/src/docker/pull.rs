@@ -53,7 +53,7 @@ fn pull(engine: &Engine, name: &str, print: fn(&str)) -> Result<(), String> {
     })
 }
 
-/// Appends `:latest` to a name without a tag, for which an engine would pull every tag.
+/// Appends `:latest` to a name without a tag, because an engine would otherwise pull every tag.
 fn with_tag(name: &str) -> String {
     let last = name.rsplit('/').next().unwrap_or(name);
     let tag = if last.contains([':', '@']) {

@@ -1,8 +1,8 @@
 //! Relays connections between a TCP port and a Unix socket.
 //!
-//! Machines without any network but loopback reach the targets of arrays like this: the target's
-//! machine offers its port as a socket in the lab's folder, and each node's machine offers the
-//! socket as a port.
+//! Machines without any network but loopback reach the iSCSI targets of arrays like this: the
+//! target's machine relays a socket in the lab's folder to the target's port, and each node's
+//! machine relays a local port to that socket.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -20,7 +20,7 @@ pub(crate) fn offer(socket: &Path, port: SocketAddr) -> io::Result<()> {
     spawn_relay("offer", accept, move || TcpStream::connect(port))
 }
 
-/// Listens at a socket, replacing one that the machine had before it lost power.
+/// Listens at a Unix socket, replacing any socket file left from before the machine lost power.
 pub(super) fn listen(socket: &Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(socket);
     UnixListener::bind(socket)

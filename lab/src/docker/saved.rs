@@ -1,4 +1,5 @@
-//! The image as one file in the form of `docker save`, which engines and tools for registries read.
+//! Builds the default image of machines as one file in the format of `docker save`, which container
+//! engines and registry tools read.
 
 use std::io;
 use std::path::Path;

@@ -209,8 +209,8 @@ impl Spec<'_> {
         }
     }
 
-    /// Returns the mounts. The machine's binds override ours, as an engine refuses two on one
-    /// target.
+    /// Returns the container's mounts. A bind of the machine replaces a standard mount with the
+    /// same target, because an engine refuses two mounts on one target.
     fn mounts(&self) -> Vec<Mount> {
         let (lab, wanted) = (self.lab, self.wanted);
         let written = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
@@ -342,8 +342,8 @@ fn mount(bind: &Bind, is_slave: bool) -> Mount {
     }
 }
 
-/// Returns whether a path is on a shared or slave mount. Engines refuse `rslave` for any other,
-/// from which nothing could propagate anyway.
+/// Returns whether a path is on a shared or slave mount. Engines refuse `rslave` for any other
+/// mount, from which nothing could propagate anyway.
 fn propagates(table: &[mount_table::Mount], path: &Path) -> bool {
     mount_table::containing(table, path).is_some_and(|it| it.is_shared || it.is_slave)
 }

@@ -50,7 +50,7 @@ fn remove_all(engine: &Engine, left: &[Listed]) -> Result<(), LabError> {
 /// The result of searching an engine for the leftovers of labs.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
-    /// The labs that have containers and whose state root is the searched one or no longer exists.
+    /// The labs that have containers, except those that still exist below another state folder.
     pub(crate) labs: BTreeSet<Uid>,
     /// The number of images that were removed because no container used them.
     pub(crate) images: usize,
@@ -59,7 +59,8 @@ pub(crate) struct Found {
 }
 
 /// Looks for containers of labs, and removes the images that other builds of the program have made
-/// and no container uses. Without an engine nothing is found.
+/// and no container uses. `root` is the state folder that holds the labs' folders. Without an
+/// engine nothing is found.
 pub(crate) fn collect(root: &Path) -> Found {
     let mut found = Found::default();
     let Ok(engine) = Engine::connect() else {
@@ -78,7 +79,8 @@ pub(crate) fn collect(root: &Path) -> Found {
     found
 }
 
-/// Removes the images that a ledger records, except that of this program; returns their number.
+/// Removes the images that labs have recorded as their own, except the image of this build of the
+/// program; returns how many were removed.
 fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     let labs = LabFolder::all(root).into_iter();
     let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));

@@ -1,8 +1,9 @@
-//! External iSCSI arrays. The lab checks them before anything starts, formats them, polls their
-//! reservations, and removes its reservation keys at the end.
+//! External iSCSI arrays: those whose target is not run by the lab. The lab checks them before
+//! anything starts, formats them, polls their reservations, and removes its reservation keys at the
+//! end.
 //!
-//! Each LUN that a lab has claimed has a record in its folder, so that `gc` removes the keys of a
-//! lab that was killed.
+//! Each LUN that a lab has claimed has a record in the lab's folder, so that `gc` can remove the
+//! keys of a lab that was killed.
 
 mod session;
 mod unit;
@@ -43,8 +44,8 @@ struct Claim {
     lun: u16,
 }
 
-/// Checks every LUN of a lab's external arrays, and writes nothing to any. Returns an entry for
-/// each array of the plan, which is empty for the lab's own.
+/// Checks every LUN of a lab's external arrays, without writing to them. Returns an entry for each
+/// array of the plan; `None` for arrays that are not external.
 pub(crate) fn check(
     plan: &Plan,
     folder: &LabFolder,
@@ -74,7 +75,8 @@ pub(crate) fn missing_secrets(plan: &Plan) -> impl Iterator<Item = String> {
     })
 }
 
-/// Removes the nodes' keys from the LUNs that a lab has claimed. Its nodes must have ended.
+/// Removes the nodes' reservation keys from the LUNs that a lab has claimed. The lab's nodes must
+/// have ended.
 pub(crate) fn release(folder: &LabFolder) -> Result<(), LabError> {
     let entries = fs::read_dir(folder.external())
         .into_iter()
@@ -126,7 +128,8 @@ impl Array {
         written.map_err(failed(&self.name))
     }
 
-    /// Returns a function that queries which node holds each disk; `None` if the target fails.
+    /// Returns a function that queries which node holds each disk. That function returns `None` if
+    /// the target fails.
     pub(crate) fn holders(&self) -> impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + use<> {
         let (array, mut kept) = (self.clone(), None);
         move || {

@@ -1,4 +1,4 @@
-//! Checks that the lab may use an external LUN, and writes the lab's image to it.
+//! Checks that the lab may use an external LUN, and writes the disk's initial image to the LUN.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;

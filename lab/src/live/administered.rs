@@ -59,9 +59,10 @@ impl Live {
         snapshots.map(|it| it.applied).max().unwrap_or_default()
     }
 
-    /// Returns whether the node that got this request, or the one that will get the next, has
-    /// applied fewer than `applied` updates. For an eviction in a lab with a daemon, it returns
-    /// whether the evicted node is still a member, since that node might get the next request.
+    /// Returns whether the node that got this request, or the node that will get the next request,
+    /// has applied fewer than `applied` updates. For an eviction in a lab with a daemon, returns
+    /// instead whether the evicted node is still a member, since that node might get the next
+    /// request.
     fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
         let members = self.members();
         let next = [Some(asked), members.first()].into_iter().flatten();
@@ -83,8 +84,8 @@ impl Live {
         }
     }
 
-    /// Sets up an added node once the asked member's snapshot has it and the node's evicted
-    /// incarnation has ended. The reply may arrive before either.
+    /// Sets up an added node once the snapshot of the member `asked` lists it, and its cluster
+    /// service from before an eviction has ended. The cluster's reply may arrive before either.
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
         let shown = self.snapshot(asked).filter(|it| has_node(&it.hive, node));
         let over = self.machine(node).is_some_and(|machine| !machine.runs);

@@ -1,7 +1,8 @@
-//! Sends an administrator's request to a member, and retries it at another after a regroup or the
-//! end of a node.
+//! Sends an administrator's request to a member, and retries it at another member after a regroup
+//! or the end of a node.
 //!
-//! Only labs with a daemon retry: a scenario sees the cluster's first reply, as in the simulator.
+//! Only labs that a daemon keeps running (`looksalive up`) retry: a scenario sees the cluster's
+//! first reply, as in the simulator.
 
 use std::io::ErrorKind;
 use std::thread;
@@ -23,7 +24,8 @@ use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};
 
 /// How long an administrator waits for a node's answer before the outcome counts as unknown.
 const ANSWER_MAX: Duration = Duration::from_secs(600);
-/// The timeout of a read, which another node can answer as well.
+/// The timeout of a read in a lab with a daemon. It is short because another node can answer a read
+/// as well.
 const READ_MAX: Duration = Duration::from_secs(5);
 /// The timeout for the end of a task; no client waits longer.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(86_400);
@@ -68,8 +70,8 @@ impl Live {
             .collect()
     }
 
-    /// Handles a request whose node ended before it replied or, if `unheard`, before it received
-    /// it.
+    /// Handles a request whose node ended without replying. `unheard` means that the node never
+    /// received the request.
     pub(super) fn unanswered(&mut self, request: RequestId, unheard: bool) {
         let Some(asked) = self.state.asked.get(&request).filter(|_| self.is_kept) else {
             return;
@@ -146,7 +148,8 @@ impl Live {
     }
 }
 
-/// Returns the member with the lowest id, avoiding one that is being evicted and could not reply.
+/// Returns the member with the lowest id, avoiding a member that `command` evicts, since it could
+/// not reply.
 fn whom_to_ask(members: NodeSet, command: &AdminCommand) -> Option<NodeId> {
     match command {
         AdminCommand::EvictNode { node } => members.without(*node).first().or(members.first()),
@@ -160,8 +163,8 @@ fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
         return false;
     };
     match definite {
-        // These commands are about the asked node's own replica or groups, so no other can take
-        // them.
+        // These commands are about the asked node's own replica or groups, so no other node can
+        // take them.
         _ if matches!(
             command,
             AdminCommand::ReportReplicas { .. } | AdminCommand::AwaitTask { .. }

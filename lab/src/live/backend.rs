@@ -1,4 +1,5 @@
-//! A lab on the wall clock as a backend.
+//! Implements the interface through which scenarios drive a lab (`Backend`) for labs that run in
+//! real time.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -127,7 +128,7 @@ impl Backend for Live {
         self.holders.get(&disk).copied().flatten()
     }
 
-    /// Reads the target's backing file, whose page cache has all that the target has written.
+    /// Reads the iSCSI target's backing file, whose page cache has all that the target has written.
     fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
         let mut bytes = vec![0; count];
         let file = File::open(self.disk_path(disk)?).ok()?;

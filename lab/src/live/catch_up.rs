@@ -16,7 +16,8 @@ use runtime::control::{self, Answer, Request};
 const WAIT_MAX: Duration = Duration::from_secs(2);
 const POLL_EVERY: Duration = Duration::from_micros(200);
 
-/// The number of reports of one node process that have reached the lab's inbox.
+/// The number of reports of one node process that have reached the lab's inbox (its queue of
+/// inputs).
 #[derive(Clone, Debug)]
 pub(super) struct Heard {
     control: PathBuf,

@@ -38,7 +38,8 @@ const TRANSIT_MAX: Duration = Duration::from_secs(1);
 /// The real-time interval of scans for programs without a resource host, while there are any.
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
-/// Turns off the checkers that need the simulator, and defers those that need events in time order.
+/// Turns off the checkers that need the simulator, and leaves those of [`IN_ORDER`] to [`History`],
+/// which passes them events in time order.
 pub(super) fn select_checkers(checkers: &mut Checkers) {
     checkers.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
     checkers.defer(&IN_ORDER);

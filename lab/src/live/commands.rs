@@ -1,8 +1,8 @@
 //! Shell commands on the machines of a lab, for `exec` steps and `command` workloads.
 //!
-//! Each has a thread that enforces its timeout, and its result arrives as an input, so the lab
-//! never waits for it. Killing the process of a [`Launch`](rhs::launch::Launch) kills everything
-//! that the command has started.
+//! Each command has a thread that enforces its timeout, and its result arrives in the lab's queue
+//! of inputs, so the lab never waits for a command. Killing the process of a
+//! [`Launch`](rhs::launch::Launch) kills everything that the command has started.
 
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
@@ -31,7 +31,8 @@ pub(super) struct Commands {
     /// For each running command, the channel through which it is killed.
     running: BTreeMap<CommandId, Sender<Stop>>,
     results: BTreeMap<CommandId, (Timestamp, Finished)>,
-    /// The requests of cluster.exe; present from the first command of a lab without a daemon.
+    /// The pending requests from cluster.exe in commands. `None` until a lab without a daemon runs
+    /// its first command; a lab with a daemon serves these requests there.
     pub(super) requests: Option<steps::Requests>,
 }
 
@@ -173,8 +174,8 @@ fn attend(
         is_cut_off,
     };
     report(at, finished);
-    // The command's supervisor process may outlive the child. This process then adopts it, and
-    // reaps it here.
+    // The command's supervisor process may outlive the child. This process then adopts the
+    // supervisor, and reaps it here.
     while waitpgid(group, WaitOptions::empty()).is_ok() {}
 }
 

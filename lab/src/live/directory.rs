@@ -31,11 +31,11 @@ use crate::{LabError, LabFolder, every_machine};
 
 /// The default address of the services.
 const LISTEN: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
-/// The offsets for port numbers that are tried if the lab file gives none. The first with which all
-/// ports are free is used.
+/// The offsets that are tried, if the lab file gives none, for adding to the services' standard
+/// port numbers. The first offset with which all ports are free is used.
 const PORT_BASES: std::ops::RangeInclusive<u16> = 20_000..=59_000;
 const PORT_BASE_STEP: usize = 1_000;
-/// The name of the domain's administrator account, and the random bytes in its password.
+/// The name of the domain's administrator account, and the number of random bytes in its password.
 const ADMINISTRATOR: &str = "Administrator";
 const PASSWORD_BYTES: usize = 16;
 
@@ -95,8 +95,8 @@ struct Place {
     namespace: PathBuf,
 }
 
-/// Starts the directory: in the network of the domain controller where that machine has one, on
-/// loopback otherwise.
+/// Starts the directory: in the network namespace of the domain controller's machine if that
+/// machine has one, and otherwise on loopback.
 fn start(
     (plan, directory): (&Plan, &Directory),
     folder: &LabFolder,
@@ -124,8 +124,8 @@ fn start(
     })
 }
 
-/// Adds DNS records for the lab's machines, and gives the domain controller's services the name of
-/// its machine.
+/// Adds DNS records for the lab's machines, and tells the account store the host names of the
+/// domain controllers' machines, under which clients may address the controller.
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
     // Skip a machine named `HOST`: the domain's SRV records point to that name.
@@ -277,8 +277,8 @@ impl Live {
         self.configure_resolvers()
     }
 
-    /// Sends the result of a network name's directory operation to its host, and schedules its next
-    /// registration.
+    /// Sends the result of a network name's directory operation to its resource host, and schedules
+    /// the name's next registration.
     pub(super) fn send_name_result(
         &mut self,
         connection: ConnectionId,

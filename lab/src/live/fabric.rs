@@ -239,8 +239,8 @@ impl Carrier {
                 (ToFabric::Ethernet { network, frame }, _) => {
                     self.switch(station, network, frame);
                 }
-                // Ignore messages for the virtual adapter, which exists only with an agent, and
-                // cluster messages from a machine that is not a member.
+                // Ignore messages for the cluster's virtual adapter, which only a machine's NIC
+                // agent handles, and cluster messages from a machine that is not a member.
                 (
                     ToFabric::Adapter(_)
                     | ToFabric::HangTimeout(_)
@@ -252,7 +252,7 @@ impl Carrier {
             }
         }
         let mut switch = self.fabric.switch.lock();
-        // A later incarnation of the machine may have connected by now; keep its port.
+        // The machine may have restarted and connected again by now; keep that newer port.
         let ports = &mut switch.ports;
         if ports
             .get(&station)

@@ -185,7 +185,7 @@ impl Live {
                 Err(_) => is_left = true,
             }
         }
-        // Retry later for a target that does not answer now.
+        // Retry later for an iSCSI target that does not answer now.
         let known = self.later.iter().any(|(_, it)| *it == Later::TellUnits);
         if is_left && !known {
             self.do_later(TELL_AGAIN, Later::TellUnits);
@@ -210,7 +210,7 @@ pub(super) struct LunFaults {
     /// Whether writes to unallocated blocks fail for lack of space.
     full: bool,
     bad_blocks: Vec<RangeInclusive<u64>>,
-    /// A power loss drops or tears the writes that were not flushed.
+    /// Whether a power loss drops or tears the writes that were not flushed.
     tears: bool,
 }
 

@@ -1,9 +1,9 @@
 //! Checks the invariants that compare several machines at one instant.
 //!
-//! The lab receives events from nodes, resource hosts and targets through separate pipes, so they
-//! do not arrive in the order in which they happened. All processes of a lab share the host's
-//! monotonic clock, containers included. Events are therefore stamped where they happen, held back
-//! for a while, and passed to the checkers in the order of their stamps.
+//! The lab receives events from nodes, resource hosts and iSCSI targets through separate pipes, so
+//! the events do not arrive in the order in which they happened. All processes of a lab share this
+//! computer's monotonic clock, containers included. Events are therefore stamped where they happen,
+//! held back for a while, and passed to the checkers in the order of their stamps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,12 +17,13 @@ use top::rcm::ResourceParameters;
 /// A resource on a node.
 pub(super) type Instance = (NodeId, ResourceId);
 
-/// An event that the deferred checkers need in chronological order.
+/// An event that these invariants' checkers need in chronological order.
 #[derive(Debug)]
 pub(super) enum Event {
     /// A cluster service reports its state.
     State(Box<NodeSnapshot>),
-    /// A cluster service logs the stop deadlines of lost nodes.
+    /// A cluster service logs the stop deadlines of lost nodes: the times by which those nodes must
+    /// have stopped their resources.
     Recorded(NodeId, Box<Notice>),
     /// A cluster service has halted; its process is about to end.
     Halted(NodeId),
@@ -79,7 +80,8 @@ impl History {
         }
     }
 
-    /// Queues an event. One whose time has already been checked counts as happening now.
+    /// Queues an event. An event whose time has already been checked counts as happening at the
+    /// time that the replay has reached.
     pub(super) fn record(&mut self, at: Timestamp, event: Event) {
         self.recorded += 1;
         self.pending.insert((at, self.recorded), event);
@@ -162,7 +164,7 @@ impl History {
         self.set_paused(node, false, false);
         if self.running.contains(node) {
             self.running.remove(node);
-            // None of the deferred checkers uses the reason.
+            // None of the checkers that get these events uses the reason.
             let why = Ended::Killed;
             self.check(&Change::Ended { node, why }, lab);
         }

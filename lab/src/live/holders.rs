@@ -23,8 +23,9 @@ const POLL_EVERY: Duration = Duration::from_millis(250);
 /// How long the target may take to answer.
 pub(super) const LOOK_MAX: Duration = Duration::from_millis(500);
 
-/// Sends changes of holders to the inbox. It polls periodically, and also whenever `asked` yields a
-/// sender, which it notifies after the poll. Ends when `asked` is closed.
+/// Starts a thread that polls `holders` and sends each change to `inbox`. It polls periodically,
+/// and also on request: `asked` yields a sender, which is notified after that poll. The thread ends
+/// when `asked` is closed.
 pub(super) fn poll(
     mut holders: impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + Send + 'static,
     asked: Receiver<Sender<()>>,

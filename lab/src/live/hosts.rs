@@ -25,16 +25,18 @@ use super::registration::Holder;
 pub(super) struct Connection {
     stream: UnixStream,
     who: Option<Who>,
-    /// A fault has broken its resource, which has not been released or started since.
+    /// Whether a fault has broken the connection's resource, and the resource has not been released
+    /// or started since.
     is_broken: bool,
-    /// A token whose drop cancels the directory jobs of this connection.
+    /// A token whose drop cancels this connection's background requests to Active Directory and
+    /// DNS.
     exists: Arc<()>,
 }
 
 /// The party behind a connection.
 #[derive(Debug)]
 enum Who {
-    /// A resource host, which receives faults over it.
+    /// A resource host on this node, which receives its faults over the connection.
     Host(NodeId),
     /// A single resource.
     Resource {
@@ -108,9 +110,10 @@ impl Live {
         }
     }
 
-    /// Returns the report counter of the node whose reports must all arrive before a request is
-    /// served. SQL Server decides by its node's cluster database whether a replica comes online,
-    /// and the host's request can overtake the node's report of the change that caused it.
+    /// Returns the report counter of the node whose state reports must all arrive before `request`
+    /// is served; `None` if the request need not wait. SQL Server decides by its node's cluster
+    /// database whether a replica comes online, and the host's request can overtake the node's
+    /// report of the database change that caused the request.
     fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;

@@ -1,4 +1,5 @@
-//! The messages that a running lab receives from its threads.
+//! The messages that a running lab receives from its threads. An incarnation is one run of a
+//! process, from its start to its exit.
 
 use std::os::unix::net::UnixStream;
 
@@ -42,7 +43,8 @@ pub(crate) enum Input {
     Connected(ConnectionId, UnixStream),
     /// A resource host has sent a message.
     Outside(ConnectionId, ToLab, Timestamp),
-    /// A request of a resource host, now that all earlier reports of its node are in the inbox.
+    /// A request of a resource host that was held back until all earlier reports of the host's node
+    /// had reached the inbox.
     CaughtUp(ConnectionId, ToLab),
     /// A network name has finished its exchange with the lab's Active Directory.
     Registered(Box<super::registration::Registered>),
@@ -50,8 +52,8 @@ pub(crate) enum Input {
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
     Replied(RequestId, AdminReply),
-    /// The node that was sent a request ended before it replied or, if `unheard`, never received
-    /// it.
+    /// The node that was sent a request ended without replying. `unheard` means that the node never
+    /// received the request.
     Unanswered { request: RequestId, unheard: bool },
     /// Polling the target has found another holder for a disk.
     Holder(DiskId, Option<NodeId>),
@@ -61,7 +63,7 @@ pub(crate) enum Input {
     Call(crate::daemon::Call),
     /// A machine has lost or regained power, and the lab did not cause that.
     Power(MachineId, bool),
-    /// The agent behind a machine's adapters has ended.
+    /// The process that provides a machine's virtual NICs has ended.
     NicEnded { station: usize, incarnation: u32 },
     /// A background client has made a probe.
     Looked { name: String, look: Look },

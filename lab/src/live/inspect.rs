@@ -1,4 +1,5 @@
-//! The machines of a live lab, as the kernel reports their processes.
+//! Observes the state of a live lab's machines, mainly from what the kernel reports about their
+//! processes.
 
 use play::{MachineSeen, MachineState};
 use surroundings::net::{Rule, Station};

@@ -108,7 +108,8 @@ impl Live {
         self.servers.get(node.index())
     }
 
-    /// Converts an event of a machine to an event of the history, if the checkers need it.
+    /// Converts an event of a machine to an event for the checkers that need events in time order;
+    /// `None` if they do not need it.
     pub(super) fn in_history(&self, event: &WorldEvent) -> Option<Event> {
         Some(match *event {
             WorldEvent::PowerOff(node)
@@ -149,7 +150,7 @@ impl Live {
         Ok(())
     }
 
-    /// Starts an incarnation of a node's cluster service.
+    /// Starts a new incarnation (run) of a node's cluster service.
     fn launch(&mut self, node: NodeId) -> Result<(), LabError> {
         let nic = self.sockets_of(node.index());
         let start = Start {

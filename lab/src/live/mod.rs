@@ -158,7 +158,7 @@ pub struct Live {
     /// The faults of each LUN as last sent to its target.
     applied_lun_faults: BTreeMap<DiskId, LunFaults>,
     holders: BTreeMap<DiskId, Option<NodeId>>,
-    /// Requests that an earlier attempt may have executed.
+    /// Requests that are being retried, and that an earlier attempt may already have executed.
     may_be_done: BTreeSet<RequestId>,
     later: Vec<(Timestamp, Later)>,
     checks: Checks,
@@ -172,9 +172,10 @@ pub struct Live {
     failures: Vec<applications::Reported>,
     /// The mount service; absent without mounted disks.
     mounts: Option<crate::mounts::Mounts>,
-    /// Whether a daemon serves the lab's socket, as opposed to a scenario run.
+    /// Whether a daemon keeps the lab running and serves its socket; false for a lab that only
+    /// plays a scenario.
     is_kept: bool,
-    /// Entered while the lab exists, on the thread that drives it.
+    /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
 }
@@ -388,7 +389,7 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
         name: options.backend.label(),
         is_simulated: false,
         has_virtual_nics: options.expose_tun,
-        // A process starts at once; this delay stands for the boot of firmware and operating
+        // A process starts at once; `boot_time` stands for the boot of firmware and operating
         // system.
         boot_time: Duration::from_secs(2),
         lateness: Duration::from_millis(50) * clock.speed(),
@@ -412,7 +413,7 @@ fn connect(
     if options.expose_tun {
         resolver::create(plan, folder, options.backend)?;
     }
-    // No delay is added to that of the sockets and the scheduler.
+    // The network model adds no delay to the real delay of the sockets and the scheduler.
     let networks = Networks::planned(plan, Duration::ZERO, Rng::new(options.seed, 1));
     let socket = folder.part_socket("fabric")?;
     let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());

@@ -1,9 +1,9 @@
-//! Machines with virtual NICs (`expose: tun`): each has an agent process that provides its adapters
-//! in a network namespace that ends with it.
+//! Machines with virtual NICs (`expose: tun`): each has an agent process that provides the
+//! machine's adapters, in a network namespace that ends with the agent.
 //!
 //! The namespace has no name in the system, so it cannot be left behind: it is gone with its last
-//! process, and every process is in the ledger. A link in the lab's folder points to it while it
-//! exists.
+//! process, and every process is in the ledger (the lab's list of things to remove). A link in the
+//! lab's folder points to the namespace while it exists.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -38,7 +38,7 @@ pub(super) struct Nic {
     name: String,
     station: usize,
     child: Option<Child>,
-    /// The number of this start of the agent; late messages of earlier ones are dropped.
+    /// The number of this start of the agent; late messages from earlier starts are dropped.
     incarnation: u32,
     namespace: PathBuf,
     sockets: Sockets,
@@ -94,7 +94,8 @@ fn serve(folder: &LabFolder, name: &str, more: &[OsString]) -> Result<Vec<OsStri
 pub(super) struct Sockets {
     pub(super) node: PathBuf,
     pub(super) addresses: PathBuf,
-    /// Absent if the machine's processes already start in its namespace.
+    /// The path of the machine's network namespace; `None` if the machine's processes already start
+    /// in that namespace.
     pub(super) namespace: Option<PathBuf>,
 }
 
@@ -301,9 +302,9 @@ impl Live {
     }
 
     /// Links the network namespace of a non-member's container into the lab's folder, for the
-    /// clients and services that run in it; returns whether the link has changed. A rootless
-    /// engine's namespaces cannot be entered: then the lab's model decides what clients see, and
-    /// the lab's Active Directory stays on loopback.
+    /// clients and services that run in that namespace; returns whether the link has changed. A
+    /// rootless engine's namespaces cannot be entered: then the lab's model decides what clients
+    /// see, and the lab's Active Directory stays on loopback.
     fn find_network(&self, station: usize) -> Result<bool, LabError> {
         let place = station.checked_sub(self.servers.len());
         let machine = place.and_then(|it| self.others.get(it));
@@ -393,7 +394,7 @@ impl Live {
     }
 
     /// Handles the unexpected end of an agent. A member's machine crashes and boots again; for any
-    /// other, only the agent is restarted.
+    /// other machine, only the agent is restarted.
     pub(super) fn nic_ended(&mut self, station: usize, incarnation: u32) {
         let Some(nic) = self
             .nics
@@ -417,7 +418,7 @@ impl Live {
         if self.options.has_own_networks() {
             let sockets = Sockets::of(&self.folder, station).ok()?;
             // Only non-members have a link to their namespace, because the lab starts their clients
-            // and services outside the container and moves them into it.
+            // and services outside the container and moves them into the namespace.
             let network = self.folder.namespace(self.station_name(station)?);
             let namespace = Some(network).filter(|it| it.is_symlink());
             return Some(Sockets {

@@ -44,7 +44,8 @@ pub(super) struct Packets {
 struct Sockets {
     services: Vec<(&'static str, SocketAddr)>,
     ldap: Option<TcpStream>,
-    /// Nothing more is sent once the resource host is gone, or a request has timed out.
+    /// Alive as long as the resource host is. Nothing more is sent once this is dead, and it is
+    /// also cleared when a request has timed out.
     host: Weak<()>,
 }
 
@@ -136,7 +137,8 @@ impl Services for Packets {
             // cluster name object (CNO) still gets its specific error.
             return self.running.ask(caller, ask, clocks);
         };
-        // The KDC uses this computer's clock, so a skew is applied to the node's time stamp.
+        // The KDC uses this computer's clock, so a simulated clock skew is applied to the node's
+        // time stamp instead.
         let now = wall_time();
         let stamp = now
             .0

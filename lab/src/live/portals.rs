@@ -23,8 +23,8 @@ impl Live {
         self.targets.iter().enumerate().map(portal).collect()
     }
 
-    /// Returns the portal that a node uses for a disk with several: the first that it has a path
-    /// to.
+    /// Returns the portal through which a node reaches a disk whose array has several portals: the
+    /// first portal that the node has a path to. `None` for an array with one portal.
     pub(super) fn portal_in_use(&self, node: NodeId, disk: &plan::Disk) -> Option<DiskCondition> {
         let addresses = &self.state.plan.arrays.get(disk.array)?.addresses;
         if !self.options.expose_tun || addresses.len() < 2 {
@@ -38,9 +38,9 @@ impl Live {
         Some(DiskCondition::Through(address.octets()))
     }
 
-    /// Ends a node's sessions with the arrays on which it has just lost its last disk. The node's
-    /// own logout may not get through, and the lab has to match the simulator, where the session
-    /// ends at once.
+    /// Ends a node's sessions with each array of which the node has just lost the last reachable
+    /// disk. The node's own logout may not get through, and the lab has to match the simulator,
+    /// where the session ends at once.
     pub(super) fn end_lost_sessions(
         &self,
         node: NodeId,

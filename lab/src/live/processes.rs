@@ -15,7 +15,8 @@ use super::history::{Event, Instance};
 /// The longest time for which a starting process shows neither its parent's environment nor its
 /// own.
 const STARTING_MAX: Duration = Duration::from_millis(200);
-/// The most generations of escaped processes that are killed one after the other.
+/// The most rounds of killing processes that have survived the lab. Each round may orphan the
+/// children of the processes that it kills.
 const GENERATIONS_MAX: usize = 100;
 
 /// Resources that had processes on a node where no resource host served them.
@@ -69,8 +70,9 @@ impl Live {
         family::is_running(process).then_some((server.id, resource))
     }
 
-    /// Kills the processes that have survived the lab, and names them. They are programs that lost
-    /// their marker variables and their supervisor, and that this process has adopted as orphans.
+    /// Kills the processes that have survived the lab, and returns their names. They are programs
+    /// that lost both the environment variables that mark the lab's processes and their supervisor
+    /// process, and that this process has adopted as orphans.
     pub(super) fn kill_survivors(&self) -> Vec<String> {
         let mut names = Vec::new();
         for _ in 0..GENERATIONS_MAX {
@@ -87,7 +89,7 @@ impl Live {
         let uid = self.folder.uid().as_str();
         let is_ours = |it: &Pid| {
             let of_other_lab = family::value(*it, family::LAB).is_some_and(|lab| lab != uid);
-            // Every part of a lab has a process group of its own.
+            // Every process that a lab starts has a process group of its own.
             let is_from_a_lab = getpgid(Some(*it)).is_ok_and(|group| group != getpgrp());
             is_from_a_lab
                 && !of_other_lab

@@ -1,4 +1,4 @@
-//! Handles what nodes, resource hosts, targets and clients send to the lab.
+//! Handles what nodes, resource hosts, iSCSI targets and clients send to the lab.
 
 use std::fs::File;
 use std::io::Write;
@@ -104,7 +104,8 @@ impl Live {
         }
     }
 
-    /// Clamps a time to that of the last log entry, since nodes' reports arrive out of order.
+    /// Returns `at`, or the time of the last log entry if that is later. This keeps the log in
+    /// order although nodes' reports arrive out of order.
     fn clamp_to_log(&self, at: Timestamp) -> Timestamp {
         at.max(self.state.log.entries().last().map_or(at, |last| last.at))
     }

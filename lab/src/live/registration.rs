@@ -21,7 +21,8 @@ use super::directory::Running;
 use super::input::{ConnectionId, Input};
 use super::packets::Packets;
 
-/// A directory that answers on a machine of the lab.
+/// The domain controller: the directory's services, and the machine of the lab on which they
+/// answer.
 #[derive(Debug)]
 pub(super) struct Controller {
     pub(super) running: Running,
@@ -97,8 +98,8 @@ impl Live {
         self.state.outside.names_mut().discard_result();
     }
 
-    /// Handles the loss of a machine's network namespace. If the directory's sockets were in it,
-    /// network names call the directory's handlers directly from then on.
+    /// Handles the loss of a machine's network namespace. If the directory's sockets were in that
+    /// namespace, network names send no more packets, but call the directory's code directly.
     pub(super) fn network_lost(&mut self, station: usize) {
         self.controller
             .take_if(|it| usize::from(it.station.0) == station);
@@ -145,8 +146,8 @@ impl Live {
         Some((job, network))
     }
 
-    /// Returns the controller if a node's packets reach it and come back. Otherwise the network
-    /// model decides the result at once, as in the simulator.
+    /// Returns the domain controller if a node's packets reach it and come back. Otherwise no
+    /// packets are sent, and the network model decides the result at once, as in the simulator.
     fn controller_for(&self, node: NodeId) -> Option<&Controller> {
         let (controller, me) = (self.controller.as_ref()?, Station::from(node));
         let networks = &self.state.networks;

@@ -1,4 +1,4 @@
-//! The log of reservation changes that each target prints (`target --log-reservations`).
+//! The log of reservation changes that each iSCSI target prints (`target --log-reservations`).
 
 use serde::Deserialize;
 

@@ -2,8 +2,9 @@
 //! `krb5.conf`.
 //!
 //! Where the lab's Active Directory ("the directory") answers on a machine of the lab, names come
-//! from its DNS and `hosts` has only the machine itself. Otherwise `hosts` has every machine and
-//! network name. The files are bind-mounted into machines, so they are changed in place.
+//! from the directory's DNS, and each machine's `hosts` lists only that machine. Otherwise `hosts`
+//! has every machine and network name. The files are bind-mounted into machines, so they are
+//! changed in place.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -74,7 +75,8 @@ fn readable() -> Permissions {
     Permissions::from_mode(0o644)
 }
 
-/// Returns the addresses that a machine's name resolves to: those on client networks, or else all.
+/// Returns the addresses that a machine's name resolves to: its addresses on client networks, or
+/// all its addresses if it is on no client network.
 pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
     let for_clients = |network| {
         let settings = plan.settings.networks.get(network);
@@ -103,7 +105,7 @@ impl Live {
         self.write_hosts()
     }
 
-    /// Brings `hosts` up to date with the network names, where it stands in for DNS.
+    /// Brings `hosts` up to date with the network names, in labs where that file stands in for DNS.
     pub(super) fn follow_network_names(&mut self) {
         if !self.options.expose_tun || self.resolver.server.is_some() {
             return;

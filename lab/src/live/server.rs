@@ -32,7 +32,8 @@ pub(super) struct Server {
     pub(super) kept: Vec<Due>,
     /// The reason that the current incarnation (one run of the cluster service) gave for halting.
     pub(super) halted: Option<HaltReason>,
-    /// The disk conditions last sent to its service. Link states come from the fabric instead.
+    /// The disk conditions last sent to the machine's cluster service. Link states come from the
+    /// lab's software switch instead.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
     /// The counter of reports received from the latest process of its cluster service.
     pub(super) heard: Option<Heard>,
@@ -48,9 +49,9 @@ pub(super) struct Server {
 #[derive(Debug)]
 pub(super) struct Start<'a> {
     pub(super) folder: &'a LabFolder,
-    /// The agent behind its machine's adapters, if there is one.
+    /// The sockets of the process that provides the machine's virtual NICs, if it has any.
     pub(super) nic: Option<Sockets>,
-    /// Addresses of the targets, by array.
+    /// The addresses of the iSCSI targets, one for each array.
     pub(super) portals: Vec<String>,
     pub(super) clock: Clock,
     /// Names of the members, by number.
@@ -264,7 +265,7 @@ impl Server {
     }
 }
 
-/// Returns the arguments that start a service with an option.
+/// Returns the command line arguments that start a cluster service in this mode.
 fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     match mode {
         StartMode::Normal => Vec::new(),
@@ -282,8 +283,8 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     }
 }
 
-/// Starts a thread that forwards an incarnation's reports to the inbox until it ends. Returns a
-/// token that lives as long as that output is open.
+/// Starts a thread that forwards an incarnation's reports from `stdout` to the inbox, until the
+/// incarnation ends. Returns a token that lives as long as `stdout` is open.
 fn spawn_reader(
     node: NodeId,
     incarnation: u32,

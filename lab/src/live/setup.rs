@@ -1,4 +1,5 @@
-//! The folder of a lab that is about to start: its lock, its ledger and its first files.
+//! Prepares the folder of a lab that is about to start: its lock, its ledger (the list of things to
+//! remove with the lab) and its first files.
 
 use std::fs;
 use std::io::Write;

@@ -1,4 +1,5 @@
-//! The lab's shared disks: one target process for each array, and the holders of its disks.
+//! The lab's shared disks: one iSCSI target process for each array, and the nodes that hold the
+//! reservations of its disks.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -50,7 +51,8 @@ pub(crate) struct Target {
     loses_cache: bool,
     /// The number of times that its process has ended since it last listened.
     ends: u32,
-    /// The number of its process's incarnation; late messages of earlier ones are dropped.
+    /// The number of the current start of the target's process; late messages from earlier starts
+    /// are dropped.
     incarnation: u32,
     looks: Sender<Sender<()>>,
     /// The last time that a request to the target timed out.
@@ -135,7 +137,8 @@ impl Lab<'_> {
 }
 
 impl Target {
-    /// Starts the target of an array and waits until it listens, or formats an external one.
+    /// Starts the target of an array and waits until it listens. For an external array, whose
+    /// target the lab does not run, formats the LUNs instead.
     pub(crate) fn start(
         lab: &Lab<'_>,
         place: usize,

@@ -37,7 +37,8 @@ pub(super) enum Later {
         node: NodeId,
         until: Timestamp,
     },
-    /// An administrator is answered once the member that was asked has applied `applied` updates.
+    /// An administrator is answered once the members that may get the next request have applied
+    /// `applied` updates of the cluster database, or at `until`.
     Replied {
         request: RequestId,
         reply: AdminReply,
@@ -46,7 +47,8 @@ pub(super) enum Later {
     },
     /// A request is retried, possibly at another node.
     AskAgain(RequestId),
-    /// A network name's host gets the report of its directory operation.
+    /// A network name's resource host gets the report of the name's Active Directory and DNS
+    /// operations.
     NameReport {
         node: NodeId,
         resource: ResourceId,

@@ -1,5 +1,5 @@
-//! Sends the faults of a machine to one process of its cluster service, and tracks whether it has
-//! confirmed them.
+//! Sends a machine's faults to one process of its cluster service, and tracks whether that process
+//! has confirmed them.
 
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Sender};

@@ -1,7 +1,8 @@
-//! Finds the change times of the files on a mounted disk: the evidence that an application uses it.
+//! Finds the change times of the files on a mounted disk: the evidence that an application uses the
+//! disk.
 //!
-//! Counting the blocks that reach the disk would not do. The journal writes some by itself, and
-//! those of an application that never syncs may not arrive at all.
+//! Counting the blocks that reach the disk would not do. The file system's journal writes some
+//! blocks by itself, and the blocks of an application that never syncs may not arrive at all.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,11 +14,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The most files and directories of one disk that are scanned.
 const ENTRIES_MAX: usize = 200_000;
-/// How long a file system may take to list them. That of a frozen node never answers.
+/// How long a scan may take. The file system of a frozen node never answers.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Returns the times at which the files below a directory were last changed. A directory counts
-/// only if it is empty, because removing a lock file changes it too.
+/// Returns the times at which the files below a directory were last changed. A directory's own time
+/// counts only if the directory is empty, because removing a lock file also changes that time.
 pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
     let (mut changes, mut room) = (BTreeSet::new(), ENTRIES_MAX);
     let mut directories = vec![(root.to_owned(), None)];

@@ -1,4 +1,5 @@
-//! The mount service's state for one disk, whichever node has it.
+//! The state that the mount service (which mounts disks for their owners) keeps for one clustered
+//! disk, whichever node owns the disk.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,21 +17,23 @@ use crate::live::disk_file;
 pub(super) struct Disk {
     /// Its name in messages, such as `san/data at /srv/data`.
     pub(super) name: String,
-    /// The name of its image in a saved crash state.
+    /// The name of the disk's image in a saved crash state (the contents that a power loss could
+    /// leave).
     pub(super) image_name: String,
-    /// The target's file with its blocks.
+    /// The iSCSI target's file with the disk's blocks.
     pub(super) file: PathBuf,
-    /// The path of its recording and its crash states, without their extensions.
+    /// The path, without extension, of the files with the disk's recorded writes and crash states.
     pub(super) stem: PathBuf,
     pub(super) block_bytes: u64,
-    /// Present if the lab tests crash states.
+    /// The recorder of the disk's writes; present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
     /// Whether it has been formatted. That happens once: a damaged file system must not be
     /// replaced.
     pub(super) is_formatted: AtomicBool,
     /// The node that mounted the disk last, and whether that node has unsynced writes to lose.
     pub(super) mount: Mutex<Option<(NodeId, bool)>>,
-    /// For a shared volume: the nodes that have lost power since its coordinator last checked.
+    /// For a shared volume: the nodes that have lost power since the volume's coordinator node last
+    /// checked.
     pub(super) powered_off: Mutex<NodeSet>,
     /// Whether some node has lost unsynced writes.
     pub(super) has_dropped_cache: AtomicBool,

@@ -44,7 +44,8 @@ fn volume_name(disk: &plan::Disk) -> Option<&str> {
     disk.mount.as_ref()?.volume.as_deref()
 }
 
-/// Returns the binds at which a machine sees the disks that it owns; none for a non-member.
+/// Returns the bind mounts through which a machine sees each mounted disk while it owns that disk;
+/// none for a machine that is not a cluster member.
 pub(crate) fn binds(plan: &Plan, folder: &LabFolder, machine: &str) -> Vec<Bind> {
     let is_member = plan.members.iter().any(|it| it.machine.name == machine);
     let bind = |disk: &plan::Disk| {

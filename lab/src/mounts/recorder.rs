@@ -36,7 +36,8 @@ impl Recorder {
         }
     }
 
-    /// Begins a recording, before a node does any I/O; returns the log for it.
+    /// Begins a recording, before a node does any I/O; returns the file to which the node logs its
+    /// writes and flushes.
     pub(super) fn begin(&self) -> io::Result<File> {
         *self.mounted_at.lock() = None;
         image::copy(&File::open(&self.disk)?, &self.stem.with_extension("base"))?;
@@ -95,8 +96,8 @@ impl Replayer {
         Ok(&self.durable)
     }
 
-    /// Returns the blocks that each entry has changed, from the first to the last. `scratch` is an
-    /// unused path.
+    /// Returns for each log entry the range from the first to the last block whose content it has
+    /// changed. `scratch` is an unused path.
     pub(super) fn changes(&self, block_bytes: u64, scratch: &Path) -> io::Result<Vec<Range<u64>>> {
         let disk = image::copy(&self.durable, scratch)?;
         image::remove(scratch)?;

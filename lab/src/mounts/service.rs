@@ -1,4 +1,5 @@
-//! Serves the nodes' connections, each of which stands for one mount.
+//! The mount service, which mounts clustered disks for the nodes that own them. Each connection
+//! from a node stands for one mount.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::{AsFd, OwnedFd};
@@ -50,7 +51,7 @@ impl Mounts {
         disk.is_ok_and(|it| it.has_dropped_cache.load(Ordering::Relaxed))
     }
 
-    /// Makes a node lose its unsynced writes to shared volumes.
+    /// Records a node's power loss, which makes it lose its unsynced writes to shared volumes.
     pub(crate) fn note_power_loss(&self, node: NodeId) {
         for disk in self.service.disks.values() {
             disk.powered_off.lock().insert(node);
@@ -81,7 +82,8 @@ struct Slot {
     id: NodeId,
     node: String,
     disk: Arc<Disk>,
-    /// Locked by the connection that uses it, so a new mount waits for the end of the last one.
+    /// The mount point. The connection that uses it holds the lock, so a new mount waits for the
+    /// end of the previous mount.
     point: Mutex<MountPoint>,
     /// For a shared volume: the directory that the node serves. It is locked like `point`.
     folder: Option<Mutex<PathBuf>>,
@@ -201,15 +203,17 @@ impl Service {
         }
     }
 
-    /// Passes a FUSE connection to the node; returns whether there was one. Only the node keeps it
-    /// open, so that it is aborted when the node ends.
+    /// Passes a FUSE connection to the node, or reports the error in `fuse`; returns whether there
+    /// was a connection. Only the node keeps the connection open, so that it is aborted when the
+    /// node ends.
     fn hand_over(&self, stream: &UnixStream, slot: &Slot, fuse: io::Result<OwnedFd>) -> bool {
         let fuse = fuse.inspect_err(|error| self.report(slot, "mount", error));
         fuse.map(|it| rhs::descriptors::send(stream, &[it.as_fd()]))
             .is_ok()
     }
 
-    /// Sends a node whether its mount is recorded and, if so, the file for the log.
+    /// Tells a node whether its writes to the disk are recorded and, if so, sends it the file to
+    /// log them to.
     fn offer_log(mut stream: &UnixStream, slot: &Slot) -> io::Result<()> {
         let log = slot
             .disk

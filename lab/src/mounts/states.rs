@@ -17,8 +17,9 @@ use super::service::Service;
 use super::system::Mounted;
 use super::{image, is_root};
 
-/// The ext4 superblock begins at this byte of its partition. Crash states never tear its block,
-/// because its checksum is in its second sector and the journal does not protect all its writes.
+/// The ext4 superblock begins at this byte of its partition. Crash states never tear the
+/// superblock, because its checksum is in its second sector and the journal does not protect all
+/// writes to it.
 const SUPERBLOCK: u64 = 1_024;
 
 /// The crash states of a lab.
@@ -41,8 +42,8 @@ impl States {
     }
 
     fn take(&mut self, owner: NodeId, disks: &[DiskId]) -> io::Result<Recording> {
-        // The recording is valid only until the earliest last entry of any disk's log. Flush all
-        // disks twice, so that every log ends after all disks have been flushed once.
+        // The recording is valid only up to the time at which the first of the disks' logs ends.
+        // Flush all disks twice, so that every log ends after all disks have been flushed once.
         for disk in [disks, disks].concat() {
             rustix::fs::syncfs(File::open(self.service.directory(owner, disk)?)?)?;
         }

@@ -113,9 +113,9 @@ fn run(command: &mut Command, code_max: i32) -> io::Result<()> {
     )))
 }
 
-/// Makes a mount point read-only while nothing is mounted on it, so that a program on another node
-/// cannot write into the bare directory unnoticed. As root it also makes later mounts there
-/// propagate to the machine.
+/// Makes a mount point read-only while nothing is mounted on it, so that a program on a node that
+/// does not own the disk cannot write into the bare directory unnoticed. As root it also makes
+/// later mounts there propagate into the node's machine.
 pub(super) fn prepare(directory: &Path) -> io::Result<()> {
     if !is_root() {
         return fs::set_permissions(directory, Permissions::from_mode(0o555));
@@ -202,8 +202,8 @@ pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::R
     ];
     let mut mkfs = of_lab("mkfs.ext4", lab);
     if !is_root() {
-        // fuse2fs writes the superblock in pieces. After a power-off between two of them its
-        // checksum would be wrong, and e2fsck could not open the file system.
+        // fuse2fs writes the superblock in pieces. After a power-off between two pieces the
+        // superblock's checksum would be wrong, and e2fsck could not open the file system.
         mkfs.args(["-O", "^metadata_csum,^metadata_csum_seed"]);
     }
     run(mkfs.args(options).arg(file), 0)
@@ -244,8 +244,8 @@ impl Mounted {
         } else {
             mounted.start_fuse2fs(&point.loop_file, lab)?;
         }
-        // The loop device keeps the FUSE file open. Detach it, because tools such as `df` would
-        // hang on it while its node is frozen.
+        // The loop device keeps the FUSE file open, so the file's mount can go. Detach it, because
+        // tools such as `df` would hang on that mount while the node is frozen.
         detach(&point.loop_file)?;
         Ok(mounted)
     }

@@ -1,12 +1,13 @@
-//! Finds the cluster's listings or lab file among the input files that are not logs.
+//! Finds a description of the cluster among the input files that are not logs: listings (the saved
+//! output of commands that list a cluster's configuration) or a lab file.
 
 use audit::Subject;
 use import::Input;
 use logs::Logs;
 
-/// Returns the cluster that the files without log rows describe, if they are listings or a lab
-/// file. Their lines then do not count as rows that were not understood. Otherwise a note gives the
-/// reason.
+/// Returns the cluster that the input files without any log entries describe, if those files are
+/// listings or a lab file. Their lines then do not count as log entries that were not understood.
+/// If the files describe no cluster, a note in `logs` gives the reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
     let (indices, bytes): (Vec<usize>, Vec<Vec<u8>>) =
         std::mem::take(&mut logs.others).into_iter().unzip();

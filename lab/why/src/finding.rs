@@ -1,4 +1,8 @@
-//! The conclusion of one rule about one burst of log rows, and text helpers that the rules share.
+//! Findings, and text helpers that the rules which produce them share.
+//!
+//! A *row* is one entry of a cluster's logs, and a [`Fact`] is a row that was recognised. A *burst*
+//! is a group of related rows that follow each other closely. A *finding* is the conclusion of one
+//! rule about one burst.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,13 +12,13 @@ use logs::{Fact, Kind, Name, Source, Time};
 
 use crate::{Cause, Certainty, Class};
 
-/// The maximum gap between two rows of one burst, in seconds. A node that is one vote short waits
-/// 90 s before it gives up.
+/// The maximum gap between two rows of one burst, in seconds. It exceeds the 90 s for which a node
+/// that is one vote short waits before it gives up.
 pub(crate) const BURST_GAP: i64 = 100;
 /// The maximum number of names in one sentence.
 const NAMES_MAX: usize = 6;
 
-/// A conclusion, which is an incident unless it follows from an earlier one.
+/// A conclusion about a burst. It becomes an incident unless it follows from an earlier finding.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding<'a> {
     pub(crate) class: Class,
@@ -24,7 +28,7 @@ pub(crate) struct Finding<'a> {
     pub(crate) others: Vec<Cause>,
     /// The log rows that support it; at least one.
     pub(crate) facts: Vec<&'a Fact>,
-    /// The start time. For a silent node that is before the first row.
+    /// When the problem began. For a node that fell silent, that is before the first row.
     pub(crate) start: Time,
     pub(crate) summary: String,
     pub(crate) details: Vec<String>,
@@ -89,7 +93,7 @@ impl<'a> Finding<'a> {
         times.max().unwrap_or(self.start)
     }
 
-    /// Returns whether one of its rows has a time of its own.
+    /// Returns whether any of the finding's rows has a time stamp.
     pub(crate) fn is_timed(&self) -> bool {
         self.facts.iter().any(|fact| fact.resolution.is_some())
     }

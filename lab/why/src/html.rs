@@ -1,4 +1,5 @@
-//! A report as one web page, in the layout of the other reports.
+//! Formats the report of `looksalive why` as one web page, in the layout of the other commands'
+//! reports.
 
 use layout::{Cell, Page, Text, Tone, list, sublist, table};
 
@@ -16,7 +17,8 @@ fn paragraphs<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
 }
 
 impl Report {
-    /// Returns the page. The lab of each replay is inside it.
+    /// Returns the page. It includes the lab file of each incident that was replayed in the
+    /// simulator.
     #[must_use]
     pub fn html(&self) -> String {
         let first = self.incidents.first();

@@ -1,5 +1,5 @@
-//! Groups findings into incidents: each finding is either a consequence of an earlier one or starts
-//! an incident. A finding is a conclusion drawn from a burst of related log rows.
+//! Groups findings into incidents: each finding is either a consequence of an earlier finding or
+//! starts an incident. A finding is a conclusion drawn from a burst of related rows (log entries).
 
 use std::collections::BTreeMap;
 
@@ -25,9 +25,9 @@ struct Chain<'a> {
     count: usize,
 }
 
-/// Returns by how many seconds the first row of a cause may come after that of its consequence. For
-/// example, a lease expires before the missed heartbeats that share its cause are reported. This
-/// value also orders findings of the same time.
+/// Returns by how many seconds the first row of `finding` may come after the first row of one of
+/// its consequences. For example, a lease expires before the missed heartbeats that share its cause
+/// are reported. This value also orders findings of the same time.
 fn lead(finding: &Finding<'_>) -> i64 {
     let is_events_only = finding.facts.iter().all(|fact| fact.event.is_some());
     let has_onset = finding
@@ -159,8 +159,8 @@ fn merge_thresholds(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     merged
 }
 
-/// Merges repeats of a finding without consequences, such as missed heartbeats, into the first, and
-/// counts them.
+/// Merges repeats of a finding without consequences, such as missed heartbeats, into the first
+/// occurrence, and counts them.
 fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     let (mut merged, mut first): (Vec<Chain<'_>>, BTreeMap<String, usize>) = Default::default();
     for chain in chains {
@@ -178,7 +178,8 @@ fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     merged
 }
 
-/// Returns the newest incidents, at most `limit`, and how many more there are.
+/// Returns at most `limit` incidents, and how many more there are. Incidents that did harm are
+/// preferred, then the newest.
 pub(crate) fn of(logs: &Logs, findings: Vec<Finding<'_>>, limit: usize) -> (Vec<Incident>, usize) {
     let chains = merge_repeats(merge_thresholds(chains(logs, findings)));
     if chains.is_empty() {
@@ -273,8 +274,8 @@ impl Chain<'_> {
     }
 }
 
-/// Returns the incident for logs without any finding. Missing rows prove nothing, so it is never
-/// proven.
+/// Returns the incident that stands for logs without any finding; `None` if there are no rows.
+/// Missing rows prove nothing, so its cause is never marked as proven.
 fn quiet(logs: &Logs) -> Option<Incident> {
     if logs.is_empty() {
         return None;

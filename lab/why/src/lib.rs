@@ -1,12 +1,13 @@
 //! Explains what happened to a cluster, from the facts in its logs.
 //!
-//! Start at [`Report::of`]. The rules in `nodes` and `resources` each turn a burst of related rows
-//! into a finding. `incidents` then decides which findings follow from an earlier one; each that
-//! does not is an incident, and gets its `timeline` and its `outages`. [`Report::replay`] plays the
-//! incidents in the simulator and compares the two.
+//! Start at [`Report::of`]. A *row* is one log entry. The rules in `nodes` and `resources` each
+//! turn a burst of related rows into a finding. `incidents` then decides which findings follow from
+//! an earlier finding; every other finding is an incident, and gets its `timeline` and its
+//! `outages`. [`Report::replay`] plays the incidents in the simulator, and compares the simulated
+//! logs with the real ones.
 //!
-//! A cause is proven only by rows that are there, never by rows that are missing, because people
-//! bring extracts.
+//! A cause is proven only by rows that are there, never by rows that are missing, because users
+//! often supply only extracts of logs.
 
 mod cluster;
 mod finding;

@@ -1,4 +1,5 @@
-//! Finds the roles that an incident took down, and for how long.
+//! Finds the roles that an incident took down, and for how long, from the rows (entries) of the
+//! logs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,7 @@ use crate::{Class, Outage};
 /// The maximum number of rows that are searched for the return of an incident's roles.
 const SEARCH_MAX: usize = 50_000;
 /// A role that goes down more than this many seconds after an incident's last row is not part of
-/// it.
+/// that incident.
 const AFTERMATH: i64 = 60;
 
 /// A state change of a role, or of one of its resources.
@@ -71,8 +72,8 @@ impl<'a> Role<'a> {
             Change::Orphaned => drop(self.down.insert(None)),
             Change::Up(part) => {
                 let was_down = !self.down.is_empty();
-                // Before 2016 no row says that a whole role is online, so the role counts as back
-                // when its last resource is.
+                // Before Windows Server 2016 no row says that a whole role is online, so the role
+                // counts as back when its last resource is.
                 self.down
                     .retain(|down| part.is_some() && down.is_some() && *down != part);
                 let is_part_of_return = self
@@ -86,8 +87,9 @@ impl<'a> Role<'a> {
     }
 }
 
-/// Returns the outages that begin between the `first` and the `last` row of an incident. One that
-/// has not ended when the `next` incident begins has no end.
+/// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
+/// [`AFTERMATH`] later. An outage that has not ended when the `next` incident begins is reported
+/// without an end.
 pub(crate) fn of(
     logs: &Logs,
     root: &Finding<'_>,

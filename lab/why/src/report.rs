@@ -1,4 +1,5 @@
-//! The result of `looksalive why`, which is also its JSON.
+//! The result of `looksalive why`; these types also define its JSON output. A *row* is one entry of
+//! the logs that were read.
 
 use std::fmt;
 
@@ -114,7 +115,7 @@ words! {
         Failure = "failure",
         /// A role or SQL Server went offline without a failure in the rows.
         Offline = "offline",
-        /// The failovers that a role may have.
+        /// A role has used up the failovers that its threshold allows.
         Threshold = "threshold",
         /// Nothing: a requested move, a join, or no change at all.
         None = "none",
@@ -143,13 +144,13 @@ pub struct Row {
 /// The time in which a role did not serve.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Outage {
-    /// The role, or the resource where the rows do not tie it to one.
+    /// The role's name, or the resource's name if the rows do not tie the resource to a role.
     pub role: String,
     /// When it went down; `None` for rows without times.
     pub from: Option<Time>,
     /// When it was back; `None` if the rows do not show that.
     pub to: Option<Time>,
-    /// The time between the two.
+    /// The length of the outage in seconds.
     pub seconds: Option<f64>,
 }
 
@@ -158,7 +159,7 @@ pub struct Outage {
 pub struct Incident {
     /// The most likely cause. With the certainty `unknown` it is only the first of `possible`.
     pub cause: Cause,
-    /// How well the rows support it.
+    /// How well the rows support `cause`.
     pub certainty: Certainty,
     /// The causes that fit the rows.
     pub possible: Vec<Cause>,
@@ -191,11 +192,12 @@ pub struct Incident {
 /// The incidents that were found in logs.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The incidents with an outage or a fault first, each kind oldest first.
+    /// The incidents: first those with an outage or a fault, then the harmless ones, each group
+    /// oldest first.
     pub incidents: Vec<Incident>,
     /// The files that were read.
     pub files: Vec<File>,
-    /// Whether the times are UTC, and not as the input has them.
+    /// Whether the times were converted to UTC; otherwise they are as the input has them.
     pub is_utc: bool,
     /// Notes on ambiguous input, and on input that was left out.
     pub notes: Vec<String>,

@@ -1,5 +1,5 @@
-//! The meanings of the status codes of event 5120, and of error numbers that occur only in real
-//! logs.
+//! The meanings of the status codes of event 5120 (I/O to a shared volume was paused), and of error
+//! numbers that occur only in the logs of real clusters.
 
 /// A status with which I/O to a shared volume is paused.
 #[derive(Clone, Copy, Debug)]
@@ -19,7 +19,7 @@ const NETWORK: &str = "the cluster networks between this node and the volume's o
 const STORAGE: &str = "the paths to the array: MPIO, HBA or iSCSI events in the System log";
 
 /// The statuses that Microsoft's guide to event 5120 and its article on auto-pauses explain, and
-/// others of the same families by their meaning in MS-ERREF.
+/// related statuses, which are described by their meaning in MS-ERREF.
 #[rustfmt::skip]
 pub const STATUSES: &[Status] = &[
     Status { code: 0xc000_020c, name: "STATUS_CONNECTION_DISCONNECTED",
@@ -55,7 +55,7 @@ impl Status {
     }
 }
 
-/// Returns an error number from a row, with its meaning if that is known.
+/// Returns the text of an error number from a log entry, followed by its meaning if that is known.
 pub(crate) fn error_words(text: &str) -> String {
     let meaning = match text.parse() {
         Ok(21) => Some("the device is not ready"),

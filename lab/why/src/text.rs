@@ -1,4 +1,5 @@
-//! Formats a report for the terminal, and provides the texts that the HTML page shares.
+//! Formats the report of `looksalive why` for the terminal, and provides the texts that the HTML
+//! page shares. A row is one entry of a log.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -16,7 +17,8 @@ fn plain(text: &str) -> String {
 }
 
 impl Incident {
-    /// Returns its cause and its certainty, with the time and the number of repeats.
+    /// Returns the incident's heading: its cause and certainty, with the time and the number of
+    /// repeats.
     #[must_use]
     pub fn heading(&self) -> String {
         let possible = Vec::from_iter(self.possible.iter().map(ToString::to_string));
@@ -49,7 +51,7 @@ impl Display for Outage {
 }
 
 impl Row {
-    /// Returns its time, its node, its text and its place.
+    /// Returns the row's table cells: its time, its node, its text, and its file and line.
     pub(crate) fn cells(&self) -> [String; 4] {
         let event = self.event.map(|id| format!(" [{id}]")).unwrap_or_default();
         [
@@ -62,7 +64,8 @@ impl Row {
 }
 
 impl Milestone {
-    /// Returns what happens, and when in the logs and in the simulator.
+    /// Returns the milestone's table cells: the event, and its times in the logs and in the
+    /// simulator.
     pub(crate) fn cells(&self) -> [String; 3] {
         let cell = |seconds: Option<f64>, is_there: bool| match seconds {
             Some(seconds) => format!("{seconds:.1} s"),
@@ -77,7 +80,7 @@ impl Milestone {
 }
 
 impl Replay {
-    /// Returns its fault, and whether it agrees with the logs.
+    /// Returns the replay's heading: its fault, and whether the simulation agrees with the logs.
     #[must_use]
     pub fn heading(&self) -> String {
         let is_compared = self.milestones.iter().filter(|it| it.is_in_logs).count() > 1;

@@ -1,4 +1,4 @@
-//! Builds the timeline of one incident from the rows of all nodes, without repeats.
+//! Builds the timeline of one incident from the rows (log entries) of all nodes, without repeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ const CANDIDATES_MAX: usize = 20_000;
 /// Equal facts of one node within this many seconds are repeats of one event.
 const REPEAT: i64 = 2;
 
-/// Returns whether a row that no finding rests on still helps a reader.
+/// Returns whether a row belongs in the timeline even if it is not evidence for the incident.
 fn is_of_interest(fact: &Fact) -> bool {
     let subject = fact.subject.as_deref().unwrap_or_default();
     match fact.kind {
@@ -30,7 +30,7 @@ fn is_of_interest(fact: &Fact) -> bool {
 }
 
 /// Returns the timeline of the `own` rows of an incident and of those `around` it, and how many
-/// rows were left out. The first row of each kind is kept before all others.
+/// rows were left out. If there are too many, the earliest rows of each kind are preferred.
 pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usize) {
     let others = around
         .iter()

@@ -14,7 +14,7 @@ pub(super) struct Options {
     pub list: bool,
     /// Does not install missing tools.
     pub no_install: bool,
-    /// Stages to run instead of a tier.
+    /// The stages to run, if they are named instead of running the default or the full tier.
     pub names: Vec<String>,
     /// Whether a skipped stage fails the run unless it is in `allowed_skips`.
     strict: bool,

@@ -1,5 +1,6 @@
-//! Runs the stages of a test run, each with a log file of its own. Stages of one lane run in
-//! sequence, and the lanes of a phase run concurrently.
+//! Runs the stages of a test run, each with a log file of its own. A run has phases, which follow
+//! each other. Each phase has lanes, which run concurrently, and the stages of one lane run in
+//! sequence.
 
 use super::Options;
 use super::stages::{BUILD, Lane, PHASES, Stage};

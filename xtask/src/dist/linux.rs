@@ -1,6 +1,7 @@
 //! Builds the packages for Linux: a tar archive and, if `dpkg` is installed, a Debian package.
 //!
-//! The program itself generates the manual pages, completions and schema, so that they match it.
+//! The program itself generates the manual pages, completions and schema, so that they match the
+//! program.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,7 +19,8 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// Builds the program against the glibc from `scripts/install-tools old-glibc`, so that it runs on
-/// distributions that are older than this one.
+/// distributions that are older than the build machine's. `module` is the WebAssembly module to
+/// embed.
 pub(super) fn build(module: &Path) -> Result<PathBuf> {
     let host = program::output("rustc", &["--print", "host-tuple"])?;
     let (host, machine) = (host.trim(), std::env::consts::ARCH);

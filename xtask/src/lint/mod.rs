@@ -1,7 +1,8 @@
 //! Task: checks all files in shell, Python, JavaScript, PowerShell and C#.
 //!
 //! Every file must parse. A file that is not in `xtask/lint/exempt.txt` must also satisfy its
-//! linter and, unless it is a test, its type checker. Each check first has to find a planted fault.
+//! linter and, unless it is a test, its type checker. Each check is first run on a deliberately
+//! faulty sample, which it must reject.
 
 mod checks;
 mod exempt;

@@ -33,7 +33,8 @@ pub(super) struct Config {
     #[serde(default)]
     pub long_files: Vec<LongFile>,
     pub tiers: Vec<Tier>,
-    /// The folder of the node's router, with its match arms and the tables that document them.
+    /// The folder of the node's router, the code that passes each manager's outputs on. It has the
+    /// match arms for those outputs, and the tables that document them.
     pub router: String,
     /// The workspace packages that each package may depend on, by package name.
     pub arrows: BTreeMap<String, Vec<String>>,
@@ -49,7 +50,8 @@ pub(super) struct LongFile {
     pub reason: String,
 }
 
-/// A crate whose top modules are managers that must not import each other.
+/// A crate whose top modules are managers (the state machines of the cluster service) that must not
+/// import each other.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Tier {

@@ -1,4 +1,4 @@
-//! Names in Rust code use the field's standard terms.
+//! Rule: names in Rust code use the standard terms of clustering, storage and networking.
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 

@@ -1,4 +1,5 @@
-//! Rule: logic checks for a feature of a release, and never compares releases.
+//! Rule: the logic packages ask whether a Windows Server release has a feature, and never compare
+//! releases.
 
 use super::{Config, Problem};
 use crate::tree::Tree;

@@ -1,5 +1,5 @@
-//! Rule: a resource type without special handling in the cluster service is named in few source
-//! files. All other code uses its descriptor.
+//! Rule: a resource type without special handling in the cluster service is named in only a few
+//! source files. All other code uses the type's descriptor, its entry in the table of types.
 
 use super::Problem;
 use crate::tree::Tree;

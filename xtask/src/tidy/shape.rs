@@ -111,8 +111,9 @@ impl Functions {
 }
 
 /// Returns the number of lines of a flat match or table at the end of a function, which do not
-/// count towards its length. Splitting such a match would need `_ =>` arms, and the compiler could
-/// no longer report a missing case.
+/// count towards the function's length. Flat means that no arm or entry exceeds `entry_lines`.
+/// Splitting such a match would need `_ =>` arms, and the compiler could no longer report a missing
+/// case.
 fn listed_lines(body: &syn::Block, entry_lines: usize) -> usize {
     let Some(syn::Stmt::Expr(last, None)) = body.stmts.last() else {
         return 0;

@@ -1,8 +1,8 @@
-//! Rule: the managers (state machines) of one tier of the cluster service do not import each other;
-//! only the node's router connects them.
+//! Rule: the managers (state machines) of one tier (crate) of the cluster service do not import
+//! each other; only the node's router connects them.
 //!
 //! A top module is a manager once something in it implements `Manager`. Other managers may import
-//! only the plain data in those of its submodules that `tidy.toml` lists as open.
+//! from a manager only the plain data in the submodules that `tidy.toml` lists as open.
 
 use super::config::Tier;
 use super::source::Sources;
@@ -129,7 +129,8 @@ impl Imports {
         }
     }
 
-    /// Keeps what follows `crate::` or the right number of `super::`.
+    /// Records the part of a path that follows `crate::`, or enough `super::` to reach the crate
+    /// root. Other paths are ignored.
     fn add(&mut self, line: usize, path: &[String]) {
         let supers = path.iter().take_while(|part| *part == "super").count();
         let below = match path.first().map(String::as_str) {

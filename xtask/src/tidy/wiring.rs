@@ -1,5 +1,6 @@
 //! Rule: the wiring tables at the heads of the router's files list every output of every manager
-//! exactly once, and nothing that is not an output.
+//! exactly once, and nothing that is not an output. Managers are the state machines of the cluster
+//! service, and the router passes their outputs on.
 //!
 //! A row reads `//! | quorum WitnessNeeded | rcm: bring the witness disk online |`; its first cell
 //! may name several variants with commas. Rows are compared with the variants of each manager's

@@ -126,7 +126,7 @@ enum Worker {
     Calling(Box<Caller>),
     Commands(Box<CommandClient>),
     Sql(Box<SqlClient>),
-    /// The backend cannot run its commands.
+    /// A `command` client on a backend that cannot run commands.
     Unable,
 }
 
@@ -140,8 +140,9 @@ pub(crate) struct Record {
     stakes: Stakes,
     /// Whether the target has ever answered.
     answered: bool,
-    /// The length of the log when the target first came online. A later fault starts an outage even
-    /// if the client has had no answer yet.
+    /// How much of the log has been searched for faults, counted in entries; `None` until the
+    /// target first comes online. A later fault starts an outage even if the client has had no
+    /// answer yet.
     online_from: Option<usize>,
     /// The time of the latest answer.
     answered_at: Timestamp,
@@ -259,8 +260,8 @@ impl Record {
         self.online_from = Some(entries.len());
     }
 
-    /// Notifies a `command` workload of failovers, and starts its final phase once none is
-    /// expected.
+    /// Notifies a `command` workload of failovers. After the scenario, starts the workload's final
+    /// write and read once no more failover is expected.
     fn follow_failovers(&mut self, backend: &mut dyn Backend) {
         let (now, entries) = (backend.now(), backend.log.entries());
         let failed_over = self
@@ -317,8 +318,8 @@ impl Record {
     }
 
     /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks
-    /// that a verified workload has written around each failover. `steps` are in the order of
-    /// their times.
+    /// that a workload with `verify` rules has written before and after each failover. `steps` are
+    /// in chronological order.
     pub(crate) fn assess(&mut self, steps: &[Disruption], backend: &dyn Backend) {
         self.failovers
             .follow(&self.workload, backend.log.entries(), &backend.plan);
@@ -410,7 +411,7 @@ impl Record {
         }
     }
 
-    /// Returns whether its latest attempt was answered, and later than `time`.
+    /// Returns whether the client's latest attempt was answered, and the answer came after `time`.
     pub(crate) fn is_answered_after(&self, time: Timestamp) -> bool {
         self.silent_since.is_none() && self.answered_at > time
     }

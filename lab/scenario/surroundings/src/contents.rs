@@ -13,7 +13,7 @@ use volume::{Piece, RootReader, Step};
 
 /// Bytes of a FAT directory entry.
 const ENTRY_BYTES: usize = 32;
-/// The file that is created to be damaged in a folder that has none.
+/// The file that is created in a folder without files, so that there is a file to damage.
 const FIRST_FILE: &str = "FIRST.TXT";
 
 /// Read access to a disk.
@@ -106,8 +106,8 @@ impl<'a> Contents<'a> {
         }
     }
 
-    /// Returns the root directory's offset: the third read of a listing, after the partition table
-    /// and the boot sector.
+    /// Returns the root directory's offset on the disk. It is found as the third block that
+    /// `RootReader` asks for, after the partition table and the boot sector.
     fn root_offset(self) -> io::Result<u64> {
         let (mut reader, mut step) = RootReader::new(self.block_bytes);
         for _ in 0..2 {
@@ -151,8 +151,9 @@ fn lose_clusters(entry: &mut [u8]) {
     entry[28] |= 1;
 }
 
-/// Returns the end offset of the directory entry of a folder's first file. The FAT library does not
-/// expose it, but reads entry by entry, so it is the read position once the file is found.
+/// Returns the end offset of the directory entry of a folder's first file, creating a file if there
+/// is none. The FAT library does not expose this offset, but it reads entry by entry, so the offset
+/// is the read position `at` once the file is found.
 fn first_entry_end(draft: &mut Draft<'_>, at: &Cell<u64>, path: &str) -> io::Result<u64> {
     let files = FileSystem::new(draft, FsOptions::new())?;
     let folder = folder(&files, path)?;

@@ -45,7 +45,7 @@ pub enum MachineFault {
     ClockJumps(i64),
 }
 
-/// A fault, with its target given by id.
+/// A fault, with the ids of the nodes, disks or resources that it affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// A fault of a member's machine.
@@ -88,7 +88,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Returns the resource that it is aimed at.
+    /// Returns the resource that the fault affects, for faults of one resource's behaviour.
     #[must_use]
     pub fn resource(self) -> Option<ResourceId> {
         match self {
@@ -102,7 +102,7 @@ impl Fault {
         }
     }
 
-    /// Returns whether it breaks its resource again after each restart, until it is healed.
+    /// Returns whether the fault breaks its resource again after each restart, until it is healed.
     #[must_use]
     pub fn outlasts_restarts(self) -> bool {
         matches!(self, Self::Resource(..) | Self::Product(_))

@@ -40,7 +40,8 @@ pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
     /// The things that more than one node has ever served at once; nearly always none.
     contested: BTreeSet<Thing>,
-    /// The machines' own addresses, each with its station and, for a member, its node id.
+    /// The machines' own addresses, each with the machine's id on the networks and, for a member of
+    /// the cluster, its node id.
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
     /// The ARP caches: for each machine and address, the node that announced it last.
     neighbours: BTreeMap<(Station, String), NodeId>,
@@ -54,7 +55,8 @@ pub struct Outside {
     shares: BTreeMap<ResourceId, Thing>,
     /// The flags of shares that are served.
     flags: BTreeMap<Thing, u32>,
-    /// The outcomes that the hosts of network names have not reported yet.
+    /// The results of directory operations that the resource hosts of network names have not yet
+    /// reported to the cluster service.
     reports: BTreeMap<ResourceId, Outcome>,
     runs: BTreeMap<ResourceId, NodeSet>,
     /// The resources that run on more than one node, according to `runs`.
@@ -102,7 +104,7 @@ impl Outside {
         self.names.resolve(name)
     }
 
-    /// Creates an empty state with this directory.
+    /// Creates an empty state with these directory services.
     #[must_use]
     pub fn with(names: Names) -> Self {
         Self {
@@ -139,13 +141,13 @@ impl Outside {
         self.with_memory(plan.memory.clone(), limits.collect())
     }
 
-    /// Returns the directory.
+    /// Returns the directory services (Active Directory, DNS and WINS).
     #[must_use]
     pub fn names(&self) -> &Names {
         &self.names
     }
 
-    /// Returns the directory, for injecting faults.
+    /// Returns the directory services, for injecting faults.
     pub fn names_mut(&mut self) -> &mut Names {
         &mut self.names
     }
@@ -161,7 +163,7 @@ impl Outside {
         &mut self.products
     }
 
-    /// Takes the pending report of a network name's host.
+    /// Takes the result of a network name's directory operations, for its resource host to report.
     pub fn take_report(&mut self, resource: ResourceId) -> Option<Outcome> {
         self.reports.remove(&resource)
     }
@@ -181,7 +183,7 @@ impl Outside {
         self.reports.insert(resource, outcome);
     }
 
-    /// Executes a control code of a resource that a host runs.
+    /// Executes a control code of a resource that runs in a resource host.
     ///
     /// # Errors
     /// A Windows error number; ERROR_INVALID_FUNCTION for codes that are left to the cluster
@@ -265,8 +267,8 @@ impl Outside {
     /// Starts a resource on a node. `awake` are the nodes that are able to answer packets.
     ///
     /// # Errors
-    /// The Windows error number of the obstacle. With ERROR_IO_PENDING the resource is still
-    /// starting: the host reports that, and calls again.
+    /// The Windows error number for the reason why the resource cannot start. With ERROR_IO_PENDING
+    /// the resource is still starting: its resource host reports that, and calls again.
     pub fn acquire(
         &mut self,
         node: NodeId,
@@ -367,8 +369,9 @@ impl Outside {
         }
     }
 
-    /// Emulates a program's effect, which only `shares --set-flags` has; returns whether the
-    /// program keeps running.
+    /// Emulates the start of a resource's program, and returns whether the program keeps running.
+    /// Only the command `shares --set-flags` has an effect: it sets a share's flags, or exits if
+    /// the share is not served.
     pub fn run_program(&mut self, parameters: &ResourceParameters) -> bool {
         let is_program = matches!(parameters.runner(), Runner::Program { .. });
         let program = parameters.hosted().filter(|_| is_program);

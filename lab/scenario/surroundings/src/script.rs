@@ -1,4 +1,5 @@
-//! Scripted faults of resources, which override the results of their entry point calls.
+//! Scripted faults of resources. A script is a [`Behaviour`] that overrides the results of a
+//! resource's entry point calls within a [`Scope`], until its fault is healed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -69,7 +70,8 @@ impl Behaviour {
         is_alive: false,
     };
 
-    /// Returns the behaviour that has this effect on an entry point, or on all.
+    /// Returns the behaviour that has this effect on `entry`, or on all entry points if it is
+    /// `None`.
     #[must_use]
     pub fn of(effect: CallEffect, entry: Option<EntryName>) -> Self {
         match (effect, entry) {

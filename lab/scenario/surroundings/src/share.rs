@@ -20,11 +20,12 @@ pub const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The time for which the server keeps the file open for a node that it cannot reach.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The servers of all endpoints that can be the witness.
+/// The servers of all endpoints (the shares and cloud accounts in the lab file) that can be the
+/// witness. An endpoint's number is the index of its server.
 #[derive(Clone, Debug)]
 pub struct Shares {
     servers: Vec<Share>,
-    /// The endpoint that each node has last tried to lock.
+    /// For each node, the endpoint whose file it has last tried to lock.
     opened: BTreeMap<NodeId, u8>,
 }
 

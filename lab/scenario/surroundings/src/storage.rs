@@ -26,7 +26,7 @@ pub enum Rule {
         /// The nodes that have lost the path.
         from: NodeSet,
     },
-    /// These nodes have no path to one unit.
+    /// These nodes have no path to one logical unit.
     UnitUnreachable(DiskId, NodeSet),
     /// The unit answers nothing.
     Silent(DiskId),
@@ -36,7 +36,8 @@ pub enum Rule {
     Broken(DiskId),
     /// The unit has no room: what is written to it is refused.
     Full(DiskId),
-    /// Reads and writes of these blocks fail with a medium error: the first, and the last.
+    /// Reads and writes fail with a medium error in a range of blocks, given by its first and its
+    /// last block.
     BadBlocks(DiskId, u32, u32),
     /// A power loss of the array drops or tears the unit's writes that were not flushed.
     Tearing(DiskId),

@@ -38,12 +38,12 @@ pub struct FrameSeen {
     /// The service that sent it: `unicast`, `multicast`, `causal`, `request`, `reply`,
     /// `acknowledge`, `repair`, `forward`, `membership`, `host` or `security`.
     pub service: &'static str,
-    /// The message type, after the name of the sending component of the cluster service if there is
-    /// one, such as `gum commit`.
+    /// The message type. If a component of the cluster service sent the frame, the component's name
+    /// comes first, as in `gum commit`.
     pub word: String,
-    /// Its sequence number, per view and sender.
+    /// The frame's sequence number, counted per membership view and sender.
     pub sequence: Option<u64>,
-    /// Epoch of the view that it belongs to.
+    /// The epoch of the membership view that the frame belongs to.
     pub view: Option<u64>,
     /// The id of the request that it is or that it answers.
     pub request: Option<u64>,
@@ -104,7 +104,7 @@ impl Tap {
     }
 }
 
-/// Reads the level byte of the header (docs/protocol/wire-format.md).
+/// Reads the protection level from the header of an encoded frame (docs/protocol/wire-format.md).
 fn protection(bytes: &[u8]) -> Option<Protection> {
     match bytes.get(5)? {
         1 => Some(Protection::Signed),

@@ -1,4 +1,5 @@
-//! Starts the agent in Windows PowerShell, and encodes text for it.
+//! Starts the agent (the script that answers requests on a node) in Windows PowerShell, and encodes
+//! text for it.
 
 pub(crate) mod remoting;
 
@@ -57,7 +58,8 @@ fn one_line(script: &str) -> String {
     format!(". ([scriptblock]::Create((ConvertFrom-Json {json}).run))")
 }
 
-/// Quotes a value as a string literal. PowerShell ends one at typographic quotes too.
+/// Quotes a value as a PowerShell string literal. Typographic single quotes are doubled too,
+/// because they also end such a literal.
 pub fn text(value: impl ToString) -> String {
     let times = |it| 1 + usize::from(matches!(it, '\'' | '\u{2018}'..='\u{201b}'));
     let value = value.to_string();

@@ -10,7 +10,8 @@ pub(crate) fn loader() -> String {
     format!("{OPEN_INPUT}{RUN_FIRST_LINE}")
 }
 
-/// Returns the line that starts the agent on a computer, and relays requests to it.
+/// Returns the line of input that starts the agent (the script that answers requests) on a remote
+/// computer, and relays requests to it.
 pub(crate) fn agent(computer: &str, commands: &str) -> String {
     let (computer, agent) = (text(computer), text(format!("{REQUEST}{commands}")));
     let relay = include_str!("relay.ps1");

@@ -8,7 +8,8 @@ use top::restype::Check;
 use super::{EntryResult, Hosts, Steps, Surroundings, failure};
 
 impl Hosts {
-    /// Removes the object that one health check tests where the resource runs, until it restarts.
+    /// Makes the object that `check` tests disappear on the resource's node, until the resource
+    /// restarts.
     pub(crate) fn lose_once(&mut self, resource: ResourceId, check: Check) {
         for instance in self.instances_of(resource) {
             instance.lost.insert(check);

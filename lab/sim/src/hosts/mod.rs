@@ -92,8 +92,8 @@ pub(crate) struct Hosts {
     hosts: BTreeMap<HostId, Host>,
     /// The machine's registry and key containers; they outlive every process.
     registry: BTreeMap<CheckpointKey, Vec<u8>>,
-    /// The number of Online calls so far. It gives each call a unique id, so that a restarted host
-    /// ignores the completion of an earlier call.
+    /// The number of Online calls so far. It gives each call a unique id (its `attempt`), so that a
+    /// restarted host ignores the completion of an earlier call.
     attempts: u64,
 }
 

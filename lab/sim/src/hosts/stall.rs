@@ -19,7 +19,8 @@ pub(super) enum Stalled {
 }
 
 impl Hosts {
-    /// Returns whether this call hangs. A generic script that hangs is closed without waiting.
+    /// Returns whether this call hangs. The Close call of a resource of a script type, such as
+    /// Generic Script, never hangs.
     pub(super) fn hangs(
         &self,
         id: HostId,
@@ -38,7 +39,8 @@ impl Hosts {
         instance.is_some_and(|it| it.hung) || scripts.of(resource, self.node, entry).hung
     }
 
-    /// Stores a call that a script has stalled. A call that hangs until its host ends is dropped.
+    /// Stores a call that a fault script has stalled. A call that hangs until its host ends is
+    /// dropped.
     pub(super) fn stall(&mut self, id: HostId, resource: ResourceId, what: Stalled) {
         let Some(host) = self.hosts.get_mut(&id) else {
             return;

@@ -292,7 +292,8 @@ impl Storage {
     }
 }
 
-/// Returns the round-trip time of a node's I/O to a disk; `None` if the disk does not serve it.
+/// Returns the round-trip time of a node's I/O to a disk; `None` if the disk does not serve the
+/// node, or only after the initiator's timeout.
 pub(crate) fn served_after(lab: &LabState, node: NodeId, disk: DiskId) -> Option<Duration> {
     let after = lab.disk_paths.latency(disk) + 2 * PATH_DELAY;
     (lab.serves(node, disk) && after < ANSWER_DEADLINE).then_some(after)

@@ -26,10 +26,10 @@ pub enum ActKind {
 }
 
 impl Act {
-    /// Reads the keys of a fault.
+    /// Parses a fault from its YAML keys, such as `node: n1, do: crash`.
     ///
     /// # Errors
-    /// They are not a valid fault of the lab.
+    /// The keys are not a valid fault of the lab.
     pub fn fault(lab: &Context, keys: &str) -> Result<Self, String> {
         let fault = format!("{{ {keys} }}");
         Ok(Self {
@@ -38,10 +38,11 @@ impl Act {
         })
     }
 
-    /// Reads the keys of an operation, which is sent to the node `via` or to the lowest member.
+    /// Parses an operation from its YAML keys. The operation is sent to the node `via`, or else to
+    /// the member with the lowest number.
     ///
     /// # Errors
-    /// They are not a valid operation, or the lab has no such node.
+    /// The keys are not a valid operation, or the lab has no such node.
     pub fn operation(lab: &Context, keys: &str, via: Option<&str>) -> Result<Self, String> {
         let via = via.map(|it| format!(", via: {it}")).unwrap_or_default();
         let text = format!("do: request, operation: {{ {keys} }}{via}");
@@ -72,7 +73,8 @@ impl Act {
         }
     }
 
-    /// Returns how long its fault lasts; zero if it does not heal by itself, or is not a fault.
+    /// Returns how long the act's fault lasts; zero if the fault does not heal by itself, or the
+    /// act is not a fault.
     pub(super) fn lasts(&self) -> Duration {
         match &self.kind {
             ActKind::Fault(fault) => fault.heal_after.unwrap_or_default(),
@@ -80,7 +82,7 @@ impl Act {
         }
     }
 
-    /// Returns its operation, if it is one.
+    /// Returns the administrator's operation that the act performs, if any.
     #[must_use]
     pub fn as_operation(&self) -> Option<&Operation> {
         match &self.kind {

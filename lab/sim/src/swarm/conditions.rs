@@ -1,5 +1,6 @@
 //! Rare cluster conditions in which defects have been found. The summary of a swarm (many runs with
-//! random faults, one per seed) names those that no seed has reached, because they are untested.
+//! random faults, one per seed) names the conditions that no seed has reached, because the swarm
+//! has not tested them.
 
 use std::collections::BTreeSet;
 use std::fmt;

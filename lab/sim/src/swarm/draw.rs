@@ -13,7 +13,7 @@ use play::random::catalog::{self, Class, Kind};
 use super::{Act, SwarmPlan, outline};
 use crate::world::Options;
 
-/// Random stream of the steps.
+/// The stream number of the random generator that draws the steps.
 const STREAM: u64 = 0x470;
 /// The time without faults at the start, in which the cluster forms.
 pub(super) const QUIET: Duration = Duration::from_secs(30);
@@ -90,7 +90,7 @@ pub(super) struct Drawer<'a> {
 }
 
 impl<'a> Drawer<'a> {
-    /// Returns `None` if the lab cannot be built.
+    /// Creates a drawer for a lab; returns `None` if the lab cannot be built.
     pub(super) fn new(lab: &'a Lab, rng: Rng) -> Option<Self> {
         Some(Self {
             lab,
@@ -115,7 +115,8 @@ impl<'a> Drawer<'a> {
         self.aimed(template, |it| it)
     }
 
-    /// Returns the steps that create the objects which the enabled classes need, from [`QUIET`] on.
+    /// Returns the steps that create the objects which the enabled classes need. The first step
+    /// comes when [`QUIET`] has passed.
     pub(super) fn preparation(&mut self, is_on: impl Fn(Class) -> bool) -> Vec<(Duration, Act)> {
         let kinds = catalog::PREPARATION.iter().filter(|it| is_on(it.class));
         let acts = kinds.filter_map(|kind| self.aimed(kind.template, |it| it.via("")));

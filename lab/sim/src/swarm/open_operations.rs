@@ -1,5 +1,6 @@
-//! The invariant `operations-end`: every request, every resulting task and every stop of a cluster
-//! service ends, with whatever outcome.
+//! Checks the invariant `operations-end` in runs with random faults: every administrator's request,
+//! every task that a request starts and every stop of a cluster service ends, with whatever
+//! outcome.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -43,8 +43,8 @@ pub(super) fn lab(seed: u64) -> Lab {
     shape.lab_with(&more)
 }
 
-/// Generates the lab for injecting faults at each step of a protocol: two to four nodes, and one
-/// role.
+/// Generates a small lab, for runs that inject a fault at each step of a protocol: two to four
+/// nodes, and one role.
 pub(super) fn small(seed: u64) -> Lab {
     let mut shape = another_release(seed, draw_shape(&mut Rng::new(seed, stream::SHAPE)));
     shape.nodes = shape.nodes.min(4);
@@ -99,8 +99,9 @@ fn availability_group(shape: &Shape, rng: &mut Rng) -> String {
     )
 }
 
-/// Adds two virtual machines on a shared volume, which is in a pool where the cluster can have one.
-/// The lab's last network is their Hyper-V protected network.
+/// Adds two virtual machines on a shared volume. The volume is in a Storage Spaces Direct pool if
+/// the cluster can have such a pool. The lab's last network is the machines' Hyper-V protected
+/// network.
 fn add_machines(shape: &Shape, more: &mut Additions, rng: &mut Rng) {
     use QuorumModel::{DiskOnly, NodeAndDiskMajority};
     let has_disk_witness = matches!(shape.model, NodeAndDiskMajority | DiskOnly);

@@ -19,7 +19,8 @@ use crate::world::World;
 /// Runs a plan.
 ///
 /// # Panics
-/// When a node asserts that it is broken; [`super::run_caught`] makes a failure of it.
+/// When an assertion fails in a node; [`super::run_caught`] turns that panic into a
+/// failure.
 #[must_use]
 pub fn run(plan: &SwarmPlan) -> Outcome {
     match run_kept(plan) {
@@ -34,7 +35,7 @@ pub fn run(plan: &SwarmPlan) -> Outcome {
 /// The lab cannot be built.
 ///
 /// # Panics
-/// When a node asserts that it is broken.
+/// When an assertion fails in a node.
 pub fn run_kept(plan: &SwarmPlan) -> Result<(Outcome, World), PlanError> {
     run_watched(plan, &mut |_| true)
 }
@@ -46,7 +47,7 @@ pub fn run_kept(plan: &SwarmPlan) -> Result<(Outcome, World), PlanError> {
 /// The lab cannot be built.
 ///
 /// # Panics
-/// When a node asserts that it is broken.
+/// When an assertion fails in a node.
 pub fn run_watched(
     plan: &SwarmPlan,
     watch: &mut dyn FnMut(&World) -> bool,

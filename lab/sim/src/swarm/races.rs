@@ -1,9 +1,11 @@
 //! Injects faults and operations at every step of an update, a regroup or an arbitration. These
-//! protocols last milliseconds, so steps at random times rarely hit one.
+//! protocols last milliseconds, so faults at random times rarely hit them.
 //!
-//! A race is a short plan whose last act, the trigger, starts such a protocol. It is played once to
-//! find the times of its steps. The world is then cloned at each of them, and each clone gets one
-//! fault, two faults or an operation, and goes through both phases of a seed.
+//! A race is a short plan of acts (faults and operations) whose last act, the trigger, starts such
+//! a protocol. The plan is played once to find the times of the protocol's steps. The world is then
+//! cloned at each of these times, and each clone gets one fault, two faults or an operation. Each
+//! clone then runs through the safety phase, in which invariants are checked, and the liveness
+//! phase, in which the cluster must recover.
 
 mod commands;
 mod draw;
@@ -22,7 +24,7 @@ use super::{Act, Failure, SwarmPlan, caught, run_caught};
 use crate::World;
 use commands::{Ending, SerialOrders, await_answer};
 
-/// Random stream of pairs of faults and of how long faults last.
+/// The stream number of the random generator that draws pairs of faults and the faults' durations.
 const STREAM: u64 = 0x461;
 /// A protocol step is used only if it is this close in time to a change of the cluster. That leaves
 /// out routine steps such as the renewal of reservations.
@@ -30,7 +32,7 @@ const NEAR: Duration = Duration::from_millis(15);
 /// How long a run continues after its last fault has healed, before the liveness phase.
 const AFTERMATH: Duration = Duration::from_secs(5);
 
-/// The most steps of an operation at which a rival operation is begun.
+/// The most protocol steps of the trigger at which a competing operation is tried.
 const OPERATION_STEPS_MAX: usize = 6;
 
 /// A plan, and the rivals (competing faults or operations) that are tried at each protocol step
@@ -95,7 +97,7 @@ impl Race {
         }
     }
 
-    /// Returns the plan played up to its last act, and that act.
+    /// Plays the plan up to its last act, the trigger; returns the run and the acts still to come.
     fn before_trigger<'w>(
         &self,
         watch: &'w mut dyn FnMut(&World) -> bool,
@@ -133,7 +135,8 @@ impl Race {
         Ok(outcome)
     }
 
-    /// Begins each rival at each of `steps`. With `recovers` the liveness phase follows.
+    /// Races each rival operation with the trigger at each of the times in `steps`. If `recovers`
+    /// is set, each run continues with the liveness phase.
     fn race_operations(
         &self,
         rivals: &[Act],

@@ -1,5 +1,5 @@
-//! The liveness phase of a seed: all faults end, and a simulated administrator restores whatever
-//! does not recover by itself.
+//! The liveness phase of a run with random faults: all faults end, and a simulated administrator
+//! restores whatever does not recover by itself.
 
 use std::time::Duration;
 
@@ -25,8 +25,8 @@ const LIVENESS_MAX: Duration = Duration::from_secs(15 * 60);
 const ASK_EVERY: Duration = Duration::from_secs(120);
 /// How long the administrator lets the repair of a network name take.
 const REPAIR_TIME: Duration = Duration::from_secs(5);
-/// How many rounds the return of one node may take: it may have to be upgraded before it is added,
-/// and evicted before that.
+/// How many rounds of the administrator's repairs it may take to bring one node back: the node may
+/// have to be evicted, then upgraded, then added.
 const ROUNDS_PER_NODE: u32 = 3;
 
 impl Run<'_> {
@@ -90,8 +90,8 @@ impl Run<'_> {
     }
 }
 
-/// Returns the operations that start stopped or quarantined services, and that restart those which
-/// were started with PreventQuorum and so cannot form a cluster.
+/// Returns the operations that start stopped or quarantined cluster services. They also restart
+/// services that were started with PreventQuorum and so cannot form a cluster.
 fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Operation> {
     let start = |(node, it): (&NodeId, &NodeSeen)| {
         let name = world.plan.names.of_node(*node);
@@ -127,8 +127,8 @@ fn lacks(world: &World, node: NodeId, other: NodeId) -> bool {
     snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(other)))
 }
 
-/// Returns the operations that add one evicted node, once all others are members. A node that was
-/// down when it was evicted still has its old configuration, so its service is stopped first.
+/// Returns the operations that add one evicted node, once all other nodes are members. A node that
+/// was down when it was evicted still has its old configuration, so its service is stopped first.
 fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
     let is_due = seen.quorate().union(unknown) == world.plan.all();
     let Some(node) = unknown.first().filter(|_| is_due) else {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::Failure;
 
-/// A failure report blames some acts; at most this many of them are tried alone.
+/// The most acts that are tried alone, of those that a run's report blames for the failure.
 const SUSPECTS_MAX: usize = 2;
 /// The most sets of acts that one reduction tries.
 const SETS_MAX: usize = 4_000;

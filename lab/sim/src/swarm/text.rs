@@ -100,7 +100,8 @@ impl SwarmPlan {
         )
     }
 
-    /// Returns the lab with the seed's options, and without the workloads, which no plan runs.
+    /// Returns the text of the lab file with the seed's options, but without its scenario and
+    /// without its workloads, which a plan does not run.
     fn lab_without_scenario(&self) -> Result<String, String> {
         let Options {
             seed,

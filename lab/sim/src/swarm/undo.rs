@@ -1,5 +1,5 @@
-//! Collects the operations that undo a plan's configuration changes, so that the cluster can
-//! recover.
+//! Collects the operations that undo the configuration changes of a run with random faults, so that
+//! the cluster can recover at its end.
 
 use file::model::{Lab, Operation, PropertyValue, StartOption};
 
@@ -41,7 +41,7 @@ impl Undo {
         self.operations.extend(inverse);
     }
 
-    /// Returns whether the cluster was asked for another quorum than the lab has.
+    /// Returns whether the run has asked the cluster to change its quorum configuration.
     pub(super) fn has_another_quorum(&self) -> bool {
         let mut all = self.operations.iter();
         all.any(|it| matches!(it, Operation::SetQuorum { .. }))

@@ -147,7 +147,8 @@ impl Backend for World {
         Some(self.servers.get(node.index())?.hosts.registry().clone())
     }
 
-    /// Returns an equal share of this process's peak memory, because all nodes run in it.
+    /// Returns an equal share of this process's peak memory, because all simulated nodes run in
+    /// this process.
     fn node_memory(&self) -> Result<u64, Unable> {
         let nodes = u64::try_from(self.servers.len()).unwrap_or(u64::MAX);
         let share = memory::most_of(None).map(|all| all / nodes.max(1));

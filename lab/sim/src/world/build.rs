@@ -70,7 +70,7 @@ pub struct Options {
     pub drift_ppm_max: u32,
     /// Keep every notice (log event of a node), for reports; otherwise only the recent ones.
     pub keep: bool,
-    /// Keep a trace line for each state of each node, which names all of its groups.
+    /// Keep a trace line for each state of each node; each line lists all groups with their owners.
     pub keep_states: bool,
     /// Nodes log every health check.
     pub trace_polls: bool,
@@ -92,8 +92,8 @@ impl Options {
         let shuffle_ties = self.shuffle_ties || lab.backend.shuffles_ties;
         Self {
             shuffle_ties,
-            // A multicast is one queue event as a frame but several as bytes. With shuffled ties
-            // that would change the random draws, so frames are used.
+            // A multicast is one queue event as a frame (an unencoded message), but several events
+            // as bytes. With shuffled ties that would change the random draws, so frames are used.
             by_bytes: self.by_bytes && !shuffle_ties,
             drift_ppm_max: self.drift_ppm_max.max(lab.backend.drift_ppm_max),
             ..self
@@ -121,7 +121,7 @@ impl World {
     /// Builds the world of a plan; every machine starts within the first half second.
     ///
     /// # Panics
-    /// When the plan has a disk that no target can be made of; the lab file's rules exclude it.
+    /// When the SCSI target rejects a disk of the plan; lab file validation prevents that.
     #[must_use]
     pub fn new(plan: Plan, options: Options) -> Self {
         Self::with_service::<Node>(plan, options)
@@ -238,14 +238,15 @@ fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> 
     }
 }
 
-/// Gives a disk its partition table and an empty volume. One that is too small stays blank.
+/// Gives a disk its partition table and an empty volume. A disk that is too small stays blank.
 fn lay_out(array: &mut Array, plan: &Plan, disk: &plan::Disk) {
     for piece in volume_of(plan, disk) {
         array.poke(Lun(disk.lun), piece.offset, &piece.bytes);
     }
 }
 
-/// Returns the location of the file on a disk that clients or nodes write in place, if it has one.
+/// Returns the location of a disk's shared file, a preallocated file that clients or nodes write in
+/// place; `None` if the disk has no such file.
 fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
     let block = u64::from(disk.block_bytes);
     let (mut reader, mut step) = RootReader::new(disk.block_bytes);

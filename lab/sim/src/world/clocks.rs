@@ -1,4 +1,5 @@
-//! Members set their wall clocks by a domain controller, if the lab file names one.
+//! Synchronises the members' wall clocks with a domain controller, if the lab file names one as the
+//! time source.
 //!
 //! The controller's clock is correct unless a fault skews it. Clocks are stepped at once, however
 //! far off they are.

@@ -94,8 +94,8 @@ impl World {
         self.holder_seen(disk, self.storage.holder(disk));
     }
 
-    /// Returns the members' adapters that have a link, each with a flag that is set if no host
-    /// outside the cluster answers on its network.
+    /// Returns the members' adapters that have a link. Each comes with a flag that is set if its
+    /// network has hosts outside the cluster and none of them answers.
     fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
         for (server, machine) in self.servers.iter().zip(&self.state.machines) {
@@ -113,7 +113,7 @@ impl World {
         links
     }
 
-    /// Notifies nodes of the links of their own adapters that have changed since `before`.
+    /// Notifies each node of its adapters whose entry in [`Self::links`] differs from `before`.
     fn tell_links(&mut self, before: &[(NodeId, NetworkId, bool)]) {
         let after = self.links();
         let gone = before.iter().filter(|link| !after.contains(link));
@@ -124,8 +124,9 @@ impl World {
         }
     }
 
-    /// Removes the object that a health check tests. A resource loses its NetBIOS name as in
-    /// practice, through a name conflict. In all other cases its resource host simulates the loss.
+    /// Removes the object that a health check tests. A resource loses its NetBIOS name as it would
+    /// on a real network, through a name conflict. In all other cases the resource's host simulates
+    /// the loss.
     fn lose(&mut self, resource: ResourceId, check: Check) {
         let clocks = self.clocks();
         let contested = check == Check::NetbtName

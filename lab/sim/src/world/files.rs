@@ -60,7 +60,8 @@ impl World {
         shares.find(|it| it.share == share).cloned()
     }
 
-    /// Returns the newest value of a slot, on the disk or in the cache of any responsive server.
+    /// Returns the newest value of a slot (one number in the share's file), on the disk or in the
+    /// cache of any responsive server.
     fn newest(&self, share: ResourceId, disk: DiskId, slot: usize) -> u64 {
         let awake = self.awake();
         let kept = self.files.memory.iter();

@@ -72,7 +72,7 @@ impl World {
         }
     }
 
-    /// Resumes the calls that hung because of a script that has been removed.
+    /// Resumes the entry-point calls that hung because of a fault that has since been healed.
     pub(super) fn resume_hung_calls(&mut self) {
         for node in self.state.plan.servers().iter() {
             let resumed = self.with_hosts(node, |server, around| server.hosts.resume_calls(around));

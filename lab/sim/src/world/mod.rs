@@ -1,8 +1,9 @@
 //! The world: everything around the nodes, driven by one event queue.
 //!
-//! The loop takes the earliest entry, delivers it, drains the receiver's effects and queues their
-//! consequences. Time jumps from entry to entry. The observers run after each step that makes an
-//! observable change, but not after heartbeats.
+//! The loop takes the earliest event, delivers it, drains the receiver's effects (the I/O that it
+//! requests) and queues their consequences. Time jumps from event to event. The trace, the log and
+//! the invariant checkers are updated after each step that makes an observable change, but not
+//! after heartbeats.
 
 mod backend;
 mod build;
@@ -138,7 +139,8 @@ pub struct World {
     stuck_io: Vec<Happening>,
     files: Files,
     hosts_rng: Rng,
-    /// The holder of each disk, as last observed; `share_holder` is that of the witness share.
+    /// The node that holds each disk's reservation, as last observed. The next field,
+    /// `share_holder`, is the node that holds the witness share.
     holders: BTreeMap<base::DiskId, Option<NodeId>>,
     share_holder: Option<NodeId>,
     /// Nodes whose snapshot has to be taken.
@@ -153,7 +155,8 @@ pub struct World {
     review_at: Timestamp,
     /// Whether `run` returns at each periodic review by the checkers, as if something had changed.
     stops_at_reviews: bool,
-    /// The times of protocol steps, if they are recorded.
+    /// The times of the events that can be steps of an update, a regroup or an arbitration; `None`
+    /// unless they are being recorded.
     event_times: Option<Vec<Timestamp>>,
     trace: Trace,
     effects: Vec<Effect>,

@@ -1,4 +1,5 @@
-//! Performs a node's effects: datagrams, disk and SCSI I/O, host commands, replies and notices.
+//! Performs a node's effects (the actions that its logic requests): datagrams, disk and SCSI I/O,
+//! commands to resource hosts, replies and log events.
 
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
@@ -93,8 +94,8 @@ impl World {
     }
 
     fn send_scsi(&mut self, node: NodeId, io: IoId, disk: DiskId, command: Option<Command>) {
-        // Take a snapshot now: the node has given up the disk, but logs that only when the disk
-        // answers.
+        // Have the node's state observed now: the node has given up the disk, but logs that only
+        // when the disk answers.
         if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
             self.touched.insert(node);
         }
@@ -185,7 +186,8 @@ impl World {
         self.send_to_node(node, executed.after + PATH_DELAY, ForNode::Event(event));
     }
 
-    /// Notifies the checkers of a write to a cluster shared volume outside of its shared file.
+    /// Notifies the invariant checkers of a write to the file system metadata of a cluster shared
+    /// volume: to any page outside the one file that all nodes may write in place.
     fn file_system_written(&mut self, node: NodeId, disk: DiskId, command: Option<&Command>) {
         let (Some((file, block_bytes)), Some(Command::Write { lba, .. })) =
             (self.shared_files.get(&disk), command)

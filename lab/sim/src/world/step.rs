@@ -115,8 +115,8 @@ impl World {
         }
     }
 
-    /// Queues a frame for a frozen machine or a hung service, unless the network driver of the hung
-    /// service's machine answers it.
+    /// Holds a frame back while its receiver's machine is frozen or its service hangs. If only the
+    /// service hangs, the machine's network driver may answer the frame instead.
     pub(super) fn hold_frame(
         &mut self,
         network: NetworkId,
@@ -216,7 +216,8 @@ impl World {
         }
     }
 
-    /// Delivers an event to one incarnation of a node; for a frozen machine it is held until later.
+    /// Delivers an event to one incarnation (run) of a node's cluster service; for a frozen machine
+    /// the event is held until later.
     fn happen_at(&mut self, node: NodeId, incarnation: u32, what: Box<ForNode>) {
         let Some(server) = self.servers.get_mut(node.index()) else {
             return;
@@ -312,8 +313,8 @@ impl World {
     }
 
     /// Schedules the node's next wake-up no later than its deadline. An early wake-up finds nothing
-    /// due and reschedules itself, which is cheaper than replacing it whenever the deadline moves
-    /// later.
+    /// due and reschedules itself, which is cheaper than replacing the queued wake-up whenever the
+    /// deadline moves later.
     pub(super) fn arm(&mut self, node: NodeId) {
         let while_hung = self
             .drivers_of_hung(node)

@@ -1,5 +1,5 @@
-//! A burst of log rows about nodes: which node lost which, when the heartbeats stopped, and what
-//! followed.
+//! A burst of rows (log entries) about nodes: which node lost which, when the heartbeats stopped,
+//! and what followed. The *silence* is the time in which a node's heartbeats were missing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,7 +18,7 @@ const TOGETHER: i64 = 30;
 const RETURN_MAX: i64 = 3_600;
 /// The time before a burst that is searched for a node that was missing already, in seconds.
 const EARLIER_MAX: i64 = 48 * 3_600;
-/// The maximum number of rows in either search.
+/// The maximum number of rows that are examined in the search after a burst, or in that before it.
 const SEARCH_MAX: usize = 20_000;
 
 /// Returns the nodes that a row is about.
@@ -30,8 +30,9 @@ pub(super) fn subjects(fact: &Fact) -> impl Iterator<Item = &str> {
     subject.into_iter().flat_map(|nodes| nodes.split(", "))
 }
 
-/// Returns the threshold of heartbeats that these rows state, or that follows from the time
-/// between the warning and the lost route at one heartbeat a second.
+/// Returns the number of missed heartbeats after which a route counts as lost. It is stated in
+/// these rows, or else derived from the time between the warning about missed heartbeats and the
+/// lost route, at one heartbeat a second.
 pub(crate) fn heartbeat_threshold(facts: &[Fact]) -> Option<u64> {
     let stated = facts
         .first_of(Kind::RouteThreshold)
@@ -51,7 +52,8 @@ pub(crate) fn heartbeat_threshold(facts: &[Fact]) -> Option<u64> {
     })
 }
 
-/// Returns the warning before the first lost route, with the seconds between the two.
+/// Returns the warning about missed heartbeats that precedes the first lost route, with the seconds
+/// between the two.
 fn warning_gap<'a>(facts: impl IntoIterator<Item = &'a Fact> + Clone) -> Option<(&'a Fact, f64)> {
     let loss = facts
         .clone()
@@ -66,8 +68,8 @@ fn warning_gap<'a>(facts: impl IntoIterator<Item = &'a Fact> + Clone) -> Option<
     Some((warning, loss.at.since(warning.at)))
 }
 
-/// Returns whether a warning about missed heartbeats came after two of them, as it does before
-/// Windows Server 2016.
+/// Returns whether a warning came after two missed heartbeats, as it does before Windows Server
+/// 2016.
 fn is_at_two(warning: &Fact) -> bool {
     warning.detail.as_deref() == Some("two")
 }
@@ -280,7 +282,8 @@ impl<'a> Burst<'a> {
         Some(text + ".")
     }
 
-    /// Returns the last failed attempt to reach a node that is not among the silent ones.
+    /// Returns the last failed attempt, before the burst, to reach a node that is not among the
+    /// silent nodes and has not joined since.
     pub(super) fn earlier_absence(&self) -> Option<&'a Fact> {
         let earlier = self.logs.between(self.start.plus(-EARLIER_MAX), self.start);
         let mut joined = BTreeSet::new();

@@ -1,4 +1,5 @@
-//! Findings about nodes, networks and quorum: splits their rows into bursts, and explains each.
+//! Findings about nodes, networks and quorum: splits the rows (log entries) about them into bursts
+//! of rows that follow each other closely, and explains each burst.
 
 mod burst;
 mod silence;
@@ -107,7 +108,7 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
         .filter(|it| first.kind != Kind::HeartbeatsMissed && stopped(it).is_some_and(is_lost));
     let own = facts.iter().copied().of(&[Kind::StopRequested]);
     let requests = Vec::from_iter(shutdowns.chain(own));
-    // A row without fractions of a second may seem to come before the request.
+    // A row whose time stamp has no fractions of a second may seem to come before the request.
     let slack = first.resolution.map_or(0, |step| i64::from(step / 1_000));
     let is_first = |request: &&&Fact| request.at <= first.at.plus(slack);
     if requests.first().filter(is_first).is_none() {

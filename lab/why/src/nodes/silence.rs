@@ -1,5 +1,6 @@
-//! Finds why a node's heartbeats stopped. Other nodes cannot distinguish lost power from a lost
-//! network, so each rule looks for a row that does, mostly in the silent node's own logs.
+//! Finds why a node's heartbeats stopped, from a burst of related rows (log entries). Other nodes
+//! cannot distinguish lost power from a lost network, so each rule looks for a row that tells the
+//! two apart, mostly in the silent node's own logs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -60,7 +61,8 @@ fn writer(fact: &Fact) -> &str {
     fact.node.as_deref().unwrap_or("a node")
 }
 
-/// Returns the row of this kind if it is among the first rows of the burst.
+/// Returns the row of this kind if it has the time of the burst's first row. Except for a halted
+/// service, it does not count if a lost node or route trouble is reported at that time too.
 fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact> {
     let first = burst.all().next()?.at;
     let before = burst.all().take_while(|fact| fact.at == first);
@@ -108,7 +110,8 @@ fn service_advice<'a>(finding: Finding<'a>, end: &Fact) -> Finding<'a> {
         )
 }
 
-/// Explains quorum that is lost before any node is: the witness has failed, or rows are missing.
+/// Explains a loss of quorum that comes before any loss of a node: the witness has failed, or rows
+/// are missing.
 fn quorum_first<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let lost = begins_with(burst, Kind::QuorumLost)?;
     let is_precise = lost.resolution.is_some_and(|step| step < 1_000);
@@ -142,7 +145,7 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let nodes = Vec::from_iter(nodes.chain(removal.and_then(|(fact, _)| fact.node.as_deref())));
     let names = and(nodes.iter().copied()).unwrap_or_else(|| "this node".to_owned());
     // An adapter counts as having lost its link only if its address was removed: the cluster also
-    // reports an adapter as failed if it reaches no peer, or if its node is off.
+    // reports an adapter as failed if the adapter reaches no peer, or if its node is off.
     let has_lost_link =
         |fact: &&Fact| removal.is_some_and(|(removal, _)| removal.node == fact.subject);
     if removal.is_none() && mutual(burst).is_some() {

@@ -1,5 +1,6 @@
-//! Builds the smallest cluster that fits the rows of an incident, for logs that come without
-//! listings.
+//! Builds the smallest cluster that fits the rows (log entries) of an incident, so that the
+//! incident can be replayed in the simulator although the user has supplied no listings of the
+//! cluster's configuration.
 
 use std::collections::BTreeSet;
 
@@ -121,7 +122,8 @@ fn is_of_disk(fault: ResourceFault) -> bool {
     )
 }
 
-/// Returns the release by its build, or else by the wording of the rows.
+/// Returns the Windows Server release, by the build number in the logs or else by the wording of
+/// the rows.
 fn release(logs: &Logs, real: &[Fact]) -> Generation {
     let by_build = logs
         .build
@@ -140,8 +142,8 @@ fn release(logs: &Logs, real: &[Fact]) -> Generation {
     })
 }
 
-/// Returns the real name of the fault's resource, for the commands of remedies, if a lab may have
-/// it.
+/// Returns the real name of the fault's resource, so that the suggested PowerShell commands can use
+/// it; a placeholder if that name is unknown or not valid in a lab file.
 fn main_resource(fault: &Fault) -> String {
     let is_plain = |name: &&String| {
         let is_free = !name.eq_ignore_ascii_case(DISK)
@@ -302,8 +304,8 @@ impl Shape {
     }
 }
 
-/// Returns names for the `affected` nodes and then the `others`: the real ones where a lab may
-/// have them.
+/// Returns names for the `affected` nodes and then the `others`. Real names are used if they are
+/// valid in a lab file, and made-up names otherwise.
 fn node_names(logs: &Logs, fault: &Fault, (affected, others): (usize, usize)) -> Vec<String> {
     let is_valid = |name: &&str| {
         let is_plain = name

@@ -1,4 +1,5 @@
-//! The milestones of an incident, which are taken from real and from simulated rows alike.
+//! The milestones of an incident: key events, such as a lost route, by whose times the real logs
+//! are compared with those of a replay in the simulator. A row is one entry of a log.
 
 use logs::{Fact, Kind};
 use serde::Serialize;
@@ -87,7 +88,8 @@ pub(super) fn has_side(real: &[Fact], incident: &audit::Incident, is_lost: bool)
 }
 
 /// Returns the milestones of the real and the simulated rows, and their differences. A milestone
-/// that the real rows lack is a difference only if they are from a log that `is_whole`.
+/// that the real rows lack is a difference only if `is_whole` is set, which means that they are
+/// from a complete log and not an extract.
 pub(super) fn compare(
     real: &[Fact],
     simulated: &[Fact],

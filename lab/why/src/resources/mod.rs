@@ -1,5 +1,5 @@
-//! Findings about resources and roles: sorts their rows into bursts of one class, and explains
-//! each.
+//! Findings about resources and roles: sorts the rows (log entries) about them into bursts, each
+//! about one class of failure, and explains each burst.
 
 mod roles;
 mod sql;

@@ -1,4 +1,5 @@
-//! Explains deadlocks, failed resources, network names, joins, and roles that move or go offline.
+//! Explains bursts of related rows (log entries) about deadlocks, failed resources, network names,
+//! joins, and roles that move or go offline.
 
 use audit::{Fault, ResourceFault};
 use logs::{Fact, Kind};
@@ -8,7 +9,8 @@ use crate::finding::{Facts, Finding, and, values};
 use crate::status::error_words;
 use crate::{Cause, Certainty, Class};
 
-/// Statuses of a failed join that mean that the sponsor was not reached.
+/// The statuses of a failed join that mean that the sponsor (the member that admits a node) was not
+/// reached.
 const NOT_REACHED: [&str; 6] = ["53", "1460", "1722", "1726", "1753", "10060"];
 /// The maximum number of reasons in one sentence.
 const REASONS_MAX: usize = 3;
@@ -259,8 +261,8 @@ pub(super) fn planned<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let role = burst
         .all()
         .find_map(|fact| fact.role.as_deref().map(str::to_owned));
-    // Only manual moves count as stated, because no published log shows the rows of other types of
-    // moves.
+    // The cause counts as proven only for manual moves, because no published log shows the rows of
+    // other types of moves.
     let is_stated = burst
         .all()
         .any(|it| it.kind == Kind::MoveRequested || it.detail.as_deref() == Some("Manual"));

@@ -1,4 +1,5 @@
-//! Explains why the resource DLLs of SQL Server failed their resource.
+//! Explains why the resource DLL of SQL Server failed its resource, from the rows (entries) of the
+//! logs.
 
 use audit::{Fault, ResourceFault};
 use logs::Kind;

@@ -11,7 +11,8 @@ use crate::{Cause, Certainty, Class};
 const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or the HBA at that \
     time, and in the log of the array.";
 
-/// Explains a burst of related log rows by its first row that is more specific than a failed disk.
+/// Explains a burst of related log entries by the first entry that is more specific than a failed
+/// disk.
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let explained = burst.all().find_map(|fact| match fact.kind {
         Kind::DeviceError | Kind::DiskRemoved => Some(device(burst)),
@@ -52,8 +53,8 @@ fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
     .check(PATHS)
 }
 
-/// Explains a lost reservation. The cause is only likely, because a node also reports that when the
-/// disk is gone.
+/// Explains a lost reservation. The cause is only likely, because a node also reports a lost
+/// reservation when the disk is gone.
 fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
     let disks = values(burst.all(), |fact| &fact.subject).unwrap_or_else(|| "a disk".to_owned());
     let status = burst

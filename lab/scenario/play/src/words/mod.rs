@@ -34,7 +34,8 @@ pub fn wordings(line: &str) -> impl Iterator<Item = String> {
     earlier.chain([line.to_owned()])
 }
 
-/// Returns the level of an event of the cluster service; `None` for events of other products.
+/// Returns the level (severity) of the cluster service's event with this ID; `None` if the event
+/// belongs to a clustered product, such as SQL Server.
 #[must_use]
 pub fn event_level(id: u16) -> Option<String> {
     let is_of_product = base::ProductEvent::ALL.iter().any(|it| it.id() == id);

@@ -17,7 +17,7 @@ pub struct PropertyText {
     pub values: Vec<String>,
     /// Its key in lab files, with dots between the parts.
     pub key: Option<&'static str>,
-    /// Whether the emulated cluster only stores it.
+    /// Whether the emulated cluster only stores the value, without acting on it.
     pub is_only_stored: bool,
 }
 

@@ -21,10 +21,10 @@ use crate::requests;
 
 /// How long the tool waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// The start of the values that it writes, above any that a lab could have set.
+/// The start of the values that the tool writes, above any value that a lab could have set.
 const FIRST_VALUE: u32 = 1_000_000_000;
 const PROPERTY: &str = "IsAlivePollInterval";
-/// Random stream of calls.
+/// The stream number of the random generator that chooses the node and the kind of each call.
 const STREAM: u64 = 0x302;
 
 /// A call that has no answer yet.
@@ -128,7 +128,8 @@ impl Caller {
         looks
     }
 
-    /// Returns the node that the tool calls: its own, or any that it reaches.
+    /// Returns the node that the tool calls: the node that it runs on or, on a machine outside the
+    /// cluster, a random node that it reaches.
     fn node(&mut self, backend: &dyn Backend) -> Option<NodeId> {
         let members = &backend.plan.members;
         if let Some(own) = members.get(usize::from(self.station.0)) {

@@ -1,4 +1,5 @@
-//! Finds the step of the scenario that caused a failover.
+//! Finds the step of the scenario that caused a failover of a workload's server (the clustered
+//! application that a background client uses).
 
 use base::{GroupId, NodeId, Timestamp};
 use plan::Plan;

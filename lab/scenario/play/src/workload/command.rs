@@ -2,7 +2,8 @@
 //!
 //! This file schedules the commands; `set` checks their results. The store is read at the start, so
 //! that numbers of an earlier run cannot mask lost writes, then before each fault, after each
-//! failover, and at the end. Writes overlap only in the bursts of a drill.
+//! failover, and at the end. Writes overlap only in the bursts of a drill (a ready-made fault
+//! scenario).
 
 mod assess;
 mod expected;
@@ -23,7 +24,7 @@ use crate::shell::{self, Command, CommandId, Finished, Shell};
 use numbers::Numbers;
 use set::{STALL, SetHistory};
 
-/// Time between two reads that are retried, and at most between two writes after the scenario.
+/// The pause before a read is retried, and the longest interval between writes after the scenario.
 const RETRY_EVERY: Duration = Duration::from_millis(500);
 /// A fault that comes within this time of a read needs no new read.
 const READ_LASTS: Duration = Duration::from_secs(1);
@@ -31,7 +32,7 @@ const READ_LASTS: Duration = Duration::from_secs(1);
 const STALE_MAX: Duration = Duration::from_secs(5);
 /// The longest output of a read; about eight million numbers.
 const READ_BYTES_MAX: usize = 64 << 20;
-/// Characters of a write's output that are kept, in case it turns out to be lost.
+/// How many characters of a write's output are kept for the report, in case the write is lost.
 const WRITE_CHARACTERS_MAX: usize = 80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,9 +78,10 @@ pub(crate) struct CommandClient {
     /// The command of a read, and when it began.
     reading: Option<(CommandId, Timestamp)>,
     next_read: Timestamp,
-    /// A read is due once a write that began after this time has been acknowledged.
+    /// The time of the latest failover that no read has followed yet. A read is due once a write
+    /// that began after this time has been acknowledged.
     failed_over: Option<Timestamp>,
-    /// A step waits for one attempt to read.
+    /// Whether a step of the scenario delays its fault until one read has been attempted.
     is_read_awaited: bool,
     /// The time of the latest acknowledgement, and the longest latency so far.
     acknowledged: Option<(Timestamp, Duration)>,
@@ -136,7 +138,7 @@ impl CommandClient {
         looks
     }
 
-    /// Notes that its server began to start again at this time.
+    /// Notes a failover or restart: the server that the client writes to began to start at `at`.
     pub(super) fn note_failover(&mut self, at: Timestamp) {
         self.failed_over = Some(at);
         self.history.disturb(at);
@@ -147,8 +149,8 @@ impl CommandClient {
         self.history.disturb(at);
     }
 
-    /// Asks for a read before a fault, and returns whether the fault may begin. It never waits for
-    /// a server that is down, nor for more than one attempt.
+    /// Asks for a read before a fault, and returns whether the fault may begin. The fault is never
+    /// delayed for a server that is down, nor for more than one attempt to read.
     pub(crate) fn has_read(&mut self, now: Timestamp) -> bool {
         let last = self.history.writes.iter().rfind(|it| it.ended.is_some());
         let is_served = last.is_some_and(|it| {
@@ -181,7 +183,7 @@ impl CommandClient {
         self.writing.is_empty() && self.reading.is_none()
     }
 
-    /// Returns when it has to run even if nothing changes.
+    /// Returns when the client's next write or read is due.
     pub(super) fn next(&self, now: Timestamp) -> Option<Timestamp> {
         self.write_due(now).into_iter().chain(self.read_due()).min()
     }

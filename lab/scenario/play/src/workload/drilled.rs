@@ -20,17 +20,18 @@ impl Record {
         }
     }
 
-    /// Returns whether it is a `command` workload that verifies the data of a role.
+    /// Returns whether this is a `command` workload that verifies the data of `role`.
     pub(crate) fn reads(&self, role: GroupId) -> bool {
         self.runs_commands() && self.failovers.roles().any(|it| it == role)
     }
 
-    /// Returns whether it may write to a role. A workload without `verify` may write to any.
+    /// Returns whether this is a `command` workload that may write to `role`. A workload without
+    /// `verify` may write to any role.
     pub(crate) fn uses(&self, role: GroupId) -> bool {
         self.reads(role) || self.runs_commands() && self.workload.verify.is_empty()
     }
 
-    /// Notes that a round begins, unless one has begun and not ended.
+    /// Notes that a round of a drill begins, unless a round is already under way.
     pub(crate) fn begin_round(&mut self, now: Timestamp) {
         let rounds = &mut self.failovers.rounds;
         if rounds.last().is_none_or(|it| it.end != Timestamp::NEVER) {
@@ -38,7 +39,7 @@ impl Record {
         }
     }
 
-    /// Notes that the server has acknowledged a write after the round.
+    /// Ends the current round; called once the server has acknowledged a write after its fault.
     pub(crate) fn end_round(&mut self, now: Timestamp) {
         if let Some(round) = self.failovers.rounds.last_mut() {
             round.end = round.end.min(now);

@@ -1,5 +1,5 @@
-//! Checks that the writes of a verified workload really test each failover and the disks of its
-//! role.
+//! Checks that the writes of a workload with `verify` rules really test each failover, and the
+//! disks of the role that the workload writes to.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -61,8 +61,8 @@ pub(super) struct Stakes {
     /// How many crash states (disk contents after a simulated power loss) the workload's server has
     /// recovered from.
     pub(super) crash_states: usize,
-    /// From `lab: 4`: for a conclusive result, a server without a mounted disk must have failed at
-    /// least once.
+    /// Whether a server without a mounted disk must have failed at least once for the result to be
+    /// conclusive. Set for lab files of format version 4 (`lab: 4`) and later.
     pub(super) needs_failure: bool,
 }
 
@@ -164,7 +164,8 @@ fn unused_disk(
     })
 }
 
-/// Returns whether one of these changes of files came while the server acknowledged writes.
+/// Returns whether a file changed, at one of the times in `changes`, while the role's server was
+/// acknowledging writes.
 fn is_used(
     client: &CommandClient,
     failovers: &Failovers,
@@ -177,8 +178,9 @@ fn is_used(
     })
 }
 
-/// Returns the span from the middle write within `time` to its end. The first half is omitted,
-/// because a server without a health check is online before it has finished starting.
+/// Returns the span from the middle one of the writes acknowledged within `time` to the end of
+/// `time`. The first half is omitted, because a server without a health check is online before it
+/// has finished starting.
 fn serving(client: &CommandClient, time: Range<Timestamp>) -> Option<Range<Timestamp>> {
     let writes: Vec<_> = client.acknowledged_within(time.clone()).collect();
     let middle = writes.get(writes.len() / 2)?;

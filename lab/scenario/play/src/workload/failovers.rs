@@ -1,4 +1,5 @@
-//! Finds each new start of a workload's server: on another node, or in place.
+//! Finds each new start of a workload's server (the clustered application that a background client
+//! writes to): on another node, or in place.
 //!
 //! A move in which the server never began to start, for example because its disk did not come
 //! online, counts as part of the next move.
@@ -15,7 +16,8 @@ use super::{cause, roles};
 use crate::log::{Entry, What, WorldEvent};
 use crate::report::writes::FailoverRef;
 
-/// How long an owner that is cut off may keep serving, in addition to twice the detection time.
+/// How long an owner that is cut off may keep serving, in addition to twice the time that the
+/// cluster needs to detect a lost node.
 const REGROUP: Duration = Duration::from_secs(5);
 
 /// A failover, a move, or a restart in place.
@@ -25,7 +27,7 @@ pub(super) struct Failover {
     /// When the server began to start again.
     pub(super) at: Timestamp,
     pub(super) from: NodeId,
-    /// The same as `from` for a restart.
+    /// The node on which the server starts; the same as `from` for a restart.
     pub(super) to: NodeId,
     /// An administrator has moved the role.
     pub(super) is_move: bool,
@@ -50,9 +52,9 @@ pub(super) struct Failovers {
     roles: BTreeMap<GroupId, Role>,
     /// The most resources that the cluster has had so far, to notice when a step creates one.
     resources: usize,
-    /// How many entries were read.
+    /// How many entries of the log have been read.
     read: usize,
-    /// In the order of their times.
+    /// The failovers found so far, in chronological order.
     all: Vec<Failover>,
     /// The server is being tested on crash states (disk contents after a simulated power loss), so
     /// its starts do not count.
@@ -73,13 +75,14 @@ struct Role {
     is_move: bool,
     /// The node on which the server was last started, and the log index of that start.
     started: Option<(NodeId, usize)>,
-    /// The programs that have begun to start since then.
+    /// The programs that have begun to start since the start recorded in `started`.
     attempted: BTreeSet<ResourceId>,
-    /// The programs whose next start is a restart: they were online, or a step has interfered.
-    /// Other starts are the cluster's own retries.
+    /// The programs whose next start is a restart: they were online, or a step of the scenario has
+    /// interfered (an administrator's command, or a fault that threatens the role). Other starts
+    /// are the cluster's own retries.
     restartable: BTreeSet<ResourceId>,
-    /// The program that began to restart, and when. The restart counts once it is online or a step
-    /// interferes; if the cluster moves the role instead, only the move does.
+    /// The program that began to restart, and when. The restart counts once the program is online
+    /// or a step interferes; if the cluster moves the role instead, only the move counts.
     restarting: Option<(ResourceId, Timestamp)>,
     /// Each time that one of its programs came online.
     online: Vec<Timestamp>,
@@ -148,8 +151,8 @@ impl Failovers {
             .map_or(time.start, |it| *it)..time.end
     }
 
-    /// Returns until when a step that has hit a role since its last start may still cause a
-    /// failover.
+    /// Returns until when a failover may still follow from the faults and commands that have hit a
+    /// role since its server last started; `None` if there were none.
     pub(super) fn expected_until(&self, entries: &[Entry], plan: &Plan) -> Option<Timestamp> {
         let hit = self.roles.iter().filter_map(|(id, role)| {
             let (owner, since) = role.started?;
@@ -166,8 +169,9 @@ impl Failovers {
         pairs.map(|(after, before)| Period { after, before })
     }
 
-    /// Returns why one of the failovers is not verified by writes, with the period that lacks one.
-    /// `has_write` returns whether a write began and was acknowledged within a time span.
+    /// Returns why one of the failovers is not verified by writes, with the period that lacks an
+    /// acknowledged write. `has_write` returns whether a write began and was acknowledged within a
+    /// time span.
     pub(super) fn unverified(
         &self,
         plan: &Plan,

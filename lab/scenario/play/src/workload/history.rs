@@ -1,10 +1,11 @@
 //! Checks that the history of a register's reads and writes is linearizable.
 //!
-//! Every write has a unique value. The calls of one value (its write and its reads) form a zone
-//! from their earliest end to their latest start. If the end comes first, the register must have
-//! had the value throughout that span; otherwise it had it at some moment between the two times.
-//! The history is linearizable exactly when no two spans overlap and no such pair of times lies
-//! within another value's span (P. Gibbons and E. Korach, Testing Shared Memories, 1997).
+//! Every write has a unique value. Take the earliest end and the latest start among the calls of
+//! one value (its write and its reads). If that end comes first, the register must have held the
+//! value throughout the time between the two: a *span*. Otherwise the register held the value at
+//! some *moment* in the window between the two. The history is linearizable exactly when no two
+//! spans overlap and no moment's window lies within another value's span (P. Gibbons and E. Korach,
+//! Testing Shared Memories, 1997).
 
 use std::collections::BTreeMap;
 

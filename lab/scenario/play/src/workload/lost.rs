@@ -35,9 +35,9 @@ pub(super) struct Lost<'a> {
     pub(super) known: Timestamp,
     /// The latest time at which the server is known to have had it.
     pub(super) stored: Timestamp,
-    /// The end of the first read that lacked it, if reads came before the end.
+    /// The end of the first read that lacked it; `None` if the workload does not time its reads.
     pub(super) missed: Option<Timestamp>,
-    /// The output of its write; `None` unless that was acknowledged.
+    /// The output of its write; `None` unless the write was acknowledged.
     pub(super) output: Option<&'a str>,
 }
 

@@ -70,7 +70,7 @@ impl SqlClient {
         self.commits.get(before).is_some_and(|it| it.at < time.end)
     }
 
-    /// Reads all writes back.
+    /// Checks which acknowledged writes the primary replica still has, and returns the result.
     pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
         let model = backend.outside.products().availability_group(self.group);
         let read = model.zip(self.server(backend));

@@ -34,8 +34,8 @@ pub(super) struct Accounts {
     pub(super) cluster: String,
     pub(super) domain: String,
     pub(super) generation: Generation,
-    /// The stored identity and password of the CNO. Setup creates it, and it signs the DNS
-    /// registrations of all names.
+    /// The stored identity and password of the CNO. Setup creates the CNO, whose account signs the
+    /// DNS registrations of all names.
     pub(super) cluster_object: Option<Kept>,
     /// Objects that exist before the cluster is created.
     pub(super) prestaged: Vec<Prestaged>,
@@ -194,8 +194,8 @@ impl Accounts {
         object.name.eq_ignore_ascii_case(&self.cluster)
     }
 
-    /// Creates the service account or the prestaged CNO. Returns the administrator and the CNO's
-    /// lifecycle, if the CNO is still to be set up.
+    /// Creates the service account or the prestaged CNO. If the CNO is still to be set up, returns
+    /// the administrator and the `Computer` that runs the CNO's lifecycle.
     fn stage(
         &self,
         store: &mut Store,

@@ -27,7 +27,8 @@ pub const REPAIR_OBJECT: u32 = 0x0100_018d;
 /// An operation on a computer object other than bringing its name online.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AccountOperation {
-    /// Repairs the object, with an administrator's rights for the CNO.
+    /// Repairs the object. The cluster name object (CNO), which is the cluster's own computer
+    /// object, is repaired with an administrator's rights.
     Repair,
     /// Resets the password, with the cluster's rights.
     Reset,

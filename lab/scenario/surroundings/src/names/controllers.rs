@@ -18,7 +18,8 @@ pub(super) struct Controllers {
     all: Vec<Station>,
     /// The controllers that are NetBIOS name servers as well.
     wins: Vec<Station>,
-    /// For machines that use only some controllers: those controllers.
+    /// For each machine that is configured with its own name servers, the controllers that it uses.
+    /// Other machines use all controllers.
     asked: BTreeMap<Station, Vec<Station>>,
 }
 
@@ -93,8 +94,9 @@ impl Names {
         self.accounts.is_some() && (self.is_silent() || !self.reached(from, networks).directory)
     }
 
-    /// Returns the resource of the cluster's name if a controller refuses the logon of its computer
-    /// object. Returns `None` if no controller answers, because cached tickets may still work.
+    /// Returns the Network Name resource of the cluster's own name if a controller refuses the
+    /// logon of the cluster's computer object. Returns `None` if the logon succeeds, and also if no
+    /// controller answers, because cached tickets may still work.
     pub(crate) fn name_without_logon(
         &mut self,
         from: Station,

@@ -1,8 +1,8 @@
 //! Runs a network name's Active Directory, DNS and NetBIOS operations as a job on another thread.
 //!
 //! Real packets take time, and a lab must not wait for them. A job runs the same code as the
-//! simulator on a copy of the state, with services that send packets. Its result is then handed to
-//! the call that would otherwise have done the work.
+//! simulator on a copy of the state, with services that send packets. The lab then calls the
+//! operation as usual, and that call returns the job's result instead of doing the work.
 
 use base::ResourceId;
 use directory::computer::Kept;
@@ -22,11 +22,11 @@ pub(super) type Finished = Result<(Vec<u8>, Outcome), u32>;
 pub enum Task {
     /// The name comes online.
     Online,
-    /// It registers again, as it does once a day.
+    /// The name registers its DNS records again, as it does once a day.
     Again,
-    /// It goes offline gracefully.
+    /// The name goes offline gracefully.
     Offline,
-    /// It carries out this control code with this input.
+    /// The name carries out this control code with this input.
     Control(u32, Vec<u8>),
 }
 
@@ -146,8 +146,8 @@ impl Names {
         self.finished = Some(done.result);
     }
 
-    /// Handles a job whose resource host has ended: keeps only its changes to the cluster's
-    /// computer object, such as a new password.
+    /// Keeps only a job's changes to the cluster's computer object, such as a new password. Use it
+    /// instead of [`Self::finish`] if the job's resource host has ended.
     pub fn abandon(&mut self, done: &Done) {
         let now = done.names.cluster_object();
         if let Some(accounts) = &mut self.accounts

@@ -1,9 +1,9 @@
 //! The lab's directory services (Active Directory, DNS and WINS), as network names use them:
 //! computer objects, DNS records and NetBIOS names.
 //!
-//! This module performs the directory operations of a Network Name resource's host: at Online, once
-//! a day, at health checks and at Offline. The handlers are those that `looksalive directory` runs.
-//! Facts: reference section 8; decision 0039.
+//! This module performs the directory operations of a Network Name resource's host process: at
+//! Online, once a day, at health checks and at Offline. The requests are answered by the same
+//! server code that `looksalive directory` runs. Facts: reference section 8; decision 0039.
 
 mod account;
 mod control;
@@ -138,7 +138,8 @@ pub struct Names {
     damage: Vec<(FaultId, AccountDamage)>,
     /// Whether the lab file declares a directory. Only then are names checked and registered again.
     is_declared: bool,
-    /// The result of a finished job, until the call for its task takes it.
+    /// The result of an operation that ran on another thread (see [`Job`]). The next call of that
+    /// operation takes it, instead of doing the work again.
     finished: Option<job::Finished>,
 }
 
@@ -308,7 +309,7 @@ impl Names {
         }
     }
 
-    /// Drops a name's NetBIOS host without releasing its names, as when its node fails.
+    /// Drops a resource's NetBIOS state without releasing its names, as when its node fails.
     pub(super) fn forget(&mut self, resource: ResourceId) {
         if let Some(netbios) = &mut self.netbios {
             netbios.forget(Owner::Resource(resource));
@@ -441,8 +442,8 @@ impl Names {
         }
     }
 
-    /// Returns whether NetBT on the owner still has a name registered. Only 2003 checks this, so it
-    /// is always true for later releases.
+    /// Returns whether NetBT on the resource's node still has a name registered. Only Windows
+    /// Server 2003 checks this, so the result is always true for later releases.
     pub(super) fn is_kept(&self, resource: ResourceId, name: &str) -> bool {
         let netbios = self.netbios.as_ref();
         let netbios = netbios.filter(|_| self.generation.has(Feature::MscsResources));

@@ -39,7 +39,7 @@ pub(super) enum Registered {
     Fully,
     /// The name server is silent; the names are used all the same.
     ServerSilent,
-    /// Another system has one of them.
+    /// Another system has one of the names.
     Taken,
 }
 
@@ -70,8 +70,8 @@ impl Exchange<'_> {
 }
 
 impl Netbios {
-    /// Creates an empty state. `node_type` gives the hosts' node type from the WINS server's
-    /// address.
+    /// Creates an empty state. `node_type` gives the hosts' NetBIOS node type (such as broadcast or
+    /// hybrid) from the WINS server's address.
     pub(super) fn new(node_type: fn(Ipv4Addr) -> NodeType) -> Self {
         Self {
             node_type,
@@ -80,7 +80,7 @@ impl Netbios {
         }
     }
 
-    /// Registers a label at an address.
+    /// Registers the NetBIOS names of `label` (a network name without a suffix) at an address.
     pub(super) fn register(
         &mut self,
         services: &mut dyn Services,
@@ -207,8 +207,8 @@ impl Netbios {
             let Some((from, packet)) = exchange.under_way.pop_front() else {
                 return;
             };
-            // The lab's real name server does not listen on the standard port, and the answers to
-            // its challenges must go to the port that it uses.
+            // Packets from the name server carry its actual port: in a real-time lab it does not
+            // listen on the standard port, and the answers to its challenges must reach it.
             let port = if from == *wins.ip() {
                 wins.port()
             } else {

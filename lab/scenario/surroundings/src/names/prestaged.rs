@@ -50,7 +50,8 @@ fn grant(store: &mut Store, trustee: Guid, object: Guid, rights: Rights) {
     store.grant(object, Grant { trustee, rights });
 }
 
-/// Creates a computer object and its unit; returns `None` if the object exists already.
+/// Creates a computer object and its organizational unit; returns `None` if the object exists
+/// already.
 fn make(
     store: &mut Store,
     wanted: &Prestaged,

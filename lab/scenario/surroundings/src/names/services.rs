@@ -31,8 +31,8 @@ pub(super) fn in_memory(directory: &Directory) -> Box<dyn Services> {
     Box::new(services)
 }
 
-/// The services of one domain. A clone of those in memory is independent; a clone of real ones
-/// talks to the same servers.
+/// The directory services of one domain. Cloning in-memory services gives an independent copy; a
+/// clone of real services talks to the same servers.
 pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
     /// Sends a message to the DNS server and returns its answer, if any.
     fn dns(&mut self, now: WallTime, message: &[u8]) -> Option<Vec<u8>>;
@@ -153,7 +153,7 @@ impl InMemory {
     }
 }
 
-/// The domain controller's first label.
+/// The domain controller's host name, without the domain.
 pub const HOST: &str = "dc1";
 
 fn zones(domain: &str, updates: Updates) -> Vec<dns::Zone> {

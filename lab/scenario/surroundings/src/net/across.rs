@@ -24,13 +24,13 @@ impl Networks {
         Stations(all.0 & !Stations::one(station).0)
     }
 
-    /// Returns whether a machine reaches another one from this segment through a router.
+    /// Returns whether `from` reaches `to` from the segment `network` through a router.
     pub(super) fn is_across(&self, network: NetworkId, from: Station, to: Station) -> bool {
         let there = self.segments[usize::from(network.0)].attached.contains(to);
         !there && self.reaches(network, from, to)
     }
 
-    /// Returns the segments that routers join to this one, in ascending order.
+    /// Returns the segments that routers join to `network`, in ascending order.
     fn beyond(&self, network: NetworkId) -> Vec<NetworkId> {
         let joins = |router: &&Router| router.joins.contains(&network);
         let joined = self.routers.iter().filter(joins).flat_map(|it| &it.joins);

@@ -17,7 +17,8 @@ pub struct Burst {
     pub loss: u32,
 }
 
-/// Delay, loss and other damage to datagrams. Zero has no effect; chances are in a million.
+/// Delay, loss and other damage to datagrams. A field that is zero has no effect; chances are in
+/// parts per million.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Impairment {
     /// The delay added to every datagram.

@@ -11,7 +11,8 @@ use super::Station;
 /// The longest queueing delay; a datagram that would wait longer is lost, as in a full queue.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// A bandwidth-limited line: a machine's own on a network, or the shared one between two networks.
+/// A bandwidth-limited line: from one machine to its network, or the line between two networks that
+/// all their machines share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Line {
     Of(Station, NetworkId),

@@ -23,8 +23,9 @@ pub use lines::Load;
 use crate::FaultId;
 use lines::{Line, Lines};
 
-/// Anything on the networks: a member, another machine, an array or the server of an endpoint.
-/// Members come first, in the order of their numbers; see [`plan::Plan::adapters`].
+/// Anything on the networks: a member of the cluster, another machine, a storage array or the
+/// server of an endpoint (such as a witness share). Members come first, in the order of their
+/// numbers; see [`plan::Plan::adapters`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Station(pub u8);
 
@@ -156,7 +157,7 @@ pub struct Segment {
     pub delay: Duration,
 }
 
-/// A router between segments of the same role.
+/// A router between segments that have the same cluster network role.
 #[derive(Clone, Debug)]
 pub struct Router {
     /// The segments.

@@ -13,7 +13,8 @@ impl Networks {
         self
     }
 
-    /// Returns whether a node's adapter has a link and hosts to ping, and none of them answers.
+    /// Returns whether a node's adapter has a link and there are outside hosts to ping, but none of
+    /// those hosts answers.
     #[must_use]
     pub fn hears_no_outside_host(&self, station: Station, network: NetworkId) -> bool {
         let segment = self.segments.get(usize::from(network.0));

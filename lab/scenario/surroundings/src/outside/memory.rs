@@ -42,8 +42,8 @@ impl Outside {
         self
     }
 
-    /// Returns whether a node lacks the memory for a resource. Guests that are migrating to the
-    /// node count as using memory there.
+    /// Returns whether a node lacks the memory for a resource. Virtual machines that are migrating
+    /// to the node count as using memory there.
     #[must_use]
     pub fn is_crowded(&self, node: NodeId, resource: ResourceId) -> bool {
         let memory = &self.memory;

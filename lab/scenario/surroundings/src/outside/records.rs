@@ -28,15 +28,16 @@ impl Outside {
         self.names.job(asker, (name, task), services)
     }
 
-    /// Returns the delay until a name registers again. Call it before its report is taken.
+    /// Returns the delay until a name registers in DNS again. Call this before
+    /// [`Self::take_report`], because the delay depends on the outcome of the last registration.
     #[must_use]
     pub fn registered_again_after(&self, resource: ResourceId) -> Option<std::time::Duration> {
         self.names
             .registered_again_after(self.reports.get(&resource))
     }
 
-    /// Starts tracking the addresses of a name that has come online, if it depends on any one of
-    /// several addresses.
+    /// Starts tracking the addresses of a name that has come online, if the name has an OR
+    /// dependency on several addresses.
     pub(super) fn follow_addresses(
         &mut self,
         node: NodeId,
@@ -48,8 +49,9 @@ impl Outside {
         }
     }
 
-    /// Returns a name's parameters with the addresses that its node currently serves. If there are
-    /// none, the name is about to go offline and is returned unchanged.
+    /// Returns a name's parameters with only the addresses that its node currently serves. If the
+    /// node serves none, the name is about to go offline, and its parameters are returned
+    /// unchanged.
     pub(super) fn with_served_addresses<'a>(
         &self,
         node: NodeId,
@@ -68,8 +70,8 @@ impl Outside {
         name
     }
 
-    /// Republishes a node's names whose addresses have changed. Their hosts report failures at the
-    /// next check.
+    /// Republishes a node's names whose addresses have changed. Their resource hosts report
+    /// failures at the next health check.
     pub(super) fn update_records(&mut self, node: NodeId, networks: &Networks, clocks: Clocks) {
         for (resource, name) in self.outdated(node) {
             let asker = self.asker(node, resource, &name, networks, clocks);

@@ -19,8 +19,8 @@ pub enum Thing {
 }
 
 impl Thing {
-    /// Returns the object that a resource exposes; `None` for disks and witnesses, which no host
-    /// runs.
+    /// Returns the object that a resource exposes; `None` for disks and witnesses, which do not run
+    /// in a resource host.
     #[must_use]
     pub fn of(resource: ResourceId, parameters: &ResourceParameters) -> Option<Self> {
         Some(match parameters {

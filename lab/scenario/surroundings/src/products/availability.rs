@@ -1,8 +1,9 @@
-//! An availability group: which replica may become primary, and which writes each one has.
+//! Models a SQL Server availability group: which replica may become primary, and which writes each
+//! replica has.
 //!
 //! Facts: reference section 16. A replica decides only from its own node's state and that of the
 //! replicas it reaches. Global knowledge, such as the acknowledged writes, is used only by the
-//! checkers.
+//! lab's invariant checkers.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +24,9 @@ pub struct AvailabilityGroup {
     primaries: BTreeMap<NodeId, Primary>,
     /// The latest term: a counter that rises each time a replica becomes primary.
     term: u32,
-    /// The latest term that the cluster has recorded. A node that was frozen can start the resource
-    /// from an outdated database, but the cluster never records the term that begins there.
+    /// The latest term that the cluster has recorded. A node that was frozen can start the group's
+    /// resource from an outdated cluster database, but the cluster never records the term that
+    /// begins on that node.
     confirmed_term: u32,
     /// The acknowledged writes, keyed by the ForceQuorum start that a cluster descends from, so
     /// that each side of a split brain has its own set.
@@ -168,8 +170,9 @@ impl AvailabilityGroup {
         self.follower.update(id, host, turn);
     }
 
-    /// Finds the node on which the failover cluster instance of the last primary runs, if the
-    /// replica is not primary there.
+    /// Finds the node to which the group's role must move to follow its primary: the node that now
+    /// runs the failover cluster instance of the last primary, unless the replica is already
+    /// primary there.
     fn instance_to_follow(&self, of: &SqlServer) -> Option<NodeId> {
         of.instances.keys().copied().find(|node| {
             let is_due = |replica: &Replica| {
@@ -183,7 +186,8 @@ impl AvailabilityGroup {
         })
     }
 
-    /// Gives all nodes of an instance the databases of the node that runs it: they share its disks.
+    /// Gives all nodes of a failover cluster instance the databases of the node that runs the
+    /// instance, because these nodes share its disks.
     fn share_disks(&mut self, of: &SqlServer) {
         for node in of.instances.keys() {
             let running = self.replicas.get(node).filter(|it| it.works);
@@ -224,8 +228,8 @@ impl AvailabilityGroup {
         self.share_disks(of);
     }
 
-    /// Ends a term when its resource stops or its lease expires, and begins one when the resource
-    /// comes online.
+    /// Ends the term of the primary on `node` when the group's resource stops there or the lease
+    /// expires, and begins a term when the resource comes online there.
     fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;

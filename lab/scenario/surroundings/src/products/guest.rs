@@ -15,7 +15,8 @@ use super::inputs::Turn;
 
 /// The time that a guest waits for I/O that is queued. Unsourced.
 const IO_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time that a guest runs on a full volume. One report has "within a minute".
+/// The time that a guest keeps running on a full volume before it is paused. One report from a real
+/// cluster says "within a minute".
 const FULL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time that the target of a migration waits for the cluster to move the group. Our choice.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -29,7 +30,7 @@ enum Phase {
     Saved,
     Running(NodeId),
     Paused(NodeId),
-    /// It runs on the target of its live migration, where its resource is not online yet.
+    /// The guest runs on the target of its live migration, where its resource is not online yet.
     Migrated(NodeId),
 }
 
@@ -50,7 +51,8 @@ pub struct Guest {
     handover: Option<Handover>,
     /// Whether a graceful Offline was announced.
     stops_gracefully: bool,
-    /// The time since which it has been unable to write to its volume, or paused for that reason.
+    /// Since when the guest has been unable to write to its volume, or has been paused for that
+    /// reason.
     waits_since: Option<Timestamp>,
     unlogged: Vec<(NodeId, ProductEvent)>,
 }
@@ -195,8 +197,9 @@ impl Guest {
         }
     }
 
-    /// Updates a guest whose volume is reachable. It is paused, without a time limit, while the
-    /// volume is full. That it then resumes by itself is unsourced.
+    /// Updates a guest whose volume is reachable. The guest is paused, without a time limit, while
+    /// the volume is full. It resumes by itself once there is room again; that behaviour is
+    /// unsourced.
     fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Turn<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         let since = self.waits_since.take().unwrap_or(turn.now);

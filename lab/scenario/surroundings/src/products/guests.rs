@@ -33,7 +33,7 @@ pub(super) struct Guests {
     all: BTreeMap<ResourceId, Guest>,
     /// The guests that were changed since the last update, or have a timer.
     active: BTreeSet<ResourceId>,
-    /// The settings at the last update.
+    /// The settings of the products in the lab's plan, as of the last update.
     planned: Arc<plan::products::Products>,
     hosts: Hosts,
 }

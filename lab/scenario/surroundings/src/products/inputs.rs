@@ -18,7 +18,7 @@ use crate::net::Networks;
 pub struct Inputs<'a> {
     /// The time of the lab.
     pub now: Timestamp,
-    /// The backend's count of changes.
+    /// A counter that the backend raises whenever the state of the lab changes.
     pub changes: u64,
     /// The lab's plan.
     pub plan: &'a Plan,
@@ -106,14 +106,15 @@ impl<'a> Turn<'a> {
         at <= self.now
     }
 
-    /// Returns whether the SQL Server of a resource has a fault on a node. A replica also has the
-    /// faults of its instance.
+    /// Returns whether the SQL Server of a resource has a fault on a node. A replica of an
+    /// availability group also has the faults of the failover cluster instance that hosts it.
     pub(super) fn has(&self, resource: ResourceId, node: NodeId, fault: SqlFault) -> bool {
         let has = |of| self.faults.contains(&ProductFault::Sql(of, node, fault));
         has(resource) || self.instance(resource, node).is_some_and(has)
     }
 
-    /// Returns whether the service of SQL Server with a group's replica is started on a node.
+    /// Returns whether the SQL Server service that hosts an availability group's replica is started
+    /// on a node.
     pub(super) fn is_up(&self, group: ResourceId, node: NodeId) -> bool {
         let runs_here = |instance| self.servers.get(&instance) == Some(&node);
         self.inputs.powered.contains(node)

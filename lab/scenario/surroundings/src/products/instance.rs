@@ -2,8 +2,9 @@
 //! fails over, the availability group's role follows it.
 //!
 //! Facts: reference section 16. The replica runs on the node where its instance does, and has the
-//! same databases there. It has only manual failover to other replicas. That SQL Server itself
-//! moves the group and brings it online, and when it tries again, is our model.
+//! same databases there. It has only manual failover to other replicas. The rest is our model: SQL
+//! Server itself asks the cluster to move the role and bring it online, and asks again after a
+//! pause.
 
 use std::time::Duration;
 
@@ -24,13 +25,15 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    /// Records the id of its request; returns false if it was not waiting for one.
+    /// Records the id that the backend gave to the follower's request; returns false if no request
+    /// was waiting for an id.
     pub(super) fn called(&mut self, id: RequestId) -> bool {
         self.request.called(id)
     }
 
-    /// Asks the cluster to run `resource` on `host`, where the instance of the last primary now
-    /// runs without being primary; `None` if there is no such node.
+    /// Asks the cluster to run the availability group's `resource` on `host`. `host` is the node on
+    /// which the instance of the last primary now runs without being primary; `None` if there is no
+    /// such node.
     pub(super) fn update(
         &mut self,
         resource: ResourceId,
@@ -49,8 +52,8 @@ impl Follower {
     }
 }
 
-/// Returns the next request; `None` while the resource starts, or an administrator keeps it
-/// offline.
+/// Returns the next command that brings `resource` online on `host`; `None` if the resource is
+/// starting or online there, or an administrator keeps it offline.
 fn command(resource: ResourceId, host: NodeId, turn: &Turn<'_>) -> Option<AdminCommand> {
     let model = &turn.inputs.plan.model;
     let group = model.resources.get(&resource)?.group;

@@ -1,4 +1,6 @@
-//! The transaction log of a replica, for a database that is written to all the time.
+//! The transaction log of an availability group's replica. The model assumes that the database is
+//! written to all the time, so a log stores only the time up to which it has each primary's
+//! commits.
 
 use std::collections::BTreeMap;
 

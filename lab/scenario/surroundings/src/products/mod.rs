@@ -61,7 +61,7 @@ pub struct Call {
 /// The work that a backend must do after an update.
 #[derive(Debug, Default)]
 pub struct Effects {
-    /// Events to log, each on its node.
+    /// Events to log, each with the node that logs it and the resource that it concerns.
     pub events: Vec<(NodeId, ResourceId, ProductEvent)>,
     /// Requests to send; their ids must be passed to [`Products::called`].
     pub calls: Vec<Call>,
@@ -84,7 +84,8 @@ pub struct Products {
     /// Events that are not logged yet, such as those of frozen machines.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
     deadline: Option<Timestamp>,
-    /// The backend's count of changes at the last update; `None` if this state has changed since.
+    /// The backend's counter of changes to the lab, as of the last update; `None` if the products'
+    /// own state has changed since.
     seen: Option<u64>,
 }
 

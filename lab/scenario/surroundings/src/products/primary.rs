@@ -2,8 +2,9 @@
 //! acknowledges writes.
 //!
 //! Facts: reference section 16. A commit waits for every secondary that the cluster database may
-//! list as synchronized. The primary therefore drops a secondary only after the cluster has
-//! recorded that, which the cluster refuses to a primary that was replaced.
+//! list as synchronized. The primary therefore stops waiting for a secondary only after the cluster
+//! has recorded that secondary as not synchronized. The cluster refuses to record this for a
+//! primary that was replaced.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +34,8 @@ pub(super) struct Primary {
     /// The ForceQuorum start that its cluster descends from, which tells the sides of a split brain
     /// apart.
     pub authority: u64,
-    /// Its resource runs in a resource host.
+    /// Whether the availability group's resource still runs in a resource host on the primary's
+    /// node.
     pub has_host: bool,
     pub is_committing: bool,
     /// It has fewer synchronized secondaries than the group requires.

@@ -12,8 +12,8 @@ use super::log::Log;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replica {
     pub log: Log,
-    /// The availability group's record as last read from this node's cluster database. `authority`
-    /// is the ForceQuorum start that the node's cluster descends from.
+    /// The availability group's record as last read from this node's cluster database. The next
+    /// field, `authority`, identifies the ForceQuorum start that the node's cluster descends from.
     pub record: ReplicaRecord,
     pub authority: u64,
     /// The latest term (the number of a primary's period in that role) that the cluster has

@@ -1,8 +1,9 @@
 //! Storage Spaces Direct: the quorum of a pool, and which virtual disks have a current copy.
 //!
-//! Facts: reference section 16. A node's drives count while it is a member of the cluster. Copies
-//! that miss writes are stale until a repair has ended. A drive in maintenance mode takes no
-//! reads or writes; that it keeps its vote in the pool is our choice.
+//! Facts: reference section 16. A node's drives count while the node is a member of the cluster.
+//! Copies that miss writes are stale until a repair has ended. A drive in maintenance mode takes no
+//! reads or writes; that it keeps its vote in the pool is our choice. A pool is identified by its
+//! index among the lab's storage arrays.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -196,8 +197,8 @@ impl Spaces {
         nodes.iter().flat_map(slots).zip(0..).map(drive).collect()
     }
 
-    /// Publishes the detached disks. None is detached while there is no cluster, so that the next
-    /// cluster to form can find them.
+    /// Passes the set of detached disks to the backend. No disk counts as detached while the
+    /// cluster has no members, so that the next cluster to form can find the disks.
     fn detach(&mut self, states: &States, turn: &mut Turn<'_>) {
         let disks = states.disks.iter().filter(|_| !self.present.is_empty());
         let detached = disks.filter(|it| *it.1 == VirtualDiskState::Detached);
@@ -208,8 +209,8 @@ impl Spaces {
         }
     }
 
-    /// Returns whether the cluster database correctly records if any disk is degraded; reports the
-    /// state to the cluster if not.
+    /// Returns whether the cluster database agrees with `states` on whether any virtual disk is
+    /// degraded. If not, reports the current state to the cluster.
     fn is_recorded(&mut self, states: &States, turn: &mut Turn<'_>) -> bool {
         self.request.poll(turn);
         let degraded = states

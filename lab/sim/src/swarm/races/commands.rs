@@ -1,9 +1,9 @@
 //! The invariant `serializable`: two overlapping operations end as one of their serial orders.
 //!
-//! An ending consists of the answer to each, the cluster database and the state of every group. In
-//! a serial order the second operation begins when the first was answered, or when it has ended. An
-//! operation that got no answer, or was rejected because the cluster was busy, may also have had no
-//! effect.
+//! An ending consists of the answer to each operation, the cluster database and the state of every
+//! group. In a serial order the second operation begins when the first was answered, or when the
+//! first has ended. An operation that got no answer, or was rejected because the cluster was busy,
+//! may also have had no effect.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,9 +35,9 @@ const PLACEMENT: [&str; 2] = ["/DefaultOwner", "/DrainedFrom"];
 enum Answer {
     Accepted,
     Refused,
-    /// There was no answer, or one that leaves the outcome open or asks to try again.
+    /// There was no answer, or the answer leaves the outcome open or asks to try again.
     Undecided,
-    /// It was left out of a serial order.
+    /// The operation was not run in this serial order.
     Omitted,
 }
 
@@ -102,7 +102,8 @@ pub(super) struct SerialOrders<'a, 'w> {
 }
 
 impl<'a, 'w> SerialOrders<'a, 'w> {
-    /// The serial orders: the index of the first operation, and when the other follows, if it does.
+    /// The serial orders: the index of the first operation, and when the second operation begins
+    /// (`None` if it is left out).
     const ORDERS: [(usize, Option<After>); 6] = [
         (0, Some(After::Answer)),
         (1, Some(After::Answer)),

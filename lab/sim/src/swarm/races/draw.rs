@@ -1,5 +1,5 @@
-//! Expands a seed to a race: a trigger, and rival faults or operations that are injected while the
-//! cluster handles it.
+//! Expands a seed to a race: a trigger (an operation or a fault), and rival faults or operations
+//! that are injected while the cluster handles the trigger.
 //!
 //! With an odd seed, faults compete with an update, a regroup or an arbitration in a small cluster.
 //! With an even seed, the trigger is one kind of operation and every kind is its rival; consecutive
@@ -16,7 +16,7 @@ use super::{Race, Rivals};
 use crate::swarm::draw::Drawer;
 use crate::swarm::{Act, SwarmPlan, outline};
 
-/// Random stream of the trigger and its rivals.
+/// The stream number of the random generator that draws the trigger and its rivals.
 const STREAM: u64 = 0x460;
 /// The time of the trigger; a cluster of any release has formed by then.
 pub(super) const TRIGGER_AT: Duration = Duration::from_secs(60);
@@ -32,9 +32,10 @@ const DURATIONS: [Duration; 3] = [
 const PAIRS_PER_STEP: usize = 3;
 /// Clusters with more nodes than this are partitioned only into one node and the rest.
 const ALL_PARTITIONS_MAX: u32 = 5;
-/// How often each template is filled for the rivals of an operation.
+/// How many random operations are drawn from each kind's template, as rivals of an operation.
 const DRAWS_PER_KIND: usize = 3;
-/// The operations that start an update of the quorum or a move of the core group.
+/// The template names of the operations that start an update of the quorum. The empty name stands
+/// for moving the core group or taking it offline.
 const TRIGGERS: [&str; 8] = [
     "no-witness",
     "disk-witness",
@@ -150,7 +151,8 @@ impl Drawer<'_> {
         (acts, Rivals::Operations(rivals))
     }
 
-    /// Draws an operation that is sent to the member with this index, or else to the last.
+    /// Draws an operation that is sent to the member with index `place`, or to the last member if
+    /// there are fewer.
     pub(super) fn operation(&mut self, template: &str, place: usize) -> Option<Act> {
         let node: NodeId = self.plan.all().iter().take(place + 1).last()?;
         let name = self.plan.names.of_node(node);

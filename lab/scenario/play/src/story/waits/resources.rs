@@ -180,8 +180,8 @@ impl Resources {
     }
 }
 
-/// Returns the resource that a notice reports as unhealthy, the wait's reason, and its longest
-/// length.
+/// Returns the resource that a notice reports as unhealthy, the reason for the wait until that
+/// detection, and the longest time that the wait can take.
 fn finding(notice: &Notice, plan: &Plan) -> Option<(ResourceId, Reason, Duration)> {
     let intervals = |resource| {
         let settings = plan.model.resources.get(&resource)?;
@@ -220,7 +220,7 @@ fn finding(notice: &Notice, plan: &Plan) -> Option<(ResourceId, Reason, Duration
     })
 }
 
-/// Begins the wait for a health check, if one can find the fault of a resource that is online.
+/// Begins the wait for a health check, if a check can detect this fault of an online resource.
 fn await_check(timers: &mut Timers, node: NodeId, resource: ResourceId, fault: Fault) {
     let is_check = |it| matches!(it, EntryName::LooksAlive | EntryName::IsAlive);
     let reason = match fault {
@@ -249,7 +249,7 @@ fn await_check(timers: &mut Timers, node: NodeId, resource: ResourceId, fault: F
     }
 }
 
-/// Begins the wait of a resource that stays failed, unless it is never tried again.
+/// Begins the wait until a failed resource is tried again; does nothing if it is never retried.
 fn await_retry(timers: &mut Timers, node: NodeId, resource: ResourceId, plan: &Plan) {
     let is_witness = plan.witness_resource == Some(resource);
     let (reason, period) = if is_witness && plan.generation.has(Feature::WitnessRestartInterval) {

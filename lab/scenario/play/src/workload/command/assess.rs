@@ -1,4 +1,5 @@
-//! Evaluates the writes and reads of a `command` workload: losses, anomalies, or inconclusive.
+//! Evaluates the writes and reads of a `command` workload: finds lost writes and anomalies, or the
+//! reason why the result is inconclusive.
 
 use std::ops::Range;
 

@@ -39,7 +39,7 @@ impl CommandClient {
         }
     }
 
-    /// Returns for how long a read of a server that has just started is retried.
+    /// Returns for how long a failing read is retried after the server has started.
     pub(crate) fn settle(&self) -> Duration {
         self.commands.settle
     }

@@ -46,7 +46,7 @@ pub(super) struct Value {
     pub(super) known: Timestamp,
     /// The latest time at which the server surely had it.
     pub(super) stored: Timestamp,
-    /// The end of the first read after `stored`, if that read lacked the value.
+    /// The end of the first read that lacked the value; cleared when a later read has it again.
     pub(super) missed: Option<Timestamp>,
 }
 
@@ -60,8 +60,9 @@ pub(super) struct SetHistory {
     /// The reads, which never overlap each other.
     pub(super) reads: Vec<Read>,
     pub(super) values: BTreeMap<i64, Value>,
-    /// The result of the first read during the scenario if it has values of an earlier run, or else
-    /// empty. `None` until a read has succeeded.
+    /// The numbers that an earlier run may have stored: all those of the scenario's first
+    /// successful read if it printed a positive number that this run has not written, and otherwise
+    /// none. `None` until such a read has succeeded.
     inherited: Option<BTreeSet<i64>>,
     /// When faults and failovers began, in order.
     disturbances: Vec<Timestamp>,
@@ -75,7 +76,7 @@ pub(super) struct SetHistory {
 }
 
 impl SetHistory {
-    /// Begins the write of the next number that no read has printed, and returns that.
+    /// Begins the write of the next number that no read has printed, and returns that number.
     pub(super) fn begin_write(&mut self, started: Timestamp) -> i64 {
         let mut number = self.writes.last().map_or(1, |it| it.number + 1);
         while self.values.contains_key(&number) {

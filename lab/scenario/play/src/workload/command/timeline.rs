@@ -1,4 +1,5 @@
-//! The writes of a `command` workload over time: for a plot, and one by one.
+//! Reports the writes of a `command` workload over time: summed up in intervals for a plot, and as
+//! a list of single calls.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ const INTERVALS_MAX: u32 = 1_000;
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 impl CommandClient {
-    /// Returns the intervals in which writes began.
+    /// Divides the run into equal intervals, and sums up the writes that began in each. Intervals
+    /// without writes are omitted.
     pub(super) fn timeline(&self) -> Vec<Interval> {
         let begin = |it: &Write| it.started.since(Timestamp::ZERO);
         let length = self.history.writes.last().map(begin).unwrap_or_default();
