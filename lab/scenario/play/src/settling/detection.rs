@@ -19,10 +19,6 @@ use crate::machines::hang_policy;
 use crate::observation::really_on;
 use crate::serving::{has_failed, is_reported_online};
 
-/// The time that a node takes to detect a lost disk: it renews its reservation every 3 s, and waits
-/// for the answer.
-const DISK_DETECTION: Duration = ANSWER_DEADLINE.saturating_add(Duration::from_secs(3));
-
 /// The evidence that a fault was detected before its detection time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sign {
@@ -233,7 +229,7 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
     let sessions = || timed(session_time(world));
     let of_disk = |disk: DiskId| {
         let ids = resources(world, move |it| it.parameters.disk() == Some(disk));
-        ids.map(|id| polled(id, None, DISK_DETECTION)).collect()
+        ids.map(|id| polled(id, None, disk_time(world))).collect()
     };
     match fault {
         Fault::Machine(node, MachineFault::ServiceHangs) => {
@@ -244,7 +240,7 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
         | Fault::Product(ProductFault::Migration(_) | ProductFault::Drives(..)) => Vec::new(),
         Fault::Machine(node, _) => vec![(Sign::Removed(node), node_time(world)), sessions()],
         Fault::Network(rule) => {
-            let disks = (!world.plan.disks.is_empty()).then(|| timed(DISK_DETECTION));
+            let disks = (!world.plan.disks.is_empty()).then(|| timed(disk_time(world)));
             let guests = resources(world, move |it| is_protected_from(it, rule));
             let guests = guests.map(|id| polled(id, None, Duration::ZERO));
             let all = [timed(node_time(world)), sessions()].into_iter();
@@ -263,7 +259,7 @@ fn detection_times(fault: Fault, world: &dyn Backend) -> Vec<(Sign, Duration)> {
         | Fault::Preempt(..)
         | Fault::ClearReservations(_)
         | Fault::ArrayPower(_)
-        | Fault::WitnessUnreachable(_) => vec![timed(DISK_DETECTION)],
+        | Fault::WitnessUnreachable(_) => vec![timed(disk_time(world))],
         Fault::Resource(id, behaviour, scope) => {
             let delay = call_delay(world, id, behaviour, scope);
             let polled = delay.map(|more| polled(id, scope.node, more));
@@ -329,6 +325,12 @@ fn resources<'w>(
 /// Returns how long a node can be silent before the others report it lost.
 fn node_time(world: &dyn Backend) -> Duration {
     world.plan.detection_max + heartbeat(world) * 2
+}
+
+/// Returns how long a node takes to detect a lost disk: the interval of its reservation check, and
+/// the timeout of that check.
+fn disk_time(world: &dyn Backend) -> Duration {
+    world.plan.settings.disk_arbitration_interval + ANSWER_DEADLINE
 }
 
 /// Returns how long a primary replica counts a secondary that does not answer as synchronized.
