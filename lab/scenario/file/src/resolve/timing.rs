@@ -9,8 +9,8 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim,
-    NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
+    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, HeartbeatPath, Lab, NodeChange,
+    NodeClaim, NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
 use crate::span_text;
@@ -40,22 +40,30 @@ fn detection(lab: &Lab) -> Duration {
     every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
-/// Returns the time to detect a lost node. If the lab has routers or several sites, that is the
-/// longer of the same-subnet and cross-subnet times.
+/// Returns the time to detect a lost node: the longest of the heartbeat timeouts within a subnet,
+/// across routers or sites, and across sites, as far as the lab has those.
 pub(super) fn longest_detection(lab: &Lab) -> Duration {
     let (defaults, given) = (lab.cluster.generation.defaults(), &lab.cluster.heartbeat);
-    let every = given
-        .cross_subnet
-        .every
-        .unwrap_or(defaults.cross_subnet_delay);
-    let missed = given
-        .cross_subnet
-        .missed
-        .unwrap_or(defaults.cross_subnet_threshold);
-    match lab.routers.is_empty() && lab.sites.len() < 2 {
-        true => detection(lab),
-        false => detection(lab).max(every.saturating_mul(missed)),
-    }
+    let time = |path: HeartbeatPath, delay: Duration, threshold: u32| {
+        let every = path.every.unwrap_or(delay);
+        every.saturating_mul(path.missed.unwrap_or(threshold))
+    };
+    let has_sites = lab.sites.len() > 1;
+    let cross_subnet = (has_sites || !lab.routers.is_empty()).then(|| {
+        time(
+            given.cross_subnet,
+            defaults.cross_subnet_delay,
+            defaults.cross_subnet_threshold,
+        )
+    });
+    let cross_site = has_sites.then(|| {
+        time(
+            given.cross_site,
+            defaults.cross_site_delay,
+            defaults.cross_site_threshold,
+        )
+    });
+    detection(lab).max(cross_subnet.max(cross_site).unwrap_or_default())
 }
 
 struct Walk<'d, 's> {
@@ -390,5 +398,24 @@ fn why_unaffected(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String>
         | Claim::Event { .. }
         | Claim::Log { .. }
         | Claim::Exec { .. } => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slow_heartbeats_between_sites_lengthen_the_detection() {
+        let text = "lab: 4
+name: two-sites
+sites: { east: {}, west: {} }
+networks: { lan: { subnet: 10.0.0.0/24 } }
+nodes: { n1: { networks: [lan], site: east }, n2: { networks: [lan], site: west } }
+cluster: { name: CLU1, address: 10.0.0.100, heartbeat: { cross-site: { every: 2s, missed: 60 } } }
+";
+        let checked = crate::check("two-sites.lab.yaml", text.as_bytes());
+        let lab = checked.lab.expect("the lab is valid");
+        assert_eq!(longest_detection(&lab), Duration::from_secs(120));
     }
 }
