@@ -1,5 +1,5 @@
-//! Task: runs the simulator on a sample of random seeds (a swarm) twice, in two processes. The
-//! traces must be equal, and only known seeds may fail.
+//! Task: runs the simulator on a range of seeds twice, in two processes. The traces must be equal,
+//! and only known seeds may fail.
 //!
 //! `fixtures/known-seeds.toml` lists each known failure, with the rule that it breaks and why it is
 //! not fixed yet. A known seed that passes also fails the task, so the list has no stale entries.
