@@ -9,8 +9,9 @@ use crate::model::{BackendKind, Lab, Software};
 use crate::resolve::version::SCHEMA_VERSION;
 
 impl Checked {
-    /// Returns one line each for outdated defaults that the lab relies on, settings that this
-    /// backend ignores, and parts that it cannot run or verify. Empty for a file with errors.
+    /// Returns the warnings for running the lab on `backend`, one line each: outdated defaults that
+    /// the lab relies on, settings that the backend ignores, and parts that it cannot run or
+    /// verify. Returns no lines for a file with errors.
     #[must_use]
     pub fn advice(&self, backend: BackendKind) -> Vec<String> {
         let Some(lab) = &self.lab else {

@@ -114,9 +114,9 @@ impl Sink {
     }
 
     /// Records a finding about a value that other rules have already checked. If the finding is an
-    /// error, it replaces the findings of those rules on the same span. The finding is dropped if a
-    /// `Rule::Generation` error covers its span, or if it is a warning and the span already has an
-    /// error.
+    /// error, it replaces the findings of those rules on the same span. The finding is dropped if
+    /// it is a warning and the span already has an error, or if the span lies within a
+    /// `Rule::Generation` error (a feature that the lab's Windows Server release lacks).
     pub(crate) fn refine(&mut self, finding: Diagnostic) {
         let (span, is_error) = (finding.span, finding.severity == Severity::Error);
         let covers = |it: &Diagnostic| match it.rule {

@@ -57,7 +57,7 @@ pub fn is_reserved_type(name: &str) -> bool {
     syntax::ResourceType::is_reserved(name)
 }
 
-/// Returns whether a word is a selector, such as `all`, and so cannot be a name.
+/// Returns whether a word is reserved for selecting objects, as `all` is, and so cannot be a name.
 #[must_use]
 pub fn is_selector(word: &str) -> bool {
     syntax::is_selector(word)
@@ -74,7 +74,8 @@ pub struct Checked {
     pub omitted: usize,
     /// The lab; `None` when there is an error.
     pub lab: Option<Lab>,
-    /// The outdated defaults that the file's `lab:` version selects; [`Self::advice`] reports them.
+    /// The outdated defaults that apply because the file has an old format version (its `lab:`
+    /// key). [`Self::advice`] reports them.
     pub old_defaults: OldDefaults,
 }
 
@@ -123,8 +124,8 @@ pub fn check(name: &str, bytes: &[u8]) -> Checked {
     check_with(name, bytes, &Overrides::new())
 }
 
-/// Runs [`check`] with `overrides` as the values of variables. [`Lab::text`] has those values as
-/// its defaults.
+/// Runs [`check`] with `overrides` as the values of the file's variables. In the resulting
+/// [`Lab::text`], those values replace the variables' defaults.
 #[must_use]
 pub fn check_with(name: &str, bytes: &[u8], overrides: &Overrides) -> Checked {
     check_read(name, Home::Nowhere, bytes, overrides)

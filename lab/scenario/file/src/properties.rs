@@ -96,8 +96,8 @@ pub struct Table {
     /// The properties whose key in a lab file has the same effect as setting the property on the
     /// running cluster.
     pub equivalent: &'static [Row],
-    /// The properties whose key also has an effect when the lab starts, or accepts another range of
-    /// values than the property.
+    /// The properties whose key differs from setting them on the running cluster: the key also has
+    /// an effect when the lab starts, or it accepts another range of values.
     pub initial: &'static [Row],
 }
 

@@ -16,15 +16,16 @@ use crate::model::{
 use crate::position::Position;
 use crate::span_text;
 
-/// The default recovery timeout, to which four node detection times are added. It covers a shared
-/// volume whose file system has failed and waits for IsAlive, which runs once a minute.
+/// The base of the default recovery timeout; [`recovery_time`] adds four times the time to detect a
+/// lost node. The base is long enough for a shared volume with a failed file system, which stays
+/// failed until IsAlive notices; IsAlive runs once a minute.
 const RECOVERY: Duration = Duration::from_secs(90);
 /// The failover and quarantine threshold during a drill, high enough never to be reached.
 const FAILURES_MAX: u32 = 100_000;
 /// The delay before a cluster service that has ended is restarted.
 const SERVICE_RESTART: Duration = Duration::from_secs(2);
-/// The latency of a slow disk: long enough that a client receives a premature acknowledgement
-/// before the flush completes.
+/// The latency of a slow disk. If a server acknowledges a write before its flush completes, this is
+/// long enough for the client to receive that acknowledgement while the flush is still pending.
 const SLOW: Duration = Duration::from_millis(40);
 /// The time for which a disk fails its writes.
 const ERRORS: Duration = Duration::from_millis(400);
@@ -34,12 +35,12 @@ const INTO_START: Duration = Duration::from_millis(100);
 /// contents as a power loss could leave them).
 const RECORDED: Duration = Duration::from_secs(2);
 
-/// A builder of the steps of rounds against one role.
+/// Builds the steps of rounds that test one role (a cluster group).
 #[derive(Debug, Clone, Copy)]
 pub struct Rounds<'a> {
     /// The lab of the role.
     pub lab: &'a Lab,
-    /// The role under test. If `None`, faults hit the node that the selector `coordinator` picks.
+    /// The role under test. If `None`, faults hit the node that owns the cluster's core group.
     pub role: Option<&'a Group>,
     /// The position in the lab file that all generated steps report.
     pub position: Position,
@@ -181,9 +182,9 @@ impl<'a> Rounds<'a> {
             .collect()
     }
 
-    /// Returns the steps that test crash states. Half of the recorded writes go to a slow disk, so
-    /// that an acknowledgement which the server sends before its flush completes also reaches the
-    /// client before the flush completes.
+    /// Returns the steps that record writes and then test crash states. The disk is slow during the
+    /// second half of the recording. That way, if the server acknowledges a write before flushing
+    /// it, the client receives the acknowledgement before the flush completes.
     #[must_use]
     pub fn crash_states(&self, states: CrashStates) -> Vec<Step> {
         let (text, mut steps) = match &states {

@@ -149,7 +149,7 @@ rules! {
     DependencyCycle = "dependency-cycle",
     /// A resource depends on what its type needs.
     MissingDependency = "missing-dependency",
-    /// A setting exists in the cluster's generation.
+    /// A setting exists in the cluster's Windows Server release.
     Generation = "generation",
     /// Preferred owners are possible owners, possible owners are members.
     Owners = "owners",

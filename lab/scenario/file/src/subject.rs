@@ -100,8 +100,8 @@ pub struct RealCluster {
     pub may: Vec<May>,
     /// The commands that switch the power of nodes.
     pub hooks: Option<Hooks>,
-    /// The command line that test cases use for a resource's program, with `{resource}` for the
-    /// resource's name.
+    /// The command line of the program that test cases run as a cluster resource, with `{resource}`
+    /// for the resource's name.
     pub program: Option<String>,
     /// The factor by which its clocks run faster than real time: 1 to 100.
     pub speed: u32,

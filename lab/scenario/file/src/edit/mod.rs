@@ -156,8 +156,8 @@ pub fn quote(text: &str) -> String {
     }
 }
 
-/// Strips leading zeros from the name ranges in keys, such as `n[01-03]`, as reading a file of an
-/// old `lab:` version does.
+/// Strips leading zeros from the name ranges in keys, such as `n[01-03]`. Old versions of the file
+/// format (the `lab:` key) ignore those zeros.
 fn drop_zeros(node: &mut Node) {
     if let Value::Map(entries) = &mut node.value {
         for (key, child) in entries {

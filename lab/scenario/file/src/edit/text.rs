@@ -48,7 +48,8 @@ fn compare(text: &str, old: &Node, new: &Node, out: &mut Vec<Replacement>) -> Op
     let indent = first - next;
     let mut left: BTreeMap<&str, _> = before.iter().map(|it| (it.0.text.as_str(), it)).collect();
     for (key, node) in after {
-        // An entry that the new mapping has later than the old one is removed and written again.
+        // If an entry has moved further down in the new mapping, it is removed from its old place
+        // and written again here.
         let is_ahead = left
             .get(key.text.as_str())
             .is_some_and(|it| it.0.span.start >= next);

@@ -23,7 +23,7 @@ pub enum Action {
     Request {
         /// The operation.
         operation: Operation,
-        /// The node that receives the request; absent: the lowest active member.
+        /// The node that receives the request; absent: the active member with the lowest node ID.
         via: Option<String>,
     },
     /// Creates a group, with its resources if it has any.

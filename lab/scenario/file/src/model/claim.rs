@@ -23,7 +23,7 @@ pub struct Expectation {
     pub text: String,
     /// The time limits within which it must hold.
     pub timing: Timing,
-    /// Whether a fault, an action or a `run` precedes it in the same step.
+    /// Whether a fault, an action or a wait (`run`) precedes the expectation in the same step.
     pub follows_action: bool,
     /// The statement to check.
     pub claim: Claim,
@@ -108,7 +108,7 @@ pub enum Claim {
         /// Its state.
         is: PoolState,
     },
-    /// A virtual disk of such a pool.
+    /// A virtual disk of a Storage Spaces Direct pool.
     VirtualDisk {
         /// Its logical unit.
         lun: LunRef,
@@ -183,7 +183,8 @@ pub enum Claim {
     Workload {
         /// Its name.
         name: String,
-        /// The lower bound of its longest outage, measured after the target's first answer.
+        /// The lower bound of the client's longest outage. Outages count only after the resource
+        /// that the client uses has answered once.
         pause_min: Duration,
         /// The upper bound of that outage; absent: no limit.
         pause_max: Option<Duration>,
@@ -289,7 +290,7 @@ pub enum ClusterState {
     Quorate,
     /// Has no quorum.
     NotQuorate,
-    /// Its active members run more than one release.
+    /// Its active members run more than one Windows Server release.
     MixedVersion,
     /// All its active members run the same release.
     OneVersion,

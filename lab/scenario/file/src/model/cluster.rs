@@ -20,7 +20,8 @@ pub struct Cluster {
     pub position: Position,
     /// The services in which the cluster's name and its network names are registered.
     pub access_point: AccessPoint,
-    /// Addresses of the cluster name; more than one when any of them will do.
+    /// The IP addresses of the cluster name. If there are several, the name needs only one of them
+    /// to be online.
     pub addresses: Vec<Ipv4Addr>,
     /// The Windows Server release whose documented defaults and behaviours apply.
     pub generation: Generation,
@@ -29,8 +30,8 @@ pub struct Cluster {
     pub has_documented_defaults: bool,
     /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
     pub waits_for_sql_server: bool,
-    /// Whether two primary replicas of an availability group at once are only a finding in the
-    /// report, not a violated invariant, while the old primary's lease has not expired.
+    /// Whether an availability group may have two primary replicas while the old primary's lease
+    /// has not expired. If so, the report mentions the overlap, but no invariant is violated.
     pub tolerates_leases: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
@@ -53,15 +54,16 @@ pub struct Cluster {
     /// Whether a group stays offline rather than share a node with a group of its anti-affinity
     /// class.
     pub enforced_anti_affinity: bool,
-    /// The types that the lab registers, in file order.
+    /// The resource types that the lab registers, in file order.
     pub resource_types: Vec<RegisteredType>,
     /// The groups, in file order.
     pub groups: Vec<Group>,
 }
 
 impl Cluster {
-    /// Returns the defaults of the cluster's release, in the variant that the `lab:` version
-    /// selects.
+    /// Returns the default settings of the cluster's Windows Server release: the documented ones if
+    /// [`Self::has_documented_defaults`] is set, otherwise the observed ones. The version of the
+    /// file format (the `lab:` key) determines that flag.
     #[must_use]
     pub fn defaults(&self) -> base::Defaults {
         let defaults = self.generation.defaults();
@@ -93,9 +95,9 @@ pub enum Witness {
     None,
     /// A disk.
     Disk(LunRef),
-    /// A file share on an endpoint.
+    /// A file share. The field names the [`super::Endpoint`] that serves it.
     Share(String),
-    /// A blob on an endpoint.
+    /// A cloud blob. The field names the [`super::Endpoint`] that serves it.
     Cloud(String),
 }
 
@@ -127,14 +129,16 @@ pub struct Heartbeat {
 }
 
 impl Heartbeat {
-    /// Returns `SameSubnetThreshold`, or `None` if the generation's default applies.
+    /// Returns `SameSubnetThreshold`, or `None` if the default of the Windows Server release
+    /// applies.
     #[must_use]
     pub fn same_subnet_threshold(&self) -> Option<u32> {
         self.same_subnet.missed.or(self.default_missed)
     }
 }
 
-/// The settings for node isolation and quarantine; absent: the generation's default.
+/// The settings for node isolation and quarantine. An absent setting has the default of the Windows
+/// Server release.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Resiliency {
     /// `ResiliencyLevel`: 1 or 2.
@@ -167,10 +171,11 @@ pub struct Regroup {
     pub stage: Option<Duration>,
     /// The time from a service's decision to halt until it has exited.
     pub halt: Option<Duration>,
-    /// Whether the regroup ends as soon as all nodes have answered, without waiting for ticks.
+    /// Whether the regroup ends as soon as all nodes have answered, without waiting for the next
+    /// [`Self::tick`].
     pub early: bool,
-    /// Whether survivors wait until a lost owner must have stopped a group before they start it.
-    /// This applies to groups that no disk reservation protects from running twice.
+    /// Whether the surviving nodes delay the start of a group until its lost owner must have
+    /// stopped it. This applies only if no disk reservation keeps the group from running twice.
     pub waits_for_lost_owner: bool,
 }
 
@@ -203,7 +208,7 @@ pub struct Group {
     pub position: Position,
     /// Comes online with the cluster (`PersistentState`).
     pub start: bool,
-    /// Order of starting and of placing.
+    /// The priority that orders groups when they are started and assigned to nodes.
     pub priority: Priority,
     /// Its possible and preferred owners.
     pub owners: Owners,

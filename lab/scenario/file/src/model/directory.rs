@@ -22,7 +22,7 @@ pub enum Updates {
 pub struct Directory {
     /// The domain below which network names are registered.
     pub domain: String,
-    /// Whether network names have computer objects there.
+    /// Whether network names have computer objects in the domain.
     pub has_accounts: bool,
     /// The lab's domain controllers. If empty, every node can always reach the directory.
     pub controllers: Vec<String>,
@@ -46,8 +46,8 @@ pub struct Directory {
     pub clock_skew_max: Option<Duration>,
     /// Computer objects that exist before the cluster is created.
     pub prestaged: Vec<Prestaged>,
-    /// The offset added to the services' standard ports where users can connect to them; absent:
-    /// the lab chooses one.
+    /// The offset added to the standard port of each directory service, to give the port that users
+    /// connect to; absent: the lab chooses an offset.
     pub port_base: Option<u16>,
 }
 
@@ -63,7 +63,7 @@ pub struct TimeSource {
 /// A computer object that is created in advance, for the cluster to take over.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Prestaged {
-    /// The network name that it is for, that of the cluster or of a resource.
+    /// The network name that the object is for: the cluster's name or a resource's.
     pub name: String,
     /// The organizational unit that it is in, as a distinguished name; absent: the container of
     /// computers.

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::{Lab, StepKind};
 
-/// One way to interrupt a server while its clients write.
+/// One way to interrupt a server while its clients write. The server runs in a role (a cluster
+/// group), and "the owner" is the node that owns this role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Round {
     /// The owner loses power.
@@ -35,7 +36,8 @@ pub enum Round {
 /// A drill step that is not an ordinary fault, action or expectation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DrillStep {
-    /// The `command` workloads read, and then write as fast as the server answers.
+    /// The `command` workloads (clients that run the user's commands) read, and then write as fast
+    /// as the server answers.
     Burst {
         /// The number of concurrent writes of each workload.
         clients: u32,
@@ -62,7 +64,7 @@ pub enum DrillStep {
         role: String,
         /// The states to test.
         states: CrashStates,
-        /// The time limit for the server to start or stop on one of them.
+        /// The time limit for the server to start or stop on one crash state.
         within: Duration,
     },
 }
@@ -70,7 +72,8 @@ pub enum DrillStep {
 /// The crash states that a step tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CrashStates {
-    /// At most this many, chosen from the disks' writes since their last mount.
+    /// At most this many states, built from the writes that the disks have received since they were
+    /// last mounted.
     Drawn(u32),
     /// The single state that an earlier run has saved in this folder.
     Saved(PathBuf),

@@ -25,11 +25,11 @@ pub struct Fault {
 /// The target and effect of a fault.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FaultKind {
-    /// A fault of the SQL Server or Hyper-V model behind a resource.
+    /// A fault of the simulated SQL Server or Hyper-V that a resource controls.
     Product {
-        /// Its group.
+        /// The resource's group.
         group: String,
-        /// Its name.
+        /// The resource's name.
         resource: String,
         /// The fault to inject.
         fault: super::ProductFault,
@@ -134,8 +134,8 @@ pub enum FaultKind {
     WitnessUnreachable {
         /// The nodes.
         from: Selector,
-        /// The disk or endpoint that the step names; it must still be the witness when the step
-        /// runs.
+        /// The disk or share or cloud service that the step names as the witness. It must still be
+        /// the witness when the step runs.
         named: Option<String>,
     },
 }
@@ -273,7 +273,7 @@ pub struct Partition {
 pub enum Sides {
     /// These sets, at least two; a node in none of them reaches everyone.
     Between(Vec<Selector>),
-    /// Members are assigned to the sides of this shape at random, from the seed.
+    /// Members are assigned to the sides of this shape at random, using the run's seed.
     Drawn(PartitionShape),
 }
 

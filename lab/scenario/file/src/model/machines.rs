@@ -152,7 +152,7 @@ pub struct Link {
     pub name: String,
     /// The position of its declaration.
     pub position: Position,
-    /// Its ends; their selectors can be resolved without running the lab.
+    /// The link's two ends. Which machines they select is known without running the lab.
     pub ways: super::Ways,
     /// The permanent impairment of its packets.
     pub impairment: super::Impairment,
@@ -169,11 +169,12 @@ pub struct Node {
     pub site: Option<String>,
     /// Its role in the lab.
     pub kind: NodeKind,
-    /// The release that it runs.
+    /// The Windows Server release that it runs.
     pub version: Generation,
     /// Machines that have to run before it starts with the lab.
     pub needs: Vec<String>,
-    /// The health check that machines which need it wait for.
+    /// The health check of this machine. Machines that list this one in `needs` wait until the
+    /// check passes.
     pub health: Health,
     /// The domain controllers that it uses as DNS servers; empty: all of them.
     pub name_servers: Vec<String>,

@@ -113,14 +113,15 @@ pub struct Lab {
     pub directory: Option<Directory>,
     /// The cluster.
     pub cluster: Cluster,
-    /// The settings with which it differs from a real cluster.
+    /// The settings in which the lab differs from a real cluster.
     pub setting_notes: SettingNotes,
     /// Rules that must hold all the time.
     pub invariants: Invariants,
     /// Background clients, in file order.
     pub workloads: Vec<Workload>,
-    /// From `lab: 3`: limits and `verify` rules pass only on a complete measurement. An outage that
-    /// is still in progress when its limit is checked is measured until it ends.
+    /// From `lab: 3`: a workload's outage limits and `verify` rules pass only on a complete
+    /// measurement. An outage that is still in progress when its limit is checked is measured until
+    /// it ends.
     pub needs_measurements: bool,
     /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
@@ -130,14 +131,15 @@ pub struct Lab {
     pub waits_for_steps: bool,
     /// From `lab: 3`: no step begins after one has failed.
     pub stops_at_failure: bool,
-    /// From `lab: 4`: `within` counts from the start of its step, not from the end of its action.
+    /// From `lab: 4`: an expectation's deadline (`within`) counts from the start of its step, not
+    /// from the end of the step's action.
     pub within_includes_action: bool,
     /// From `lab: 4`: a step waits until the cluster has finished reacting to earlier faults, if an
     /// expectation with `within` could otherwise pass too early.
     pub waits_to_settle: bool,
-    /// From `lab: 4`: a power loss really loses data that a program has not synced, and a workload
-    /// with `verify` is inconclusive unless its server failed at least once, even if it uses no
-    /// mounted disk.
+    /// From `lab: 4`: a power loss really loses data that a program has not synced. Also, a
+    /// workload with `verify` is inconclusive unless its server failed at least once; this holds
+    /// even if the server uses no mounted disk.
     pub checks_durability: bool,
     /// The reports and artifacts to write after the run.
     pub report: Report,

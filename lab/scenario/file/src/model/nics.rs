@@ -1,4 +1,5 @@
-//! Determines which labs need virtual NICs on the backends that have real machines.
+//! Determines which labs need virtual NICs on the backends that run real processes (`local` and
+//! `docker`).
 
 use super::Lab;
 

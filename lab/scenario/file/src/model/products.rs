@@ -105,7 +105,7 @@ impl SqlComponent {
     }
 }
 
-/// A fault of the SQL Server or Hyper-V model behind a resource.
+/// A fault of the simulated SQL Server or Hyper-V that a resource controls.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ProductFault {
     /// A fault of SQL Server on these nodes; absent: on the resource's owner.
@@ -121,8 +121,8 @@ pub struct Pool {
     pub drives: u32,
     /// The duration of the repair of a virtual disk.
     pub repair_time: Duration,
-    /// The fault domains that its copies are spread over; absent: racks in a campus cluster, else
-    /// nodes.
+    /// The fault domains that copies of the pool's data are spread over; absent: racks in a campus
+    /// cluster, else nodes.
     pub fault_domain: Option<PoolFaultDomain>,
     /// The number of copies of each logical unit, in file order; `None` where the file does not
     /// give it.

@@ -15,8 +15,8 @@ pub enum WorkingDirectory {
 }
 
 impl Lab {
-    /// Returns the command lines of all services, types and resources, including resources that
-    /// steps create.
+    /// Returns the command lines of all services, resource types and resources, including resources
+    /// that scenario steps create.
     #[must_use]
     pub fn command_lines(&self) -> Vec<&str> {
         let services = self.nodes.iter().flat_map(|node| &node.services);
@@ -42,7 +42,8 @@ impl Lab {
             || services.any(|(name, _)| hosted.service() == Some(name.as_str()))
     }
 
-    /// Returns the non-empty values that resources have for a private property of [`Hosted`].
+    /// Returns the non-empty values of one private property across all [`Hosted`] resources, such
+    /// as generic applications and services.
     pub fn values_of<'a>(&'a self, property: &'a str) -> impl Iterator<Item = &'a str> {
         let values = self.hosted().map(|it| it.value(property));
         values.filter(|it| !it.is_empty())

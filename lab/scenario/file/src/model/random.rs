@@ -40,7 +40,8 @@ pub enum RandomFault {
     OneWayPartition,
     /// A node's outgoing packets are not lost, but arrive much later.
     Clog,
-    /// Several nodes are clogged one after the other, and recover in a different order.
+    /// Several nodes get the fault [`Self::Clog`] one after the other, and recover in a different
+    /// order.
     SwizzleClog,
     /// A network carries nothing.
     NetworkDown,

@@ -107,7 +107,7 @@ pub enum Clock {
 /// The rules that must hold all the time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Invariants {
-    /// The rules in force, exceptions taken out.
+    /// The rules in force, without those that the file exempts.
     pub rules: Vec<Invariant>,
     /// The limit for the 99th percentile of failover time.
     pub failover_max: Option<Duration>,

@@ -63,10 +63,11 @@ pub struct RegisteredType {
     pub display_name: String,
     /// `DllName`
     pub dll: String,
-    /// The command line of the plug-in that runs its resources, which may encode a
-    /// [`base::restype::Dll`]. If absent, the resources are only simulated.
+    /// The command line of the plug-in, the program that implements resources of this type. For a
+    /// type that a Windows resource DLL implements, the text encodes a [`base::restype::Dll`]. If
+    /// absent, the resources are only simulated.
     pub program: Option<String>,
-    /// The position of its DLL in the file, or else that of the type.
+    /// The position where the lab file names the type's DLL, or else where it declares the type.
     pub position: Position,
     /// The poll intervals of resources that have none of their own.
     pub poll: PollPolicy,
@@ -125,8 +126,8 @@ pub enum ResourceKind {
     Hosted(Hosted),
 }
 
-/// A resource's restart policy, health check intervals and timeouts; absent: the generation's
-/// default.
+/// A resource's restart policy, health check intervals and timeouts. An absent setting has the
+/// default of the Windows Server release.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ResourcePolicy {
     /// The restart policy.
@@ -186,7 +187,7 @@ impl ResourceKind {
         }
     }
 
-    /// Returns the entry of its type in the table of resource types.
+    /// Returns the resource's type without its settings, as [`base::restype`] identifies it.
     pub(crate) fn of_type(&self) -> base::restype::ResourceKind {
         use base::restype::ResourceKind as Type;
         match self {

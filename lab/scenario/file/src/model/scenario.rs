@@ -16,7 +16,7 @@ pub struct Step {
     pub text: String,
     /// An explanation of the step for learners.
     pub explain: Option<String>,
-    /// The backends that play it and the steps inside it.
+    /// The backends that run this step and the steps inside it.
     pub backends: Backends,
     /// The action of the step.
     pub kind: StepKind,
@@ -47,8 +47,8 @@ pub enum StepKind {
     Do(Action, super::Ending),
     /// Let time pass.
     Run(Duration),
-    /// One after the other. A step of the file with several of `fault`, `do`, `run`, `expect`,
-    /// `then` becomes such a list in that order.
+    /// Runs steps one after the other. If one step of the file has several of the keys `fault`,
+    /// `do`, `run`, `expect` and `then`, it becomes such a list, in that order.
     Serial(Vec<Step>),
     /// All at once; ends when the last one has ended.
     Parallel(Vec<Step>),

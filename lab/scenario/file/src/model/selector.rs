@@ -90,9 +90,9 @@ impl Selector {
         }
     }
 
-    /// Returns how many members the selector picks among those that are known only at run time: the
-    /// maximum over its parts. `minority`, `majority`, an owner and the coordinator each count as
-    /// one; names, patterns and other fixed selectors count as zero.
+    /// Returns a lower bound on the members that the selector picks at run time. `any N` counts as
+    /// N; `minority`, `majority`, an owner and the coordinator each count as one; names, patterns
+    /// and other fixed selectors count as zero. A list counts as its largest part.
     #[must_use]
     pub fn drawn_count(&self) -> usize {
         match self {

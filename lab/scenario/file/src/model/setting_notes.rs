@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use crate::position::Position;
 
-/// The settings with which a lab differs from a real cluster.
+/// The settings in which a lab differs from a real cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SettingNotes {
-    /// The timers that are shorter than the release allows, in file order.
+    /// The timers that are shorter than the Windows Server release allows, in file order.
     pub short_timers: BTreeSet<SettingNote>,
     /// The properties that are set and have no effect, in file order.
     pub without_effect: BTreeSet<SettingNote>,
-    /// Whether a run that sets a property without effect is inconclusive, as it is from version 4
-    /// of the lab file format (`lab: 4`).
+    /// Whether setting a property that has no effect makes the run inconclusive. True from version
+    /// 4 of the lab file format (`lab: 4`).
     pub needs_effect: bool,
 }
 
-/// One such setting.
+/// One setting in which a lab differs from a real cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SettingNote {
     /// Its position in the lab file.

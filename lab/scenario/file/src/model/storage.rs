@@ -22,13 +22,14 @@ pub struct Array {
     /// Whether initiators must log in with the lab's CHAP secret, on the backends with a real
     /// target.
     pub chap: bool,
-    /// The faults on which it loses acknowledged writes that are only in its cache; absent: the
-    /// backend's default.
+    /// The faults that make the array lose acknowledged writes which are only in its cache; absent:
+    /// the backend's default.
     pub cache_loss: Option<CacheLoss>,
     /// Its logical units, in file order; the number of a unit is its place in this list, unless
     /// the array is external.
     pub luns: Vec<Lun>,
-    /// An external iSCSI target that replaces the lab's own on the real-time backends.
+    /// An external iSCSI target. On the backends that run real processes, it replaces the target
+    /// that the lab would provide.
     pub external: Option<External>,
     /// Set if it is a pool of Storage Spaces Direct.
     pub pool: Option<super::Pool>,

@@ -13,7 +13,7 @@ pub struct Unsupported {
 }
 
 impl Unsupported {
-    /// The description of a lab with several domain controllers and virtual NICs. That is
+    /// The description of a lab that has both virtual NICs and several domain controllers. That is
     /// unsupported because the sockets of the lab's Active Directory and DNS are in the network
     /// namespace of one controller.
     pub const SEVERAL_CONTROLLERS: &str =

@@ -46,15 +46,16 @@ pub struct WorkloadCommands {
     pub settle: Duration,
     /// The anomalies that fail the run.
     pub forbidden: Vec<Anomaly>,
-    /// The anomalies that the lab file allows. Before `lab: 4`, an anomaly that the file does not
-    /// mention is in neither this list nor `forbidden`.
+    /// The anomalies that the lab file allows. Before version 4 of the file format (`lab: 4`), an
+    /// anomaly that the file does not mention is in neither this list nor `forbidden`.
     pub allowed: Vec<Anomaly>,
 }
 
 /// A wrong answer to a `command` workload's read, other than a lost write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Anomaly {
-    /// A read lacks a value that was acknowledged or read before, and that a later read has.
+    /// A read lacks a value, although the value was acknowledged or read earlier and a later read
+    /// has it.
     StaleRead,
     /// A read has a value that was neither written nor there at the start.
     UnwrittenValue,

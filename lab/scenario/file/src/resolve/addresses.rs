@@ -1,5 +1,5 @@
-//! Address allocation: reserves the addresses that the file gives, then assigns free ones to nodes
-//! without one.
+//! Address allocation: reserves the addresses that the file gives, then assigns free addresses to
+//! the nodes that have none.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};

@@ -38,7 +38,8 @@ pub(super) fn question(
     })
 }
 
-/// Resolves the expectation that the learner must make true in a task.
+/// Resolves the goal of a task, a question that the learner answers with commands. The goal is the
+/// expectation that those commands must make true.
 fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Answer> {
     if let AnswerSpec::Holds(spec) = ask.answer.as_ref()? {
         let goal = expectation::resolve(spec, selecting, decoder)?;

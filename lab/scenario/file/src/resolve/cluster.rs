@@ -110,8 +110,9 @@ fn head(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<
     addresses(spec, lab, decoder);
 }
 
-/// Resolves the access point. A cluster without computer objects, or without a name for clients,
-/// needs 2012 R2 or later; no source confirms that this is the first such release.
+/// Resolves the administrative access point (where the cluster's names are registered). A cluster
+/// without computer objects, or without a name for clients, needs 2012 R2 or later; no source
+/// confirms that this is the first such release.
 fn access_point(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> AccessPoint {
     let Some(given) = &spec.access_point else {
         return AccessPoint::default();
@@ -420,7 +421,8 @@ pub(crate) fn check_format(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut De
     }
 }
 
-/// Reports an error if the cluster is older than `generation`, which introduced the setting.
+/// Reports an error if the cluster's Windows Server release is older than `generation`, the release
+/// that introduced the setting `what`.
 pub(crate) fn since(
     generation: Generation,
     what: &str,

@@ -1,4 +1,5 @@
-//! The shell commands of `command` workloads.
+//! Resolves the shell commands of `command` workloads: background clients that write and read data
+//! by running the user's commands.
 
 use std::time::Duration;
 
@@ -47,8 +48,8 @@ pub(super) fn of_workload(
     })
 }
 
-/// Refuses a workload that reads the same data as an earlier one: both write the numbers from 1 on,
-/// so each would hide the other's lost writes.
+/// Refuses a workload that has the same `read` command as an earlier workload. Both write the
+/// numbers from 1 on, so each would hide the other's lost writes.
 pub(super) fn check_own_data(
     workload: &Workload,
     earlier: &[Workload],

@@ -84,7 +84,8 @@ fn check_machines(spec: &DirectorySpec, lab: &Lab, known: &Names, decoder: &mut 
     }
 }
 
-/// Resolves a prestaged computer object, which must match the cluster's name or a network name.
+/// Resolves a prestaged computer object. Its name must be the cluster's name or one of the
+/// cluster's network names.
 fn prestaged(
     entry: &Entry<AccountSpec>,
     lab: &Lab,

@@ -97,8 +97,8 @@ fn forest_level(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Generation {
     level.value
 }
 
-/// Checks that every listed zone is the domain's. The DNS server has only that zone and the reverse
-/// zones.
+/// Checks that every listed DNS zone has the name of the domain. The DNS server has only that zone
+/// and the reverse zones.
 fn check_zones(dns: Option<&DnsSpec>, domain: &str, decoder: &mut Decoder<'_>) {
     let zones = dns.and_then(|dns| dns.zones.as_ref());
     for zone in zones.iter().flat_map(|zones| &zones.items) {

@@ -1,4 +1,4 @@
-//! Resolves expectations: their subjects, claims and timing.
+//! Resolves expectations: the object that each is about, what must be true of it, and when.
 
 use std::net::IpAddr;
 use std::time::Duration;

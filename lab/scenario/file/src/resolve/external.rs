@@ -25,7 +25,8 @@ pub(super) fn resolve(array: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Ex
     })
 }
 
-/// Reports an error if a fault on an external array needs the lab's own iSCSI target.
+/// Reports an error if a fault on an external array works only with the iSCSI target that the lab
+/// itself provides.
 pub(super) fn check_fault(fault: &FaultKind, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
     let array = match fault {
         FaultKind::Lun { lun, fault } if *fault != LunFault::Offline => &lun.array,

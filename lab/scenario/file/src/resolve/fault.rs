@@ -78,7 +78,8 @@ fn is_over_at_once(kind: &FaultKind) -> bool {
     )
 }
 
-/// Returns a description of the fault if it is permanent damage, which `for` cannot heal.
+/// Returns a description of the fault if it is permanent damage. Such a fault cannot have `for`,
+/// the key that heals a fault after a time.
 fn permanent_damage(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::Node {

@@ -52,8 +52,8 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
     }
 }
 
-/// Resolves a group that a step creates. Conflicts with existing groups are left for the running
-/// cluster to detect.
+/// Resolves a group that a scenario step creates. Conflicts with existing groups are left for the
+/// running cluster to detect.
 pub(crate) fn created_by_step(
     entry: &Entry<GroupSpec>,
     lab: &Lab,
@@ -328,7 +328,7 @@ fn failback_mode(
     }
 }
 
-/// Returns the declared groups that a group starts after.
+/// Returns the groups that this group's `after` key names, without those that are not declared.
 fn providers<'a>(entry: &'a Entry<GroupSpec>, names: &Names) -> BTreeSet<&'a str> {
     let after = entry.value.after.iter().flatten();
     let after = after.filter_map(|it| Some(it.group.as_ref()?.value.0.as_str()));

@@ -41,7 +41,8 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Resolves the health check, taking probe and timeout each from the first layer that sets it.
+/// Resolves a machine's health check. The probe and the timeout each come from the first settings
+/// layer that sets them.
 pub(super) fn health(layers: &[&NodeSpec]) -> Health {
     let specified = || layers.iter().filter_map(|layer| layer.health.as_ref());
     let probe = specified().find_map(|it| it.probe.as_ref());
@@ -52,7 +53,7 @@ pub(super) fn health(layers: &[&NodeSpec]) -> Health {
     }
 }
 
-/// Resolves the machines that must run before this one starts.
+/// Resolves the machines that must be running before the machine `name` starts.
 pub(super) fn needs(
     name: &str,
     layers: &[&NodeSpec],

@@ -144,7 +144,8 @@ pub(crate) fn nodes(
     nodes
 }
 
-/// Checks that defaults, kinds and profiles contain no per-node settings, such as an address.
+/// Checks that the settings which several nodes share (`defaults`, `kinds` and `profiles`) contain
+/// nothing that belongs to a single node, such as an address.
 fn check_shared_settings(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_>) {
     let profiles = file
         .profiles
@@ -362,7 +363,8 @@ impl Places<'_> {
         }
     }
 
-    /// Resolves a node's release, and checks that it fits the cluster's functional level.
+    /// Resolves a node's Windows Server release, and checks that it fits the cluster's functional
+    /// level.
     fn version(&self, layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Generation {
         let cluster = self.file.cluster.as_ref();
         let level = cluster.and_then(|one| one.generation.as_ref());
@@ -396,7 +398,7 @@ fn names(list: Option<&OneOrMany<At<Name>>>) -> Vec<String> {
 }
 
 /// Returns a node's networks: the `networks` of the first settings layer that has the key, plus the
-/// `+networks` of that layer and of those before it.
+/// `+networks` of that layer and of all layers with higher precedence.
 fn plugged_networks(layers: &[&NodeSpec]) -> Vec<String> {
     let mut added: Vec<String> = Vec::new();
     let mut networks: Vec<String> = Vec::new();

@@ -167,7 +167,7 @@ pub(crate) struct Scope {
     pub(crate) resources: BTreeMap<String, Names>,
     /// The disks that steps add, as `array/lun`.
     added_disks: Vec<String>,
-    /// The values of `do` that occur in the scenario.
+    /// The actions that occur in the scenario, as the values of its `do` keys.
     verbs: BTreeSet<String>,
 }
 
@@ -214,15 +214,15 @@ fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decode
         lab.cluster.groups.push(group);
     }
     if decoder.has_available_storage {
-        // Available Storage is known now. Collect the names of the objects that steps create again,
-        // to record the resources that steps put into that group.
+        // Available Storage exists only from here on. Scan the scenario's steps again, so that the
+        // scope also has the resources that they put into this group.
         scope.add_made(file);
     }
 }
 
 impl Scope {
-    /// Finds the group of an unqualified resource name; reports an error unless exactly one
-    /// matches.
+    /// Finds the group that has a resource of this name; reports an error unless exactly one group
+    /// does.
     pub(crate) fn group_of(
         &self,
         resource: &str,

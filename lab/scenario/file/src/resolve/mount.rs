@@ -12,7 +12,8 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, Entry, ResourceSpec, ResourceType};
 
-/// The smallest disk with room for the cluster's partitions and for ext4 with a journal.
+/// The smallest disk that can be mounted. It must hold the partitions of a clustered disk and an
+/// ext4 file system with a journal.
 const BYTES_MIN: u64 = 32 << 20;
 /// System directories, which a mounted disk must not hide.
 const SYSTEM: [&str; 13] = [

@@ -8,7 +8,7 @@ use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, Named};
 
-/// The names of one section.
+/// The names that one section of a lab file declares, such as those of all nodes.
 #[derive(Debug, Clone)]
 pub(crate) struct Names {
     kind: &'static str,

@@ -4,7 +4,8 @@
 use super::Names;
 use crate::syntax::{Decoder, GroupSpec, LabFile};
 
-/// Removes each resource from the groups that its `only-in` excludes, and from their dependencies.
+/// Removes each resource from the groups that its `only-in` does not list. Also removes it from the
+/// dependencies of the other resources in those groups.
 pub(crate) fn leave_out(file: &mut LabFile, decoder: &mut Decoder<'_>) {
     let cluster = file.cluster.as_mut();
     let Some(groups) = cluster.and_then(|it| it.groups.as_mut()) else {

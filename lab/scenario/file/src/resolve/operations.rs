@@ -17,7 +17,8 @@ use crate::syntax::{
     SelectorSpec, Text, WitnessSpec,
 };
 
-/// Builds an action on the objects that a selector picks; `operation` gets the selector's text.
+/// Builds an action on the objects that a selector picks when the step runs. `operation` gets the
+/// selector's text as a placeholder for their names.
 pub(super) fn selected(selector: Selector, operation: impl FnOnce(String) -> Operation) -> Action {
     let operation = operation(selector.to_string());
     Action::Selected {
@@ -66,7 +67,8 @@ pub(super) fn path(
     Some(format!("{group}/{name}"))
 }
 
-/// Builds a group move from its flags, each given with its key. `queue` excludes the other flags.
+/// Builds the action that moves a group. `flags` are the options of the move, each with its key in
+/// the lab file. The option `queue` excludes the others.
 pub(super) fn move_group(
     group: &At<ObjectName>,
     to: Option<&SelectorSpec>,
@@ -156,8 +158,8 @@ pub(super) fn volume(
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
     // For `add-volume`, the disk's group defaults to Available Storage. The step moves the disk to
-    // a group of its own, so the lab knows the disk's name in two groups, and that name alone would
-    // be ambiguous.
+    // a new group, so the disk's name is known in two groups and would be ambiguous without one of
+    // them.
     let mut disk = disk.clone();
     if shared {
         let group = &mut disk.value.group;

@@ -18,7 +18,8 @@ use crate::syntax::{At, Decoder, LabFile, Name, ObjectName, ResourceName, Resour
 /// that waits only for that reply times out after 90 s.
 const MIGRATION_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// Adds to `hosted` the values of the keys that only these three resource types have.
+/// Adds to the resource `hosted` the values of the keys that only availability groups, SQL Server
+/// instances and virtual machines have.
 pub(super) fn of_resource(
     mut hosted: Hosted,
     spec: &ResourceSpec,
@@ -59,8 +60,8 @@ pub(super) fn of_resource(
     super::replicas::add(hosted, spec, place, decoder)
 }
 
-/// Reports a `volume` that is not a shared volume in another group. Call it after all groups are
-/// resolved.
+/// Reports a resource whose `volume` key does not name a cluster shared volume in another group.
+/// Call it after all groups are resolved.
 pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     let groups = file.cluster.iter().flat_map(|it| &it.groups);
     for group in groups.flat_map(|named| &named.entries) {

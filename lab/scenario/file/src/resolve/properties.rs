@@ -1,4 +1,4 @@
-//! Checks the `properties` of a resource against the descriptor of its type.
+//! Checks the `properties` of a resource against the private properties that its type declares.
 
 use base::Generation;
 use base::property::{Form, InLab, Owner, Property};
@@ -38,7 +38,7 @@ fn check(
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Option<u64> {
-    // A plug-in type accepts any property.
+    // A plug-in type, which the lab file registers itself, accepts any property.
     if let Runner::PlugIn { .. } = of_type.descriptor().runner {
         return None;
     }

@@ -1,8 +1,8 @@
 //! Resolves `publish`: where a network name is registered.
 //!
-//! Facts (reference sections 2.1 and 8): every name registers in DNS. NetBIOS is set on the name's
-//! addresses (EnableNetBIOS). A computer object needs RequireKerberos in 2003; from 2008 on, every
-//! name in a domain has one.
+//! According to `conformance/reference.toml`, sections 2.1 and 8, every name registers in DNS.
+//! NetBIOS is set on the name's addresses (EnableNetBIOS). A computer object needs RequireKerberos
+//! in Windows Server 2003; from 2008 on, every name in a domain has a computer object.
 
 use base::Feature;
 

@@ -83,8 +83,8 @@ fn check_model(
     );
 }
 
-/// Reports a quorum model that the release lacks (2003 and later releases have different ones), or
-/// a local quorum with several nodes. Returns true if there is no error.
+/// Reports a quorum model that the Windows Server release lacks (2003 has other models than later
+/// releases), or a local quorum with several nodes. Returns true if there is no error.
 fn check_word(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> bool {
     let Some(model) = &given.model else {
         return true;

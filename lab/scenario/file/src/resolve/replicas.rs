@@ -9,7 +9,8 @@ use crate::model::{Group, Lab, Replica};
 use crate::rule::Rule;
 use crate::syntax::{CommitMode, Decoder, Entry, FailoverMode, LabFile, ReplicaSpec, ResourceSpec};
 
-/// Adds to `hosted` the values of a resource's keys `replicas` and `required-secondaries`.
+/// Adds the values of the keys `replicas` and `required-secondaries` to `hosted`, the resource that
+/// is being resolved.
 pub(super) fn add(
     mut hosted: Hosted,
     spec: &ResourceSpec,

@@ -19,7 +19,7 @@ use crate::syntax::{
     ResourceSpec, ResourceType, Text,
 };
 
-/// The shortest poll interval and PendingTimeout (reference section 1.1).
+/// The shortest poll interval and PendingTimeout (`conformance/reference.toml`, section 1.1).
 const TEN_MILLIS: Duration = Duration::from_millis(10);
 
 /// Resolves the resources of a group.
@@ -126,7 +126,8 @@ fn checkpoints(spec: &ResourceSpec) -> Checkpoints {
     }
 }
 
-/// Resolves the private properties, including those that have a key of their own.
+/// Resolves a resource's private properties: those under `properties`, and those that the keys
+/// `ttl` and `register-all-ips` set.
 fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<(String, String)> {
     let mut properties = super::properties::resolve(spec, lab, decoder);
     let seconds = |ttl: &At<Period>| (ttl.value.0.as_secs().to_string(), ttl.span);
@@ -275,7 +276,8 @@ fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Deco
     }
 }
 
-/// Checks that RetryPeriodOnFailure is at least RestartPeriod (reference section 1.1).
+/// Checks that RetryPeriodOnFailure is at least RestartPeriod (`conformance/reference.toml`,
+/// section 1.1).
 fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: &mut Decoder<'_>) {
     let window = policy
         .restart
@@ -305,8 +307,8 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
     }
 }
 
-/// Reports `or` in `depends` in a cluster of Windows Server 2003 (reference section 3,
-/// dependencies).
+/// Reports `or` in `depends` if the cluster runs Windows Server 2003, which has no such
+/// dependencies (`conformance/reference.toml`, section 3).
 fn check_alternatives(entries: &[&Entry<ResourceSpec>], lab: &Lab, decoder: &mut Decoder<'_>) {
     for depends in entries.iter().filter_map(|it| it.value.depends.as_ref()) {
         if depends.value.0.iter().any(|choice| choice.len() > 1) {

@@ -99,7 +99,8 @@ impl Place<'_> {
         Names::of("service", known).check(service, span, decoder);
     }
 
-    /// Resolves a resource whose type is fully defined by its descriptor.
+    /// Resolves a resource whose type has no dedicated variant in [`ResourceKind`]. The type's
+    /// descriptor, its entry in `base::restype`, says which keys and properties it takes.
     fn hosted(
         &self,
         type_name: &str,
@@ -131,8 +132,8 @@ impl Place<'_> {
         Some(ResourceKind::Hosted(hosted))
     }
 
-    /// Adds to `hosted` the private properties that a lab file sets through keys of their own, such
-    /// as `command`. Returns `None` if a required key is missing.
+    /// Adds to `hosted` the private properties that have a dedicated key in lab files, such as
+    /// `command`. Returns `None` if a required key is missing.
     fn with_keys(
         &self,
         mut hosted: Hosted,

@@ -8,7 +8,7 @@ use crate::model::RegisteredType;
 use crate::rule::Rule;
 use crate::syntax::{At, ClusterSpec, Decoder, Entry, ResourceType, ResourceTypeSpec, Text};
 
-/// The shortest poll interval of a type (reference section 1.1).
+/// The shortest poll interval of a resource type (`conformance/reference.toml`, section 1.1).
 const POLL_MIN: Duration = Duration::from_millis(1);
 
 pub(super) fn registered(spec: &ClusterSpec, decoder: &mut Decoder<'_>) -> Vec<RegisteredType> {

@@ -1,4 +1,5 @@
-//! Resolves faults, actions and expectations that are given outside the file, for a running lab.
+//! Resolves the faults, actions and expectations that are sent to a running lab instead of being
+//! written in its file.
 
 use super::selector::Domain;
 use super::{Known, Scope, Selecting, action, cluster, expectation, fault, start};

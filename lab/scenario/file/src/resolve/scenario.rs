@@ -129,7 +129,8 @@ fn condition(
     Some(condition)
 }
 
-/// Combines the resolved parts, question and conditions of a step into one `Step`.
+/// Combines into one `Step` what a step of the file contains: its `when` conditions, its question
+/// for the learner, and its `parts` (such as a fault, an action and expectations).
 fn assemble_step(
     spec: &StepSpec,
     conditions: Vec<Expectation>,
@@ -240,8 +241,8 @@ fn group_of_steps(
         .map(|repeat| repeated(repeat, selecting, decoder))
 }
 
-/// Returns a sequence of the `random` step `drawn`, a `heal` action if `heal.all` is set, and the
-/// steps of `heal.then`.
+/// Returns a sequence of steps: the random faults `drawn`, then an action that heals all faults if
+/// `heal.all` is set, then the steps of `heal.then`.
 fn with_healing(
     drawn: StepKind,
     heal: &HealSpec,

@@ -1,4 +1,5 @@
-//! Checks that selectors name existing objects and select at least one.
+//! Checks that selectors name existing objects and select at least one. A selector is an expression
+//! for nodes, networks or groups, such as `n*`, `all` or `owner-of(web)`.
 
 use super::Scope;
 use crate::diagnostic::Diagnostic;

@@ -7,7 +7,8 @@ use crate::syntax::{
     At, BuiltInService, Decoder, Entry, LabFile, NodeSpec, OneOrMany, ServicesSpec, Text,
 };
 
-/// Resolves the machine's own services, as name and command line.
+/// Resolves the machine's user-defined services, as name and command line. They come from the first
+/// of `layers` (the machine's keys, its profile, its kind, the defaults) that has `services`.
 pub(super) fn own(
     file: &LabFile,
     layers: &[&NodeSpec],

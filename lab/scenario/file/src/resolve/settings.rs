@@ -27,7 +27,7 @@ use crate::syntax::Decoder;
 /// The advice for a property that has no effect, wherever it is set.
 pub(super) const REMOVE: &str = "remove it";
 
-/// Validates settings for the release of a lab.
+/// Validates settings against the Windows Server release of a lab's cluster.
 pub(super) struct Validator<'d, 's> {
     release: Generation,
     decoder: &'d mut Decoder<'s>,
@@ -56,7 +56,8 @@ impl<'d, 's> Validator<'d, 's> {
     }
 
     /// Validates a duration for a property that counts in units of `millis` milliseconds. A
-    /// duration below the release's minimum is accepted with a note, so that a lab can run fast.
+    /// duration below the release's minimum is accepted, so that a lab can run fast; the run's
+    /// report then mentions it.
     fn timer(&mut self, rows: &[&Property], millis: u64, time: Duration, span: Span) {
         let count = Unit::Time(millis).count_in(time);
         let property = rows.iter().find(|it| it.is_in(self.release));
@@ -87,7 +88,8 @@ impl<'d, 's> Validator<'d, 's> {
         self.key(rows, count, span);
     }
 
-    /// Warns about a property that has no effect, and records it for the verdict.
+    /// Warns about a property that this emulator does not act on, and records it, because setting
+    /// such a property can make the run inconclusive.
     pub(super) fn without_effect(&mut self, name: &str, span: Span, advice: &str) {
         let hint = match self.decoder.validates_settings {
             true => format!("a run that sets it is inconclusive; {advice}"),

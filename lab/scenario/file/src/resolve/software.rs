@@ -54,8 +54,8 @@ pub(super) fn check_ports(nodes: &[Node], decoder: &mut Decoder<'_>) {
     }
 }
 
-/// Adds to `hosted` the settings of a resource's program that need more than copying text: `user`,
-/// `env` and `check-timeout`.
+/// Adds the keys `user`, `env` and `check-timeout` of a resource's program to the resource
+/// `hosted`. Unlike the other keys, their values are not simply copied as text.
 pub(super) fn of_resource(
     mut hosted: Hosted,
     spec: &ResourceSpec,

@@ -1,8 +1,8 @@
 //! Resolves the start option of the cluster service, from a key of the step or from a switch of
 //! `net start clussvc`.
 //!
-//! Facts: reference section 4.3. Abbreviations differ by release: `/fq` is FixQuorum in 2003 and
-//! ForceQuorum later.
+//! The switches are from `conformance/reference.toml`, section 4.3. Abbreviations differ by Windows
+//! Server release: `/fq` is FixQuorum in 2003 and ForceQuorum later.
 
 use base::{Feature, Generation, QuorumModel};
 

@@ -161,7 +161,8 @@ fn endpoint(
     })
 }
 
-/// The limit on an endpoint's latency: the time after which nodes give up waiting for a witness.
+/// The limit on the latency of an endpoint (a server that hosts a witness): the time after which
+/// nodes give up waiting for a witness.
 const LATENCY_MAX: Duration = Duration::from_secs(2);
 
 fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) -> Duration {
@@ -179,7 +180,8 @@ fn latency(spec: &EndpointSpec, host: &EndpointHost, decoder: &mut Decoder<'_>) 
     latency.value
 }
 
-/// Resolves the `via` router, which must join the endpoint's network.
+/// Resolves an endpoint's `via` key: the router that all traffic to the endpoint crosses. The
+/// router must be connected to the endpoint's network.
 fn via(spec: &EndpointSpec, network: &str, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<String> {
     let via = spec.via.as_ref()?;
     let routers = Names::of("router", lab.routers.iter().map(|it| it.name.clone()));

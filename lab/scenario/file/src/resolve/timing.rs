@@ -40,8 +40,9 @@ fn detection(lab: &Lab) -> Duration {
     every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
-/// Returns the time to detect a lost node: the longest of the heartbeat timeouts within a subnet,
-/// across routers or sites, and across sites, as far as the lab has those.
+/// Returns the longest time to detect a lost node. It is the largest heartbeat timeout that applies
+/// to the lab: same-subnet, cross-subnet (if the lab has routers or several sites) or cross-site
+/// (if it has several sites).
 pub(super) fn longest_detection(lab: &Lab) -> Duration {
     let (defaults, given) = (lab.cluster.generation.defaults(), &lab.cluster.heartbeat);
     let time = |path: HeartbeatPath, delay: Duration, threshold: u32| {
@@ -208,8 +209,8 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Returns whether a claim expects a group on a node other than the owner that the latest fault
-    /// hit.
+    /// Returns whether a claim expects a group to have left its owner, where the latest fault hit
+    /// that owner.
     fn expects_other_owner(&self, claim: &Claim) -> bool {
         let Claim::Group(claim) = claim else {
             return false;

@@ -35,8 +35,8 @@ pub(super) struct Defaults {
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
     pub(super) checks_durability: bool,
-    /// If set, later Windows releases get this release's default `SameSubnetThreshold` instead of
-    /// their own.
+    /// If set, Windows releases after the one in this field use its default `SameSubnetThreshold`
+    /// instead of their own.
     threshold_until: Option<Generation>,
 }
 
@@ -135,8 +135,9 @@ pub(crate) fn unknown(span: Span) -> Diagnostic {
     Diagnostic::error(Rule::BadNumber, span, message).hint(format!("write `lab: {SCHEMA_VERSION}`"))
 }
 
-/// The defaults of an old version that a file relies on. The default of `skipped` is not listed,
-/// because only a run shows whether any expectation is skipped.
+/// The defaults of an old schema version that a file relies on. The default of the key `skipped`
+/// (the verdict if a backend cannot check an expectation) is not listed, because only a run shows
+/// whether that happens.
 #[derive(Debug, Clone, Default)]
 pub struct OldDefaults {
     /// The span of the file's `lab:` version.

@@ -58,8 +58,9 @@ fn with_properties(mut schema: Json) -> Json {
 }
 
 /// Adds a relaxed variant of the schema without required keys. It applies to files that include
-/// others or are included, which hold only part of a lab, and to labs that register resource types,
-/// because a schema cannot look up their names.
+/// others or are included, because each holds only part of a lab. It also applies to labs that
+/// register resource types and accepts any type name there, because a schema cannot look up the
+/// registered names.
 fn with_parts(mut whole: Json) -> Json {
     let definitions = take(&mut whole, "$defs");
     let dialect = take(&mut whole, "$schema");

@@ -11,8 +11,8 @@ use crate::yaml::{Node, Value};
 /// The name of the type.
 pub(crate) const AGENT: &str = "SQL Server Agent";
 
-/// Registers the type if the lab uses it without declaring it. The type gets no program, so its
-/// resources are only modelled.
+/// Registers the type if the lab uses it without declaring it. No program implements the type, so
+/// its resources are only simulated.
 pub(crate) fn declare_agent(root: &mut Node) {
     let types = root
         .child("cluster")

@@ -22,8 +22,8 @@ pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 use crate::source::Span;
 use crate::yaml::{Key, Node, Value};
 
-/// Pairs of a word from the user manual and the internal key that it stands for, in those mappings
-/// that have such a key.
+/// Pairs of a key as the user manual spells it and the internal key that it stands for. A pair
+/// applies only in the YAML mappings that accept the internal key.
 pub(crate) const SYNONYMS: [(&str, &str); 4] = [
     ("roles", "groups"),
     ("role", "group"),

@@ -15,8 +15,8 @@ use crate::yaml::{Key, Node, Value};
 /// The options and diagnostic sink for converting properties to keys.
 pub(crate) struct Reader<'s> {
     pub(crate) sink: &'s mut Sink,
-    /// Whether 0xFFFFFFFF is passed to the cluster instead of selecting the default, as it is from
-    /// schema version `lab: 4`.
+    /// Whether the value 0xFFFFFFFF is passed on to the cluster. True from schema version `lab: 4`;
+    /// in older versions that value selects the property's default.
     pub(crate) takes_none: bool,
     /// Whether variables are still unexpanded. If so, a property whose value uses a variable is not
     /// converted.
@@ -172,8 +172,8 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
     text.inspect_err(refuse).ok().map(|it| value.with_text(&it))
 }
 
-/// Returns whether 0xFFFFFFFF leaves a property at its default. Warns if that is so only because of
-/// an old `lab:` version.
+/// Returns whether 0xFFFFFFFF leaves a property at its default. Warns if that is so only because
+/// the file has an old schema version.
 fn leaves_default(owner: Owner, name: &str, value: &Node, reader: &mut Reader<'_>) -> bool {
     let property = owner
         .declared()

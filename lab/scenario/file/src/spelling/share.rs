@@ -1,4 +1,5 @@
-//! Expands a share witness given as a UNC path into an endpoint and its server.
+//! Expands a share witness given as a UNC path into an endpoint and its server. An endpoint is the
+//! lab file's declaration of a service outside the cluster, here the file share.
 
 use std::net::Ipv4Addr;
 

@@ -148,8 +148,8 @@ impl Form {
 
 const MISSING: &str = "`do` is missing: it names the fault or action";
 
-/// Returns the index of the form that best fits a mapping, and reports mismatches. `subject`
-/// completes the message "`keyword` cannot …".
+/// Returns the index of the form that best fits a mapping, and reports mismatches. `subject` ends
+/// the error for an unknown keyword, as "happen to a node" does in "`x` cannot happen to a node".
 pub(crate) fn choose(
     forms: &[Form],
     (subject, rule): (&str, Rule),

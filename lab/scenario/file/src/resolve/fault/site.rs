@@ -44,7 +44,8 @@ pub(super) fn machines(
     }
 }
 
-/// Returns the name of an endpoint or an array that is reached only on networks of a site.
+/// Returns the name of an endpoint (a witness server) or an array that can be reached only on the
+/// networks of `site`, if there is one.
 fn spared(site: &str, lab: &Lab) -> Option<String> {
     let is_there = |network: &str| {
         let network = lab.network(network);

@@ -103,8 +103,9 @@ impl<'d, 's> Keys<'d, 's> {
         Self { owner, validator }
     }
 
-    /// Finds the declarations of a property. Among private properties, only those of network names
-    /// are searched, since no other resource type has a private property with a numeric key.
+    /// Finds the declarations of a property, which may differ by Windows release. Among private
+    /// properties, only those of network names are searched, since no other resource type has a
+    /// private property that a numeric lab file key sets.
     fn rows(&self, name: &str) -> Vec<&'static Property> {
         let private = ResourceKind::NetworkName.descriptor().properties;
         let all = self.owner.declared().chain(private);

@@ -88,7 +88,7 @@ pub(in crate::resolve) fn of_step(
 
 impl Validator<'_, '_> {
     /// Reports that a step's value is invalid. For a timer that is too short, the hint names the
-    /// lab file key that may accept it.
+    /// timer's key in the lab file, because keys allow shorter times than a running cluster does.
     fn refuse_step(
         &mut self,
         (owner, property): (Owner, &Property),
