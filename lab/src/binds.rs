@@ -10,8 +10,9 @@ use crate::live::resolver;
 use crate::{LabFolder, mounts};
 
 /// Returns the bind mounts of a machine, whether or not it is a cluster member, in mount order.
-/// Their sources have to exist before the machines are created. A bind from the lab file overrides
-/// one that the lab itself needs on the same target.
+/// Their sources have to exist before the machines are created. Of several binds on one target,
+/// that of a clustered disk wins over one from the lab file, which wins over that of a resolver
+/// file such as `/etc/hosts`.
 pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
     let mut binds = mounts::binds(plan, lab, &machine.name);
     binds.extend(of_lab_file(plan, machine));

@@ -85,7 +85,7 @@ fn ticks() -> Option<Ticks> {
 }
 
 /// Parses the first line of `/proc/stat` (proc(5)): user, nice, system, idle, iowait, irq, softirq,
-/// steal. The guest times that follow are included in the first two.
+/// steal. The guest times that follow are skipped, because user and nice include them.
 fn parse(text: &str) -> Option<Ticks> {
     let words = text.lines().next()?.strip_prefix("cpu ")?;
     let numbers = words.split_whitespace().map_while(|it| it.parse().ok());

@@ -11,7 +11,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use base::NetworkId;
 use parking_lot::Mutex;
 
-/// The most bytes that are kept of the beginning of a run, and of its end.
+/// The most bytes that are kept of the beginning of a run and, in the next constant, of its end.
 const HEAD_BYTES_MAX: usize = 16 << 20;
 const TAIL_BYTES_MAX: usize = 48 << 20;
 

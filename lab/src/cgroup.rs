@@ -1,8 +1,8 @@
 //! The cgroups (version 2) of a lab on backend `local`, if this user may create any.
 //!
-//! The lab's supervisor processes track a machine's processes even without cgroups. A cgroup still
-//! tracks them after the supervisors were killed, as by `pkill -9`, so that `looksalive gc` finds
-//! every daemon.
+//! Even without cgroups, a lab keeps track of a machine's programs through the supervisor processes
+//! that start them. A cgroup still finds the programs after those supervisors were killed, as by
+//! `pkill -9`, so that the clean-up command `looksalive gc` misses none.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,8 @@ pub(crate) fn kill(cgroup: &Path) {
     }
 }
 
-/// Kills the processes in the cgroup of a lab, and removes it.
+/// Kills the processes in the cgroup of a lab, and removes the cgroup. Does nothing if the cgroup
+/// is not named after that lab.
 pub(crate) fn remove(lab: &Uid, cgroup: &Path) {
     if cgroup.ends_with(name(lab)) {
         kill(cgroup);

@@ -20,7 +20,8 @@ const SECRET_CHARACTERS: usize = 16;
 /// 64 characters that need no quoting in a URL, in YAML or in a shell.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._";
 const PREFIX: &str = "chap: ";
-/// The folder of external arrays, in a lab's folder.
+/// The name of the subfolder of a lab's folder for external arrays: those whose iSCSI target the
+/// lab does not run.
 pub(crate) const EXTERNAL_FOLDER: &str = "external";
 
 /// Generates a secret and writes it to a new file, if an array requires CHAP.

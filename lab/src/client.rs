@@ -9,20 +9,20 @@ use admin::{Request, Response};
 
 use crate::{LabError, LabFolder};
 
-/// A lab that was found in the state folder.
+/// A lab that was found in the root folder, which holds one folder for each lab.
 #[derive(Clone, Debug)]
 pub struct Found {
     /// Its folder.
     pub folder: LabFolder,
     /// Its name, if the `name` file in its folder can be read.
     pub name: String,
-    /// Whether its daemon is running.
+    /// Whether a process keeps the lab running; see [`is_kept`].
     pub is_running: bool,
     /// Whether it answers commands; a lab started by `looksalive run` does not.
     pub answers: bool,
 }
 
-/// Returns every lab below a root, oldest first.
+/// Returns every lab that has a folder in `root`, oldest first.
 #[must_use]
 pub fn labs(root: &Path) -> Vec<Found> {
     LabFolder::all(root).into_iter().map(probe).collect()

@@ -1,4 +1,5 @@
-//! Puts `cluster.exe` on the path of commands. It is this program under another name.
+//! Puts `cluster.exe`, the command-line tool of Windows clusters, on the PATH of commands that run
+//! in a lab. That `cluster.exe` is a link to this program.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};

@@ -32,7 +32,8 @@ pub enum LabError {
     /// Machines cannot have virtual NICs on this computer.
     #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
-    /// An external array cannot or must not be used, or was not cleaned up.
+    /// An external array (one whose iSCSI target the lab does not run) cannot or must not be used,
+    /// or was not cleaned up.
     #[error("external array `{array}`: {why}")]
     External {
         /// Its name in the lab.

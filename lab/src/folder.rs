@@ -84,8 +84,8 @@ impl LabFolder {
         self.path.join("chap.yaml")
     }
 
-    /// Returns the folder with the CHAP accounts of external arrays and the records of claimed
-    /// LUNs.
+    /// Returns the folder for external arrays, whose iSCSI targets the lab does not run. It has
+    /// their CHAP accounts, and a record of each LUN that the lab uses.
     #[must_use]
     pub fn external(&self) -> PathBuf {
         self.path.join(crate::chap::EXTERNAL_FOLDER)
@@ -132,7 +132,8 @@ impl LabFolder {
         self.path.join("injected")
     }
 
-    /// Returns the value of [`rhs::family::NODE`] for the processes of a machine.
+    /// Returns the value of the environment variable [`rhs::family::NODE`] that marks the processes
+    /// of a machine.
     pub(crate) fn mark(&self, machine: &str) -> String {
         format!("{}/{machine}", self.uid)
     }

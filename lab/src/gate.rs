@@ -54,7 +54,7 @@ pub fn take_all_down() {
     }
 }
 
-/// Prints the error of a failed removal, with the hint that `gc` removes the rest.
+/// Prints the error of a failed removal, with the hint that `looksalive gc` removes the rest.
 pub(crate) fn warn_if_not_removed(removed: Result<(), LabError>) {
     if let Err(error) = removed {
         eprintln!("{error}; `looksalive gc` removes what is left");

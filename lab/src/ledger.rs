@@ -19,8 +19,8 @@ pub(crate) enum LedgerEntry {
         /// The process's name, for messages.
         what: String,
     },
-    /// The cgroup of the lab. It is created when the first command is run on one of the lab's
-    /// machines.
+    /// The cgroup of the lab. It is created only when the first command is run on one of the lab's
+    /// machines, which is after this entry is written.
     Cgroup {
         /// Its directory.
         path: PathBuf,
@@ -65,7 +65,7 @@ pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
     })
 }
 
-/// The ledger of one lab. It takes no entry once the lab is being removed.
+/// The ledger of one lab. Once a signal has begun the lab's removal, `gate` blocks every new entry.
 #[derive(Debug)]
 pub(crate) struct Ledger {
     file: ::ledger::Ledger,

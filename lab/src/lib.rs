@@ -1,10 +1,11 @@
 //! The orchestrator: labs that run in real time on this computer, as processes or as containers.
 //!
-//! A lab file becomes a folder, a fabric (the software switch), targets and nodes, each on a
-//! machine of its own. The same scenarios run on them as in the simulator, with the same checks.
-//! Whatever a lab creates outside its folder is first written to its ledger, so that the leftovers
-//! of a killed lab can be removed. This crate makes no cluster decisions and checks no
-//! expectations. Start with [`Live`], the running lab, and [`serve`], its daemon.
+//! A lab file becomes a folder, a fabric (the software switch), and iSCSI targets and cluster
+//! nodes, each on a machine of its own. The same scenarios run on them as in the simulator, with
+//! the same checks. Whatever a lab creates outside its folder is first written to its ledger (a
+//! file that lists things to remove), so that the leftovers of a killed lab can be removed. This
+//! crate makes no cluster decisions and checks no expectations. Start with [`Live`], the running
+//! lab, and [`serve`], its daemon.
 
 mod binds;
 mod capacity;

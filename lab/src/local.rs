@@ -27,11 +27,12 @@ use crate::{LabError, LabFolder, cgroup, mounts, shared_memory};
 /// Machines that are processes.
 #[derive(Debug)]
 pub(crate) struct Local {
-    /// Our own program.
+    /// The `looksalive` executable.
     pub(crate) program: PathBuf,
     /// Machines have virtual NICs.
     pub(crate) has_adapters: bool,
-    /// Machines have directories of their own, as in version 2 of the lab file format (`lab: 2`).
+    /// Whether each machine has its own working directory and `/run`, as in version 2 of the lab
+    /// file format (`lab: 2`).
     pub(crate) has_own_directories: bool,
     /// Whether the lab tests an application's data. If so, what a machine writes outside its
     /// clustered disks is private to that machine.
@@ -94,8 +95,8 @@ impl Local {
             .collect())
     }
 
-    /// Starts the process that holds a machine's namespaces. A machine without bind mounts or NICs
-    /// gets no such process, so that it needs no privileges.
+    /// Starts the process that holds a machine's namespaces. A storage array gets no such process,
+    /// and neither does a machine without bind mounts or NICs, so that it needs no privileges.
     fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
             return Ok(None);
@@ -105,7 +106,7 @@ impl Local {
             binds: self.binds(lab, wanted)?,
             host_name: self.has_adapters.then(|| wanted.name.clone()),
             has_own_run: self.has_own_directories,
-            // A user namespace may not overlay a directory that has mounts below it.
+            // Only for root: a user namespace may not overlay a directory that has mounts below it.
             overlays: (self.has_data && mounts::is_root()).then(|| Overlays {
                 changes: changes.clone(),
                 kept: lab.path().to_owned(),
@@ -157,14 +158,15 @@ impl Machines for Local {
     }
 }
 
-/// Returns whether a lab tests an application's data: it has a `command` workload or a mounted
-/// disk.
+/// Returns whether a lab tests an application's data: it has a mounted disk, or a workload of kind
+/// `command`, which writes through a real client program.
 pub(crate) fn has_data(plan: &plan::Plan) -> bool {
     plan.programs.have_workload || mounts::disks(plan).next().is_some()
 }
 
-/// Returns a command for our own program that is killed when the calling thread ends. It leads its
-/// own process group, so that signals from the terminal do not reach it.
+/// Returns a command that runs `program`, the `looksalive` executable, and is killed when the
+/// calling thread ends. It leads its own process group, so that signals from the terminal do not
+/// reach it.
 pub(crate) fn bound_to_this(program: &Path) -> Command {
     let mut command = Command::new(program);
     command

@@ -1,9 +1,10 @@
-//! The interface between the orchestrator and a backend's machines.
+//! The interface between a running lab and the machines that a backend provides for it, as
+//! processes (`local`) or as containers (`docker`).
 //!
-//! A machine is on or off, and runs one *part* of the lab: the cluster service of a node, or the
-//! target of an array. Everything else about a lab is the same on every backend. A node's database,
-//! the disks of an array and all logs are files below the lab's folder, at the same paths on every
-//! machine; parts communicate over Unix sockets there.
+//! A machine is on or off, and runs at most one *part* of the lab: the cluster service of a node,
+//! or the iSCSI target of a storage array. Everything else about a lab is the same on every
+//! backend. A node's database, the disks of an array and all logs are files below the lab's folder,
+//! at the same paths on every machine; parts communicate over Unix sockets there.
 
 use std::ffi::OsString;
 use std::fmt::Debug;
@@ -23,7 +24,7 @@ use crate::{LabError, LabFolder};
 pub(crate) enum MachineId {
     /// A member of the cluster.
     Node(NodeId),
-    /// An array, by its index in the plan.
+    /// A storage array, by its index among the lab's arrays.
     Array(usize),
     /// A machine that is not a member, by its number on the lab's software switch.
     Other(usize),
@@ -52,9 +53,9 @@ impl Debug for Power {
 /// The process that a machine runs: a cluster service or a target.
 #[derive(Clone, Debug)]
 pub(crate) struct Part {
-    /// Arguments of our own program.
+    /// The arguments with which the `looksalive` executable runs as this part.
     pub(crate) arguments: Vec<OsString>,
-    /// Environment variables, including those that mark the part and its descendants.
+    /// Environment variables, including those by which the lab finds the part and its descendants.
     pub(crate) environment: Vec<(&'static str, String)>,
     /// The file for its standard error.
     pub(crate) log: PathBuf,
@@ -131,7 +132,8 @@ pub(crate) trait Machines: Debug + Send {
     /// Creates the machines of a lab in the order of `wanted`, and powers them on.
     ///
     /// # Errors
-    /// A machine cannot be created. Those that were created are recorded in `ledger`, for removal.
+    /// A machine cannot be created. Those that were created are recorded in `ledger`, the lab's
+    /// list of things to remove.
     fn make(
         &mut self,
         folder: &LabFolder,
@@ -149,7 +151,8 @@ pub(crate) trait Machines: Debug + Send {
     /// When the system gives no port for it.
     fn reach(&mut self, array: usize, listens: SocketAddr) -> Result<Reach, LabError>;
 
-    /// Makes an external target at `portal` reachable, and returns its addresses.
+    /// Makes a target that the lab does not run reachable, and returns its addresses. This computer
+    /// reaches the target at `portal`.
     ///
     /// # Errors
     /// When the system gives no socket for it.

@@ -49,8 +49,8 @@ pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
 }
 
 /// Returns everything that has adapters, in the order of their numbers on the switch: machines,
-/// then arrays. Members and arrays have an adapter on the storage network if an array has no
-/// `portals`.
+/// then storage arrays. An array for which the lab file gives no `portals` gets an adapter on an
+/// extra storage network, and then so does every cluster member.
 pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     let array = |array: &plan::Array| Machine {
         name: format!("array-{}", array.name),
@@ -71,7 +71,8 @@ pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     stations
 }
 
-/// Returns the portal that nodes with virtual NICs try first for an array.
+/// Returns the iSCSI portal that nodes with virtual NICs try first for the array with index
+/// `place`.
 pub(crate) fn portal(plan: &Plan, place: usize) -> Option<SocketAddr> {
     let stations = stations(plan);
     let (_, address) = stations.get(plan.array_station(place))?.adapters.first()?;
@@ -134,8 +135,8 @@ impl NicStart {
     }
 }
 
-/// Returns the NetBIOS node type. The name server's address is left unspecified, because replies
-/// contain only the type.
+/// Returns the NetBIOS node type of the lab's machines. The name server's address in it is left
+/// unspecified, because the agent's NetBIOS replies contain only the type.
 fn node_type(plan: &Plan) -> Option<NodeType> {
     let mode = plan.directory.as_ref().map(|it| it.netbios);
     let at = surroundings::names::node_type(mode.unwrap_or(NetbiosMode::Broadcast))?;
@@ -234,7 +235,7 @@ fn members(plan: &Plan, stations: &[Machine]) -> BTreeMap<NetworkId, BTreeMap<No
             on_network.insert(member.id, *address);
             for near in beyond(plan, *network) {
                 let beyond = members.entry(near).or_default();
-                // A member that is also on the nearer network is reached at its address there.
+                // A member that is also on the network `near` is reached at its address there.
                 if !machine.adapters.iter().any(|(on, _)| *on == near) {
                     beyond.entry(member.id).or_insert(*address);
                 }

@@ -150,7 +150,7 @@ fn title(entries: &[Entry], plan: &Plan) -> String {
 }
 
 /// Returns a node's chain. It is random whether the node opens a regroup or joins it, so a regroup
-/// counts only when it has led to a view.
+/// counts only when it has led to a new membership view.
 fn node_chain(entries: &[Entry], plan: &Plan, node: NodeId) -> Vec<String> {
     let mut chain = Chain::default();
     let mut lost = BTreeSet::new();

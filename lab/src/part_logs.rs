@@ -1,4 +1,4 @@
-//! Limits the size of the log files of a lab's nodes, targets and agents.
+//! Limits the size of the log files of a lab's nodes, iSCSI targets and helper processes.
 //!
 //! These processes and their children write to their logs directly, so they cannot be throttled.
 //! When a log exceeds the limit, its tail is copied to `NAME.log.1`, and the log is truncated.

@@ -14,14 +14,14 @@ use rustix::process::{Pid, Signal};
 use crate::cgroup;
 use crate::machine::Activity;
 
-/// How long a pause waits for programs to stop. A program that waits for a disk stops when it
-/// wakes.
+/// How long a pause waits for programs to stop. A program that waits for a disk may take longer:
+/// its pending SIGSTOP takes effect only when it wakes.
 const STOP_MAX: Duration = Duration::from_secs(1);
 
 /// The processes of a machine.
 #[derive(Debug)]
 pub(crate) struct Programs {
-    /// Their value of [`family::NODE`].
+    /// The value of the environment variable [`family::NODE`] that marks these processes.
     pub(crate) mark: String,
     /// The cgroup of the machine's commands.
     pub(crate) cgroup: Option<PathBuf>,
@@ -82,8 +82,8 @@ impl Programs {
         family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
     }
 
-    /// Returns the state of the processes. A process that waits for a disk counts as paused, since
-    /// it stops when it wakes.
+    /// Returns the state of the processes. A process in uninterruptible sleep counts as paused,
+    /// since after [`Self::pause`] its pending SIGSTOP stops it when it wakes.
     pub(crate) fn activity(&self) -> Activity {
         let mut all = self.others(&Processes::read());
         all.extend(self.part_pid());

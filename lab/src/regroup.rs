@@ -10,11 +10,12 @@ use base::{NodeState, Timestamp};
 use play::Backend;
 use play::checkers::is_active;
 
-/// How long a command waits for a regroup. Members without quorum halt sooner, unless their
-/// arbitration time has been raised.
+/// How long a request waits for a regroup. Members that cannot reach quorum halt sooner than this,
+/// unless the cluster's time limit for quorum arbitration has been raised.
 pub(crate) const REGROUP_MAX: Duration = Duration::from_secs(80);
 
-/// Returns whether there are members, and none of them is active.
+/// Returns whether no running node is an active member, but at least one is more than a joining
+/// node.
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let live = world.live();
     let shown = || live.iter().filter_map(|node| world.snapshot(node));

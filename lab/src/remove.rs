@@ -1,4 +1,5 @@
-//! Removes what a lab has created: at its own end, or by `gc` if it was killed.
+//! Removes what a lab has created: at the lab's own end, or by `looksalive gc` if the lab was
+//! killed.
 
 use std::fs;
 use std::io;
@@ -79,8 +80,8 @@ pub struct Collected {
 }
 
 /// Removes the containers, processes and folders of labs whose daemon is gone, and the container
-/// images that other builds of this program have made and no container uses. `root` is the state
-/// folder that holds the labs' folders.
+/// images that other builds of this program have made and no container uses. `root` is the folder
+/// that holds the labs' folders.
 #[must_use]
 pub fn collect(root: &Path) -> Collected {
     let found = docker::collect(root);
@@ -131,7 +132,7 @@ fn is_still_kept(folder: &LabFolder) -> bool {
         let daemon = fs::read_to_string(folder.lock()).unwrap_or_default();
         let is_running = match daemon.parse() {
             Ok(daemon) => !family::is_ending(daemon),
-            // Earlier versions do not write a process id into the lock file.
+            // Earlier versions of this program do not write a process id into the lock file.
             Err(_) => !family::members(family::LAB, folder.uid().as_str()).is_empty(),
         };
         if is_running || Instant::now() >= until {
@@ -145,9 +146,9 @@ fn is_still_kept(folder: &LabFolder) -> bool {
 /// How long a daemon that was killed may take to end.
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
-/// Returns whether a lab belongs to another state root. It checks several times, because a process
-/// shows no arguments or environment for a moment during `exec`, and because the processes of a lab
-/// that is being taken down outlive its folder.
+/// Returns whether a lab has its folder below another root. It checks several times, because a
+/// process shows no arguments or environment for a moment during `exec`, and because the processes
+/// of a lab that is being taken down outlive its folder.
 fn stays_elsewhere(folder: &LabFolder) -> bool {
     (0..LOOKS_MAX).any(|look| {
         std::thread::sleep(LOOK_PAUSE * look);
@@ -160,7 +161,8 @@ fn stays_elsewhere(folder: &LabFolder) -> bool {
 const LOOKS_MAX: u32 = 7;
 const LOOK_PAUSE: Duration = Duration::from_millis(25);
 
-/// Returns whether a process of the lab works in a folder below another root.
+/// Returns whether a process of the lab has an argument with a path in an existing folder named
+/// after the lab. For a lab that has no folder below this root, that folder is below another root.
 fn is_elsewhere(folder: &LabFolder) -> bool {
     let members = family::members(family::LAB, folder.uid().as_str());
     members.into_iter().any(|pid| {

@@ -34,19 +34,20 @@ pub struct NodeStart {
     /// The lab's socket to which resource hosts report what their resources provide, such as
     /// addresses and names.
     pub outside: Option<PathBuf>,
-    /// The socket at which the machine's NIC agent adds IP addresses; absent without virtual NICs.
+    /// The socket of the process that provides the machine's virtual NICs, at which IP addresses
+    /// are added; absent without virtual NICs.
     pub adapters: Option<PathBuf>,
     /// The machine's network namespace, if it is not that of the node's process.
     pub namespace: Option<PathBuf>,
-    /// The socket of the machine's server service; absent if it has none.
+    /// The socket of the machine's server service (LanManServer); absent if it has none.
     pub server_service: Option<PathBuf>,
-    /// The socket of the lab's mount service; absent if no disk is mounted.
+    /// The socket of the lab's service that mounts clustered disks; absent if no disk is mounted.
     pub mount_service: Option<PathBuf>,
-    /// Our own program.
+    /// The `looksalive` executable.
     pub program: PathBuf,
     /// The value of the environment variable that marks the node's processes.
     pub mark: String,
-    /// The epoch of its clock; absent for the time of its start.
+    /// The instant from which the node's clock counts, in nanoseconds; absent for the node's start.
     pub epoch_nanos: Option<u64>,
     /// The speed of its clock, as a multiple of real time.
     pub speed: u32,
@@ -56,7 +57,7 @@ pub struct NodeStart {
     pub trace_frames: bool,
     /// The option that an administrator starts its service with.
     pub start: base::StartMode,
-    /// The release that it runs; absent: the lab file's.
+    /// The Windows Server release that the node emulates; absent for that in the lab file.
     pub release: Option<base::Generation>,
 }
 

@@ -31,7 +31,8 @@ pub(crate) struct Wanted {
     /// Whether the lab file names a user for the machine, or for a resource that the machine may
     /// run.
     pub(crate) has_users: bool,
-    /// The settings for starting commands on it, before the backend adds its own. Arrays run none.
+    /// The settings for starting commands on it, before the backend adds its own. No commands run
+    /// on a storage array.
     pub(crate) launch: Launch,
 }
 

@@ -1,4 +1,5 @@
-//! The lab's timeline, the nodes' event logs and their cluster logs.
+//! Answers requests for the lab's timeline (its log of everything that has happened), the nodes'
+//! Windows event logs and their cluster logs.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
@@ -11,8 +12,9 @@ use top::eventlog::level;
 
 const SERVICES: &str = "Service Control Manager";
 
-/// Returns the events in the event log of `node`, or of all nodes if it is `None`, oldest first.
-/// With `system`, events of providers other than the cluster are included.
+/// Returns the events in the event log of `node`, or of all nodes if it is `None`, oldest first. A
+/// node's log includes the events that other nodes have replicated to it. With `system`, events of
+/// providers other than the cluster are included.
 pub(super) fn events(world: &dyn Backend, node: Option<&str>, system: bool) -> Response {
     let node = node.unwrap_or_default();
     let names = &world.plan.names;
@@ -153,7 +155,8 @@ impl Follower {
         }
     }
 
-    /// Sends the new entries; returns false if the client is gone or does not follow the log.
+    /// Sends the client the new log entries, except for routine detail such as health checks;
+    /// returns false if the client is gone or does not follow the log.
     pub(super) fn catch_up(&mut self, world: &dyn Backend) -> bool {
         let entries = world.log.entries();
         let new = entries.get(self.sent..).unwrap_or_default();

@@ -1,4 +1,5 @@
-//! Storage maintenance mode: a request to the model of Storage Spaces Direct, not to the cluster.
+//! Storage maintenance mode. The request goes to the lab's simulation of Storage Spaces Direct, not
+//! to the cluster.
 //!
 //! Source: Microsoft's page on Enable-StorageMaintenanceMode.
 

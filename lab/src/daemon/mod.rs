@@ -72,7 +72,8 @@ struct Daemon {
     session: Session<Live>,
     recorder: Box<dyn Recorder>,
     followers: Vec<logs::Follower>,
-    /// Requests that wait for the end of a regroup, each with the time when it came.
+    /// Requests that wait for the end of a regroup (a change of the cluster's membership), each
+    /// with the time of its arrival.
     held: Vec<(Call, Timestamp)>,
     pending: Vec<Pending>,
     /// The recovery of the lab's machines and cluster that follows a `heal` request, while it runs.
@@ -134,7 +135,8 @@ impl Daemon {
         }
     }
 
-    /// Serves clients until `holds` is true; returns false on a timeout or if the disk is full.
+    /// Serves clients until `holds` is true; returns false on a timeout, if the disk is full, or if
+    /// a client asks to take the lab down.
     fn wait(
         &mut self,
         until: Timestamp,

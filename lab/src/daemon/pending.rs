@@ -57,7 +57,8 @@ pub(super) struct Pending {
     /// Whether the operation stops cluster services. If so, even a client that does not wait is
     /// answered only when they have stopped.
     awaits_stop: bool,
-    /// Whether the operation only reads, in which case its replies are dropped after use.
+    /// Whether the operation only reads, in which case the lab discards the cluster's replies once
+    /// the response has been built.
     is_read: bool,
     /// How long the client waits for the operation to finish once the cluster has accepted it.
     wait: Option<Duration>,
@@ -98,9 +99,9 @@ impl Pending {
         next.map_or(self.until, |it| it.min(self.until))
     }
 
-    /// Responds if the operation has progressed far enough, directly or by adding a snapshot
-    /// request to `watches`; returns whether it did. `stopping` means that a cluster service is
-    /// stopping.
+    /// Responds if the operation has progressed far enough, directly or by adding to `watches` a
+    /// request for a snapshot of the cluster, which is then sent with the outcome. Returns whether
+    /// it did either. `stopping` means that a cluster service is stopping.
     pub(super) fn serve(
         &mut self,
         session: &mut Session,

@@ -10,7 +10,8 @@ use std::time::Duration;
 use admin::{Request, Response};
 use tracing::Span;
 
-/// The longest request, in bytes. The lab's live web page posts at most half as much.
+/// The longest request, in bytes. This leaves room for requests from the lab's web page, whose
+/// server accepts at most half as much.
 const REQUEST_BYTES_MAX: u64 = 4 << 20;
 /// The interval at which an idle connection is checked for a disconnected client.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);

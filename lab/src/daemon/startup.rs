@@ -1,4 +1,5 @@
-//! The readiness checks of `up --wait`, and their failure messages.
+//! The checks with which `looksalive up --wait` decides that a lab is ready, and their failure
+//! messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,13 +15,14 @@ use crate::Live;
 
 /// How long a lab must stay ready, in real time.
 const STEADY: Duration = Duration::from_secs(1);
-/// Lines of a node's log that a failure shows.
+/// The number of lines of a node's log that a failure message quotes.
 const LOG_LINES: usize = 10;
 
 /// The timeouts and options of a lab's start.
 #[derive(Clone, Copy, Debug)]
 pub struct Startup {
-    /// The time allowed for reaching quorum, by the lab's clock.
+    /// The time allowed for reaching quorum, by the lab's clock, which may run faster than real
+    /// time.
     pub quorum: Duration,
     /// The time allowed until all members are up and the roles are online, in real time since the
     /// lab started; `None` does not wait for that.

@@ -1,4 +1,4 @@
-//! The [`Status`] of a running lab, which `ps` and `inspect` show.
+//! The [`Status`] of a running lab, which `looksalive ps` and `looksalive inspect` show.
 
 use admin::status::{
     self, AdapterStatus, DiskStatus, GroupStatus, NodeStatus, ResourceStatus, Voters, Votes,
@@ -109,7 +109,8 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
     }
 }
 
-/// Returns the state of a node, or its standing if it is isolated or quarantined.
+/// Returns the label of a node's state or, for an isolated or quarantined node that is not part of
+/// the quorum, the label of that standing.
 fn state(seen: &NodeSeen) -> &'static str {
     if seen.standing == NodeStanding::Normal || seen.quorate {
         seen.state.label()

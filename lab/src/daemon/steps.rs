@@ -1,5 +1,5 @@
-//! Answers `cluster.exe` in the `exec` steps of a scenario, since a lab that plays a scenario has
-//! no daemon.
+//! Answers the requests of `cluster.exe` when a scenario's `exec` steps run that tool. The lab
+//! daemon answers such requests otherwise, but `looksalive run` plays a scenario without a daemon.
 
 use std::any::Any;
 use std::time::Duration;
@@ -25,7 +25,8 @@ pub(crate) struct Requests {
     watches: Vec<Watch>,
 }
 
-/// Answers the requests that are ready; see [`play::backend::RequestServer`].
+/// Accepts new requests and answers those that are ready; returns the time at which it must be
+/// called again, if any. See [`play::backend::RequestServer`].
 pub(crate) fn serve(session: &mut Session) -> Option<Timestamp> {
     let mut requests = live(session)?.step_requests().take()?;
     while let Some(call) = live(session).and_then(Live::next_call) {

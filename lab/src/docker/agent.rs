@@ -1,8 +1,9 @@
-//! The agent: the first process in a machine's container. It starts and stops the machine's part
-//! (its node or its target) on the lab's commands.
+//! The agent: the first process in a machine's container. On the lab's commands it starts and stops
+//! the machine's *part*: the cluster service of a node, or the iSCSI target of a storage array.
 //!
-//! The machine loses power when the agent ends, and the agent ends when the lab does. So no process
-//! of a lab outlives its daemon, and a killed daemon leaves only stopped containers.
+//! The machine loses power when the agent ends, and the agent ends when its connection to the lab's
+//! daemon does. So no process of a lab outlives the daemon, and a killed daemon leaves only stopped
+//! containers.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
@@ -25,9 +26,9 @@ use crate::programs::Programs;
 /// The options of a machine's agent.
 #[derive(Clone, Debug)]
 pub struct MachineOptions {
-    /// Its name in the lab.
+    /// The machine's name in the lab.
     pub name: String,
-    /// The lab's socket for machines.
+    /// The socket at which the lab listens for agents.
     pub lab: PathBuf,
     /// Ports of this machine that the agent makes available to other machines as Unix sockets.
     pub offers: Vec<(PathBuf, SocketAddr)>,
@@ -35,9 +36,9 @@ pub struct MachineOptions {
     pub reaches: Vec<(SocketAddr, PathBuf)>,
     /// The socket at which the agent accepts command lines to run on this machine.
     pub commands: Option<PathBuf>,
-    /// The arguments for a helper process of our own program, which runs beside the part from the
-    /// start and prints a line when it is ready. The machine ends when the helper does. Empty for
-    /// no helper.
+    /// The arguments with which this executable is started as a helper process that provides the
+    /// machine's network adapters. The helper runs beside the part from the start and prints a line
+    /// when it is ready. The machine ends when the helper does. Empty for no helper.
     pub beside: Vec<String>,
 }
 
@@ -110,7 +111,8 @@ fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
         .args(arguments)
         .stdin(Stdio::null())
         .stdout(Stdio::piped());
-    // Clear the marker of the node's processes, because the helper outlives the service.
+    // Clear the environment variable that marks the node's processes, so that the helper is not
+    // killed together with the part.
     let mut child = command.env(family::NODE, "").spawn()?;
     let part_output = child.stdout.take();
     let mut part_output =
@@ -157,7 +159,7 @@ impl Agent {
                 self.programs.resume();
             }
             AgentCommand::Kill => self.kill(),
-            // The command loop handles this one.
+            // `run_machine` handles `Die` before it calls this function.
             AgentCommand::Die => {}
         }
     }

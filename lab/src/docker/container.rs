@@ -14,7 +14,8 @@ use super::protocol::AgentCommand;
 use crate::LabError;
 use crate::machine::{Activity, Machine, Part};
 
-/// The time allowed from a machine's power-on to the start of its part (node or target).
+/// The time allowed from a machine's power-on to the start of its *part*: the cluster service of a
+/// node, or the iSCSI target of a storage array.
 pub(super) const START_MAX: Duration = Duration::from_secs(60);
 /// The delay before a failed start of a container is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
@@ -158,10 +159,13 @@ impl Machine for Container {
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         if frozen {
-            // Stop the programs first. The engine's cgroup freezer would hang on a program that
-            // waits for disk I/O from the already frozen cluster service.
+            // Have the agent send SIGSTOP to the machine's processes first. The engine's cgroup
+            // freezer would hang on a program that waits for disk I/O, because the cluster service
+            // serves that I/O and would already be frozen.
             let is_stopped = self.frozen || self.line.executed(&AgentCommand::Pause, KILL_MAX);
-            // A program may still be blocked on its disk; the signal stops it when it wakes.
+            // The engine's pause can still fail on a program that is blocked on its disk. If the
+            // agent has confirmed `Pause`, a warning suffices: the pending SIGSTOP stops that
+            // program when it wakes.
             match self.engine.pause(&self.name) {
                 Err(why) if is_stopped => tracing::warn!("{why}"),
                 paused => self.frozen = paused.map(|()| true)?,

@@ -50,7 +50,7 @@ pub(crate) struct Nature {
     pub(crate) is_remapped: bool,
     /// The number of CPUs available to containers.
     pub(crate) processors: Option<u32>,
-    /// Whether it can limit the CPUs of a container.
+    /// Whether the engine can limit the CPUs of a container.
     pub(crate) limits_processors: bool,
 }
 

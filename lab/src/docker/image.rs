@@ -1,4 +1,4 @@
-//! The default image of machines: the running program with its libraries.
+//! The default container image of machines: the running `looksalive` program with its libraries.
 //!
 //! Nothing is pulled. The image is named after a hash of its content, so that it is built once for
 //! each build of the program.
@@ -79,7 +79,8 @@ pub(super) fn libraries(program: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(trace(program)?.lines().filter_map(library).collect())
 }
 
-/// Returns the path of a program's loader: the only library that is listed by an absolute path.
+/// Returns the path of a program's loader. In the loader's list of libraries, it is on the first
+/// line that begins with an absolute path; the lines of other libraries begin with a bare name.
 pub(super) fn loader(program: &Path) -> io::Result<Option<PathBuf>> {
     let trace = trace(program)?;
     let first = trace.lines().filter_map(|it| it.split_whitespace().next());

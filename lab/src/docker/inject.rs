@@ -1,9 +1,10 @@
-//! Injects our program into users' images, whatever C library they have and even without one.
+//! Injects the `looksalive` program into users' container images, whatever C library they have and
+//! even without one.
 //!
 //! A directory with the program, its loader and its libraries is mounted into the container. The
-//! copy of the program names that loader, and every build searches that directory for libraries
-//! first (see the program's `build.rs`). So nothing in the environment changes, and the program
-//! finds itself as usual.
+//! copy of the program is patched to use that loader, and the program is linked to search that
+//! directory for libraries first (see its `build.rs`). So no environment variable has to change,
+//! and the program can look up its own executable as usual.
 
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;

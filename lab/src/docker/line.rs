@@ -1,6 +1,6 @@
 //! The lab's connections to the agents, the first processes of its containers. Each agent has one
-//! connection for commands, and one for the output of each incarnation (run) of the machine's part
-//! (its node or iSCSI target).
+//! connection for commands, and one for the output of each incarnation (run) of the machine's part:
+//! its cluster service or iSCSI target.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader};
@@ -30,7 +30,7 @@ struct State {
     done: u64,
     /// The number of commands that were sent on this connection.
     given: u64,
-    /// The output connections of incarnations that have connected.
+    /// The output connections that have been accepted and not yet taken, by incarnation.
     voices: BTreeMap<u64, UnixStream>,
     /// The current incarnation; a command to start any other is obsolete.
     incarnation: u64,
@@ -125,7 +125,8 @@ impl Line {
         state
     }
 
-    /// Serves a command connection until the machine ends.
+    /// Serves a command connection until the machine ends. `power` is called with true at the
+    /// start, and with false at the end unless that end was expected.
     fn serve(&self, stream: UnixStream, power: impl Fn(bool)) -> io::Result<()> {
         let answers = BufReader::new(stream.try_clone()?);
         self.change(|state| {

@@ -58,10 +58,10 @@ const MACHINE_LABEL: &str = "looksalive.machine";
 /// Label of images: the hash of their content.
 const IMAGE_LABEL: &str = "looksalive.image";
 
-/// The device that virtual adapters need.
+/// The device that a container needs in order to create virtual network adapters.
 const TUN: &str = "/dev/net/tun";
-/// The iSCSI port of the first array's target, both on the array's machine and on each node's
-/// machine, which relays it.
+/// The port of the first storage array's iSCSI target; later arrays count up from it. It is the
+/// same on the array's machine and on each node's machine, where a relay listens at it.
 const PORTAL: u16 = 3_260;
 
 /// Checks that a container engine answers on this computer.
@@ -87,7 +87,8 @@ pub fn processors() -> u32 {
     })
 }
 
-/// Returns the images of a lab that the engine would have to pull; none without an engine.
+/// Returns the names of a lab's images that the engine would have to pull; empty if no engine
+/// answers.
 #[must_use]
 pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
     let names = every_machine(plan).filter_map(|it| it.software.image.as_deref());
@@ -111,13 +112,13 @@ pub(crate) fn is_shared(path: &Path) -> bool {
 /// The options for a lab's containers.
 #[derive(Debug)]
 pub(crate) struct DockerOptions {
-    /// Our own program.
+    /// The `looksalive` executable.
     pub(crate) program: PathBuf,
     /// The number of arrays.
     pub(crate) arrays: usize,
     /// The users that resources run their programs as.
     pub(crate) users: BTreeSet<String>,
-    /// For each array, whether its target is outside the lab.
+    /// For each array, whether its iSCSI target is one that the lab does not run.
     pub(crate) external: Vec<bool>,
     /// Whether nodes have a NIC for each of their networks, and the cluster's virtual adapter.
     pub(crate) adapters: bool,
@@ -134,7 +135,7 @@ pub(crate) struct Docker {
     docker_options: DockerOptions,
     power: Power,
     sockets: PathBuf,
-    /// Ports of this computer at which arrays are reached.
+    /// The address at which this computer reaches each array, by the array's index.
     portals: BTreeMap<usize, SocketAddr>,
     ports: Vec<Published>,
 }
@@ -335,7 +336,7 @@ fn user(nature: &Nature) -> String {
 
 /// The root user and group. Only a container that runs as root gets capabilities.
 const ROOT: &str = "0:0";
-/// The socket at which machines find the lab.
+/// The name of the socket at which the lab listens for its containers.
 const MACHINES: &str = "machines";
 
 impl Machines for Docker {

@@ -15,8 +15,8 @@ const HELLO_MAX: usize = 1_024;
 pub(crate) struct Hello {
     /// The machine's name.
     pub(crate) machine: String,
-    /// The number of the run of the machine's part (its node or iSCSI target) whose output follows;
-    /// absent for the connection that takes commands.
+    /// The number of the incarnation (run) of the machine's part (its cluster service or iSCSI
+    /// target) whose output follows; absent for the connection that takes commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) incarnation: Option<u64>,
 }
@@ -28,7 +28,7 @@ pub(crate) enum AgentCommand {
     /// Start an incarnation of the part.
     Start {
         incarnation: u64,
-        /// The arguments for our own program.
+        /// The arguments with which the `looksalive` executable runs as the part.
         arguments: Vec<String>,
         environment: Vec<(String, String)>,
         log: PathBuf,

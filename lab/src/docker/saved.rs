@@ -70,7 +70,7 @@ fn config(image: &Image, layer: &str) -> Value {
     })
 }
 
-/// Returns this machine's architecture by its Go name, which images use.
+/// Returns this computer's architecture by its Go name, which container images use.
 fn architecture() -> &'static str {
     match std::env::consts::ARCH {
         "x86_64" => "amd64",

@@ -1,4 +1,7 @@
 //! Builds the configuration with which the container of one machine is created.
+//!
+//! A container has either the user's image, into which our program (`looksalive`) is mounted, or
+//! the default image, which has only our program and its libraries.
 
 use std::collections::HashMap;
 use std::fs;
@@ -37,9 +40,9 @@ pub(super) const PROGRAMS: [&str; 7] = [
 /// This computer's account files, mounted into containers of the default image if programs run as
 /// another user.
 const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
-/// The path at which a container with the user's own image sees the lab file's directory. At its
-/// original path that directory might hide files of the image, or make a parent of the node's
-/// folder inaccessible.
+/// The path at which a container sees the lab file's directory if it has the user's image or runs
+/// programs as other users. At its original path that directory might hide files of the image, or
+/// make a parent of the node's folder inaccessible.
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
 /// Environment variables with which an image would load its libraries into our program. They are
 /// withheld from our program, and passed to the image's own programs.
@@ -186,7 +189,8 @@ impl Spec<'_> {
     }
 
     fn host_config(&self) -> HostConfig {
-        // The user's software keeps the default capabilities, since it may switch users and owners.
+        // Only a plain container is confined. Any other keeps the default capabilities, since the
+        // user's software may switch users and change the owners of files.
         let is_confined = self.is_plain();
         let mut options = vec!["label=disable".to_owned()];
         options.extend(is_confined.then(|| "no-new-privileges".to_owned()));
@@ -300,8 +304,8 @@ fn sysctls() -> HashMap<String, String> {
     HashMap::from(sysctls.map(|(name, value)| (name.to_owned(), value.to_owned())))
 }
 
-/// Returns this process's limits as ulimits, since an engine's defaults may exceed what it can
-/// grant. The process limit is capped at `pid_max` for Podman.
+/// Returns this process's limits as ulimits, since an engine's defaults may exceed what the engine
+/// can grant. For Podman's sake, the limit on processes is capped at the kernel's `pid_max`.
 fn limits() -> Vec<ResourcesUlimits> {
     let numbers = fs::read_to_string("/proc/sys/kernel/pid_max");
     let numbers = numbers.ok().and_then(|it| it.trim().parse().ok());

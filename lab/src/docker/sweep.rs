@@ -50,7 +50,8 @@ fn remove_all(engine: &Engine, left: &[Listed]) -> Result<(), LabError> {
 /// The result of searching an engine for the leftovers of labs.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
-    /// The labs that have containers, except those that still exist below another state folder.
+    /// The labs that have containers, except those whose folder still exists below another root
+    /// folder of labs.
     pub(crate) labs: BTreeSet<Uid>,
     /// The number of images that were removed because no container used them.
     pub(crate) images: usize,
@@ -59,8 +60,8 @@ pub(crate) struct Found {
 }
 
 /// Looks for containers of labs, and removes the images that other builds of the program have made
-/// and no container uses. `root` is the state folder that holds the labs' folders. Without an
-/// engine nothing is found.
+/// and no container uses. `root` is the folder that holds the labs' folders. Without an engine
+/// nothing is found.
 pub(crate) fn collect(root: &Path) -> Found {
     let mut found = Found::default();
     let Ok(engine) = Engine::connect() else {

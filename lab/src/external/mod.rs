@@ -44,8 +44,9 @@ struct Claim {
     lun: u16,
 }
 
-/// Checks every LUN of a lab's external arrays, without writing to them. Returns an entry for each
-/// array of the plan; `None` for arrays that are not external.
+/// Checks every LUN of a lab's external arrays, without writing to the LUNs, and stores the arrays'
+/// CHAP accounts in the lab's folder. Returns an entry for each of `plan.arrays`; `None` for arrays
+/// that are not external.
 pub(crate) fn check(
     plan: &Plan,
     folder: &LabFolder,

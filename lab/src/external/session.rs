@@ -1,4 +1,5 @@
-//! The lab's own session with an external target, for checks, setup and clean-up.
+//! The lab's own session with an external iSCSI target (one that the lab does not run), for checks,
+//! setup and clean-up.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Checks that the lab may use an external LUN, and writes the disk's initial image to the LUN.
+//! Checks that the lab may use a LUN of an external iSCSI target (one that the lab does not run),
+//! and writes the disk's initial image to the LUN.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -8,7 +9,7 @@ use scsi::{Capacity, Command, Lun};
 
 use super::session::Session;
 
-/// The size of one read or write in bytes; few targets have a lower limit.
+/// The size of one read or write in bytes; few targets limit a transfer to less.
 const CHUNK_BYTES: u32 = 256 << 10;
 
 /// A disk of the lab at its external target. Errors are sentences for the user.

@@ -23,7 +23,8 @@ pub(super) const SHOWN_MAX: Duration = Duration::from_secs(10);
 
 impl Live {
     /// Records the cluster's reply once the members that may get the next request have applied
-    /// `applied` database updates, so that a client reads its own writes.
+    /// `applied` database updates, so that a client reads its own writes. A refusal is recorded at
+    /// once, and any other reply at `until` at the latest.
     pub(super) fn replied(
         &mut self,
         request: RequestId,
@@ -59,10 +60,10 @@ impl Live {
         snapshots.map(|it| it.applied).max().unwrap_or_default()
     }
 
-    /// Returns whether the node that got this request, or the node that will get the next request,
-    /// has applied fewer than `applied` updates. For an eviction in a lab with a daemon, returns
-    /// instead whether the evicted node is still a member, since that node might get the next
-    /// request.
+    /// Returns whether the node that got this request, or the member with the lowest id, which will
+    /// get the next request, has applied fewer than `applied` updates; false for a read. For an
+    /// eviction, returns instead whether the lab has a daemon to take more requests and the evicted
+    /// node is still a member, since that node might get the next request.
     fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
         let members = self.members();
         let next = [Some(asked), members.first()].into_iter().flatten();
@@ -84,8 +85,9 @@ impl Live {
         }
     }
 
-    /// Sets up an added node once the snapshot of the member `asked` lists it, and its cluster
-    /// service from before an eviction has ended. The cluster's reply may arrive before either.
+    /// Sets up an added node once the state that the member `asked` has reported lists the node,
+    /// and any cluster service that the node ran before an eviction has ended. The cluster's reply
+    /// may arrive before either. The wait ends at `until`.
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
         let shown = self.snapshot(asked).filter(|it| has_node(&it.hive, node));
         let over = self.machine(node).is_some_and(|machine| !machine.runs);

@@ -1,4 +1,4 @@
-//! The failures, output and files of the user's programs in a live lab.
+//! The failures, output and files of the user's programs in a lab that runs in real time.
 
 use std::time::SystemTime;
 

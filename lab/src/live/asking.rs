@@ -27,13 +27,15 @@ const ANSWER_MAX: Duration = Duration::from_secs(600);
 /// The timeout of a read in a lab with a daemon. It is short because another node can answer a read
 /// as well.
 const READ_MAX: Duration = Duration::from_secs(5);
-/// The timeout for the end of a task; no client waits longer.
+/// The timeout of `AwaitTask`, the request that waits for a cluster operation to finish; no client
+/// waits longer.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(86_400);
 /// The delay before a request is retried.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 impl Live {
-    /// Sends a request to a node in a thread; the reply, or its absence, arrives as an input.
+    /// Sends a request to a node in a thread. The reply, or its absence, arrives in the lab's queue
+    /// of inputs.
     pub(super) fn send_request(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
         let Some(path) = self.server(node).map(|server| server.control().to_owned()) else {
             return;
@@ -70,8 +72,8 @@ impl Live {
             .collect()
     }
 
-    /// Handles a request whose node ended without replying. `unheard` means that the node never
-    /// received the request.
+    /// Handles a request whose node ended without replying; only a lab with a daemon reacts.
+    /// `unheard` means that the node never received the request.
     pub(super) fn unanswered(&mut self, request: RequestId, unheard: bool) {
         let Some(asked) = self.state.asked.get(&request).filter(|_| self.is_kept) else {
             return;
@@ -163,8 +165,8 @@ fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
         return false;
     };
     match definite {
-        // These commands are about the asked node's own replica or groups, so no other node can
-        // take them.
+        // These commands are about an availability group or an operation that the asked node is
+        // responsible for, so no other node can take them.
         _ if matches!(
             command,
             AdminCommand::ReportReplicas { .. } | AdminCommand::AwaitTask { .. }

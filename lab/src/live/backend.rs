@@ -99,7 +99,8 @@ impl Backend for Live {
         self.check_for_leaks();
     }
 
-    /// Hashes the timeline's text without its times, which differ in every run on the wall clock.
+    /// Hashes the text of the lab's log, without routine entries such as health checks, and without
+    /// the times, which differ in every run on the wall clock.
     fn trace_hash(&self) -> String {
         let entries = self
             .state

@@ -35,11 +35,12 @@ const IN_ORDER: [&str; 5] = [
 ];
 /// How long an event may take to reach the lab, in real time.
 const TRANSIT_MAX: Duration = Duration::from_secs(1);
-/// The real-time interval of scans for programs without a resource host, while there are any.
+/// The real-time interval of scans for strays (programs that run although no resource host serves
+/// their resource), while there are any.
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
-/// Turns off the checkers that need the simulator, and leaves those of [`IN_ORDER`] to [`History`],
-/// which passes them events in time order.
+/// Keeps only the checkers of [`IN_ANY_ORDER`] and [`IN_ORDER`], since the others need the
+/// simulator. Those of `IN_ORDER` are left to [`History`], which passes them events in time order.
 pub(super) fn select_checkers(checkers: &mut Checkers) {
     checkers.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
     checkers.defer(&IN_ORDER);
@@ -74,8 +75,8 @@ impl Checks {
 }
 
 impl Live {
-    /// Checks the events that are so old that no earlier event can still arrive. Every input that
-    /// had arrived by `heard_until` must have been processed.
+    /// Checks the events that are so old that no earlier event can still arrive. Every report that
+    /// had reached the lab by `heard_until` must have been processed.
     pub(super) fn check_history(&mut self, heard_until: Timestamp) {
         let strays = &self.checks.strays;
         let is_due = self.clock.real(heard_until.since(strays.at)) >= SCAN_EVERY;

@@ -31,8 +31,9 @@ pub(super) struct Commands {
     /// For each running command, the channel through which it is killed.
     running: BTreeMap<CommandId, Sender<Stop>>,
     results: BTreeMap<CommandId, (Timestamp, Finished)>,
-    /// The pending requests from cluster.exe in commands. `None` until a lab without a daemon runs
-    /// its first command; a lab with a daemon serves these requests there.
+    /// The pending requests from runs of the cluster's tool cluster.exe in these commands. `None`
+    /// until a lab without a daemon runs its first command outside a container; in a lab with a
+    /// daemon, the daemon serves these requests.
     pub(super) requests: Option<steps::Requests>,
 }
 
@@ -85,7 +86,7 @@ impl Live {
         &mut self.commands.requests
     }
 
-    /// Listens for cluster.exe, unless that is done already.
+    /// Listens for requests from cluster.exe, unless this lab or its daemon already does.
     fn listen_for_steps(&mut self) -> Result<(), String> {
         if !self.is_kept && self.commands.requests.is_none() {
             self.listen_at(steps::SOCKET)
@@ -174,7 +175,7 @@ fn attend(
         is_cut_off,
     };
     report(at, finished);
-    // The command's supervisor process may outlive the child. This process then adopts the
+    // The process that supervises the command may outlive `child`. This process then adopts that
     // supervisor, and reaps it here.
     while waitpgid(group, WaitOptions::empty()).is_ok() {}
 }

@@ -1,8 +1,8 @@
 //! The Active Directory of a live lab ("the directory"): the services of the lab's domain on
 //! sockets of this computer, and the operations of Network Name resources on them.
 //!
-//! Without virtual NICs, network names call the services' handlers directly (decision 0039). With
-//! virtual NICs they send packets, as clients do; see `registration`.
+//! Without virtual NICs, network names call the services' handlers directly (design decision 0039).
+//! With virtual NICs they send packets, as clients do; see the module `registration`.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
@@ -128,7 +128,8 @@ fn start(
 /// domain controllers' machines, under which clients may address the controller.
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
-    // Skip a machine named `HOST`: the domain's SRV records point to that name.
+    // Skip a machine whose name is the value of `HOST`, the domain controller's host name: the
+    // domain's SRV records point to that name.
     let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));
     for machine in machines {
         let host = format!("{}.{}", machine.name, directory.domain);

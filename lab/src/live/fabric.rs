@@ -51,7 +51,7 @@ struct Switch {
     stations: BTreeMap<(NetworkId, [u8; 6]), Station>,
     routers: Routers,
     connections: u64,
-    /// The stations on the storage network.
+    /// The stations on the storage network, which carries iSCSI between members and arrays.
     storage: Stations,
     capture: Option<Capture>,
 }
@@ -239,8 +239,8 @@ impl Carrier {
                 (ToFabric::Ethernet { network, frame }, _) => {
                     self.switch(station, network, frame);
                 }
-                // Ignore messages for the cluster's virtual adapter, which only a machine's NIC
-                // agent handles, and cluster messages from a machine that is not a member.
+                // Ignore the messages that a cluster service addresses to the process that provides
+                // its machine's NICs, and cluster messages from a station that has no node id.
                 (
                     ToFabric::Adapter(_)
                     | ToFabric::HangTimeout(_)
@@ -398,7 +398,7 @@ impl Carrier {
 /// The most machines that a lab may have; with virtual NICs its arrays count too.
 pub(super) const STATIONS_MAX: u8 = 128;
 
-/// Returns the node id that corresponds to a station.
+/// Returns the node id that corresponds to a station: its number plus one, if that is a valid id.
 fn node_of(station: Station) -> Option<NodeId> {
     NodeId::new(station.0 + 1)
 }

@@ -1,5 +1,5 @@
-//! Applies fault commands to a live lab's networks, disks and resources; [`play::faults`] has the
-//! rules.
+//! Applies fault commands to the networks, disks and resources of a lab that runs in real time.
+//! [`play::faults`] decides which commands a fault results in.
 
 use std::fs::OpenOptions;
 use std::ops::RangeInclusive;
@@ -19,7 +19,7 @@ use super::Live;
 use super::targets::{Target, disk_file};
 use super::time::Later;
 
-/// The delay before LUN faults are sent again to a target that did not answer.
+/// The delay before LUN faults are sent again to an iSCSI target that did not answer.
 const TELL_AGAIN: Duration = Duration::from_secs(2);
 
 impl Live {
@@ -63,7 +63,7 @@ impl Live {
         Ok(())
     }
 
-    /// Writes directly to a disk's backing file, from which the target reads.
+    /// Writes directly to a disk's backing file, from which the iSCSI target reads.
     fn write_disk(&self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
         let path = self.disk_path(disk);
         let file = path.and_then(|path| OpenOptions::new().write(true).open(path).ok());
@@ -72,7 +72,8 @@ impl Live {
         written.map_err(|why| self.unable(&format!("write to a disk: {why}")))
     }
 
-    /// Makes the resource calls that a fault has hung return.
+    /// Ends the hangs that faults have injected into the entry points of resources, so that those
+    /// calls return.
     pub(crate) fn end_hangs(&mut self) {
         let resources: Vec<ResourceId> = self.state.plan.model.resources.keys().copied().collect();
         for resource in resources {

@@ -40,7 +40,7 @@ pub(super) enum Event {
     /// A resource that no resource host serves on a node has processes there (`true`), or has none
     /// left (`false`).
     Processes(Instance, bool),
-    /// A target has logged another reservation holder.
+    /// An iSCSI target has logged a change of a disk's reservation holder.
     Reserved {
         disk: DiskId,
         holder: Option<NodeId>,
@@ -53,7 +53,8 @@ pub(super) struct History {
     /// The events not yet checked, ordered by time and then by arrival.
     pending: BTreeMap<(Timestamp, u64), Event>,
     recorded: u64,
-    /// The time up to which events have been replayed; the following fields hold the state then.
+    /// The time up to which events have been replayed. The following fields hold the lab's state at
+    /// that time.
     now: Timestamp,
     snapshots: Vec<Option<NodeSnapshot>>,
     running: NodeSet,

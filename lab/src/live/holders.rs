@@ -1,7 +1,7 @@
 //! Polls the iSCSI target of an array for the nodes that hold the reservations of its disks.
 //!
-//! The lab's own target is queried at its control socket, because an initiator cannot find out who
-//! holds a disk by RESERVE, which clusters of 2003 use.
+//! A target that the lab runs is queried at its control socket, because an initiator cannot find
+//! out who holds a disk by the SCSI command RESERVE, which clusters of Windows Server 2003 use.
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::input::Input;
 use super::targets::request;
 
-/// How often the target is asked when no node reports a change.
+/// The interval of polls while nobody requests one.
 const POLL_EVERY: Duration = Duration::from_millis(250);
 /// How long the target may take to answer.
 pub(super) const LOOK_MAX: Duration = Duration::from_millis(500);

@@ -1,5 +1,6 @@
-//! The lab's side of the resource hosts' connections: it tracks what each resource serves, and
-//! sends the hosts their faults.
+//! The lab's side of its connections with resource hosts, the processes that run a node's
+//! resources. The lab tracks what each resource *serves* (provides to clients while online, such as
+//! an address or a name), and sends the hosts the faults that are injected into resources.
 
 use std::io::Write;
 use std::os::unix::net::UnixStream;
@@ -110,10 +111,11 @@ impl Live {
         }
     }
 
-    /// Returns the report counter of the node whose state reports must all arrive before `request`
-    /// is served; `None` if the request need not wait. SQL Server decides by its node's cluster
-    /// database whether a replica comes online, and the host's request can overtake the node's
-    /// report of the database change that caused the request.
+    /// Returns the counter of the node's state reports if they must all reach the lab before
+    /// `request` is served; `None` if the request need not wait. The lab's simulated SQL Server
+    /// decides by the node's cluster database whether an availability group's replica comes online,
+    /// and the host's request can overtake the node's report of the database change that caused the
+    /// request.
     fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
@@ -295,7 +297,8 @@ impl Live {
         gone.into_iter().for_each(|id| self.on_host_closed(id, at));
     }
 
-    /// Records what a host serves from this time on and, for a program, scans for its processes.
+    /// Records for the invariant checkers what a resource on a node serves from `at` on and, if the
+    /// resource runs a program, scans for its processes.
     fn record_hold(&mut self, at: Timestamp, of: Instance, serves: Option<&ResourceParameters>) {
         let event = match serves {
             Some(parameters) => Event::Started(of, Box::new(parameters.clone())),
@@ -369,7 +372,8 @@ impl Live {
         self.state.changes += u64::from(!self.state.outside.take_changes().is_empty());
     }
 
-    /// Returns the message with a resource's fault script for a host on this node.
+    /// Returns the message with a resource's fault script, which tells a host on this node how each
+    /// entry point of the resource is to misbehave.
     fn script_of(&self, resource: ResourceId, node: NodeId) -> FromLab {
         let of_entry = |entry| {
             let mut script = self.state.scripts.of(resource, node, entry);

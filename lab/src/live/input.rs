@@ -55,9 +55,10 @@ pub(crate) enum Input {
     /// The node that was sent a request ended without replying. `unheard` means that the node never
     /// received the request.
     Unanswered { request: RequestId, unheard: bool },
-    /// Polling the target has found another holder for a disk.
+    /// Polling an iSCSI target has found a change of a disk's reservation holder.
     Holder(DiskId, Option<NodeId>),
-    /// The target of an array has logged another reservation holder.
+    /// The iSCSI target of the array with index `place` has logged a change of a reservation
+    /// holder.
     Reserved { place: usize, logged: Reserved },
     /// A client has sent a request to the lab's daemon.
     Call(crate::daemon::Call),
@@ -67,12 +68,12 @@ pub(crate) enum Input {
     NicEnded { station: usize, incarnation: u32 },
     /// A background client has made a probe.
     Looked { name: String, look: Look },
-    /// The mount service has a line for the timeline.
+    /// The service that mounts clustered disks has a line for the lab's log.
     MountEvent(String),
     /// A shell command has ended, at this time.
     CommandEnded(CommandId, Timestamp, Box<Finished>),
-    /// An incarnation of a target process listens.
+    /// An incarnation of an iSCSI target's process has begun to listen.
     TargetReady { place: usize, incarnation: u32 },
-    /// An incarnation of a target process has ended.
+    /// An incarnation of an iSCSI target's process has ended.
     TargetEnded { place: usize, incarnation: u32 },
 }

@@ -21,8 +21,9 @@ impl Live {
         }
     }
 
-    /// Observes a machine that is not a member. Its container, if any, stays up while the machine
-    /// is off, so the power state is then taken from the network rules alone.
+    /// Observes a machine that is not a cluster member. Its container, if any, stays up while the
+    /// machine is off, so the power state is then taken only from `Rule::Off` in the lab's model of
+    /// the networks.
     pub(super) fn inspect_other(&self, station: Station) -> MachineSeen {
         let place = usize::from(station.0) - self.servers.len();
         let machine = self.others.get(place).filter(|it| it.container().is_none());

@@ -1,4 +1,5 @@
-//! Applies machine commands in a live lab; [`play::machines`] has the rules.
+//! Applies machine commands, such as power-off, in a lab that runs in real time. [`play::machines`]
+//! decides when each command is given.
 
 use std::time::Duration;
 
@@ -135,8 +136,9 @@ impl Live {
         self.later.iter().any(|(_, it)| starts(it))
     }
 
-    /// Starts the machines that depend on no others. The rest wait for their dependencies to be
-    /// healthy; this schedules the timeouts of those waits.
+    /// Starts the cluster services of the members that depend on no other machine. The rest wait
+    /// until the services that they depend on have started; this schedules the timeouts of those
+    /// waits.
     pub(super) fn start_all(&mut self) -> Result<(), LabError> {
         let members = self.state.plan.members.iter();
         let limits = members.filter_map(|it| Some((it.id, it.health_timeout?)));
@@ -181,7 +183,7 @@ impl Live {
         Ok(())
     }
 
-    /// Handles the exit of an incarnation's process.
+    /// Handles the exit of the process of one incarnation (run) of a node's cluster service.
     pub(super) fn incarnation_ended(&mut self, node: NodeId, incarnation: u32, at: Timestamp) {
         if self
             .machine(node)

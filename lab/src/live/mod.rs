@@ -1,8 +1,9 @@
 //! A lab that runs on the wall clock, with machines that are processes or containers.
 //!
-//! It is the counterpart of the simulator's world. It starts and ends machines and their parts
-//! (nodes and targets), injects faults, and reports the nodes' states, the disks' holders and what
-//! resources serve. As with real machines, the end of one part ends no other.
+//! It is the real-time counterpart of a simulated lab. It starts and ends machines and their parts
+//! (cluster services and iSCSI targets), injects faults, and reports the nodes' states, the holders
+//! of the disks' reservations, and the addresses and names that resources provide. As with real
+//! machines, the end of one part ends no other.
 
 mod administered;
 mod applications;
@@ -102,7 +103,7 @@ pub struct LiveOptions {
     pub backend: Backend,
     /// Receives progress messages about slow steps while the lab is built.
     pub progress: fn(&str),
-    /// Our own program, which every process of the lab runs.
+    /// The `looksalive` executable, from which the lab starts its nodes, targets and helpers.
     pub program: PathBuf,
     /// The seed for packet loss and delay.
     pub seed: u64,
@@ -129,7 +130,8 @@ impl LiveOptions {
     }
 }
 
-/// The machine of an array, and its external target if it has one.
+/// The machine of a storage array and, if the lab does not run the array's target, that external
+/// array.
 type ArrayParts = (Box<dyn Machine>, Option<external::Array>);
 
 /// A lab on the wall clock.
@@ -141,7 +143,7 @@ pub struct Live {
     ledger: Ledger,
     clock: Clock,
     inbox: Receiver<Input>,
-    /// Inputs that arrived while another was awaited.
+    /// Inputs that were taken from `inbox` while another was looked for, and are not handled yet.
     put_aside: VecDeque<Input>,
     sender: Sender<Input>,
     servers: Vec<Server>,
@@ -170,7 +172,7 @@ pub struct Live {
     commands: commands::Commands,
     /// The failures of the resources' programs, oldest first.
     failures: Vec<applications::Reported>,
-    /// The mount service; absent without mounted disks.
+    /// The service that mounts the file systems of clustered disks; absent if no disk is mounted.
     mounts: Option<crate::mounts::Mounts>,
     /// Whether a daemon keeps the lab running and serves its socket; false for a lab that only
     /// plays a scenario.
@@ -181,7 +183,8 @@ pub struct Live {
 }
 
 impl Live {
-    /// Builds a lab from its plan and the text of its file, and starts its machines.
+    /// Builds a lab from `plan`, the resolved form of its lab file, and from that file's text, and
+    /// starts the lab's machines.
     ///
     /// # Errors
     /// This version or backend cannot build the lab, or a system call fails.
@@ -319,7 +322,8 @@ impl Live {
         self.calls.pop_front()
     }
 
-    /// Holds a client's channel open until the lab is removed, so that its closing signals the end.
+    /// Holds a client's channel open until the lab is removed, so that the channel's closing tells
+    /// the client that the lab is gone.
     pub(crate) fn keep_until_gone(&mut self, answers: Sender<admin::Response>) {
         self.until_gone = Some(answers);
     }
@@ -383,7 +387,7 @@ impl Drop for Live {
     }
 }
 
-/// Returns the shared state of a lab that has started nothing yet.
+/// Returns the backend-independent state of a lab that has started nothing yet.
 fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) -> LabState {
     let info = BackendInfo {
         name: options.backend.label(),
@@ -423,7 +427,7 @@ fn connect(
     Ok((networks, fabric))
 }
 
-/// Returns a callback that puts the mount service's messages into the timeline.
+/// Returns a callback that puts the mount service's messages into the lab's log.
 fn mount_log(inbox: &Sender<Input>) -> impl Fn(String) + Send + Sync + 'static {
     let inbox = inbox.clone();
     move |text| drop(inbox.send(Input::MountEvent(text)))

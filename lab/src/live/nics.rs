@@ -100,7 +100,8 @@ pub(super) struct Sockets {
 }
 
 impl Sockets {
-    /// Returns the sockets of the machine with this station number.
+    /// Returns the sockets of the machine with this station number, its number on the lab's
+    /// software switch.
     fn of(folder: &LabFolder, station: usize) -> Result<Self, LabError> {
         Ok(Self {
             node: folder.part_socket(&format!("nic-{station}"))?,
@@ -278,7 +279,8 @@ impl Live {
         self.start_agents(0)
     }
 
-    /// Gives every array its adapters, once its target listens. Containers have theirs already.
+    /// Gives every storage array its adapters, once its iSCSI target listens. Containers have
+    /// theirs already.
     pub(super) fn start_portals(&mut self) -> Result<(), LabError> {
         let first = self.nics.len();
         for (station, target) in (first..).zip(&self.targets).filter(|_| first > 0) {
@@ -303,8 +305,8 @@ impl Live {
 
     /// Links the network namespace of a non-member's container into the lab's folder, for the
     /// clients and services that run in that namespace; returns whether the link has changed. A
-    /// rootless engine's namespaces cannot be entered: then the lab's model decides what clients
-    /// see, and the lab's Active Directory stays on loopback.
+    /// rootless container engine's namespaces cannot be entered: then the lab simulates those
+    /// clients, and the lab's Active Directory stays on loopback.
     fn find_network(&self, station: usize) -> Result<bool, LabError> {
         let place = station.checked_sub(self.servers.len());
         let machine = place.and_then(|it| self.others.get(it));
@@ -331,7 +333,7 @@ impl Live {
         machine.map(|it| it.name.as_str())
     }
 
-    /// Handles a container that is not a member being stopped or started from outside.
+    /// Handles a non-member's container being stopped or started from outside the lab.
     pub(super) fn other_has_power(&mut self, station: usize, on: bool) {
         let name = self.station_name(station).unwrap_or_default().to_owned();
         match on.then(|| self.find_network(station)) {

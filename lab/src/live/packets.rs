@@ -1,5 +1,5 @@
 //! A node's client for the lab's Active Directory ("the directory"). It sends DNS, Kerberos, LDAP
-//! and NetBIOS packets from the network namespace of the calling thread (decision 0076).
+//! and NetBIOS packets from the network namespace of the calling thread (design decision 0076).
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
@@ -19,16 +19,18 @@ use surroundings::names::{Clocks, HOST, Services, with_store};
 
 use super::directory::{Running, password};
 
-/// How long a connection or an answer is waited for; no source gives this value.
+/// How long a connection or an answer is waited for. The value is our choice, not a documented one
+/// of Windows.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest answer that is read, in bytes.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
-/// How often a NetBIOS name server may ask a client to wait.
+/// The most times that a NetBIOS name server may ask a client to wait for one answer.
 const WAITS_MAX: usize = 3;
 /// The opcode of that request to wait (RFC 1002 section 4.2.16).
 const WAIT: u8 = 7;
 
-/// A client of the directory, for one registration job of one node.
+/// A client of the directory, with which one node carries out one operation of a Network Name
+/// resource.
 #[derive(Debug)]
 pub(super) struct Packets {
     running: Running,
@@ -44,8 +46,8 @@ pub(super) struct Packets {
 struct Sockets {
     services: Vec<(&'static str, SocketAddr)>,
     ldap: Option<TcpStream>,
-    /// Alive as long as the resource host is. Nothing more is sent once this is dead, and it is
-    /// also cleared when a request has timed out.
+    /// A token that is alive as long as the resource host that asked for the operation. Nothing
+    /// more is sent once the token is dead; a request that times out replaces it with a dead one.
     host: Weak<()>,
 }
 
@@ -92,7 +94,7 @@ impl Packets {
     }
 
     fn ask_wins(&self, from: Ipv4Addr, packet: &[u8]) -> io::Result<Vec<u8>> {
-        // Use an ephemeral port, because the machine's NIC agent has port 137.
+        // Use an ephemeral port, because the process that provides the machine's NICs has port 137.
         let socket = UdpSocket::bind((from, 0))?;
         socket.connect(self.wins())?;
         socket.send(packet)?;

@@ -1,4 +1,5 @@
-//! iSCSI across virtual NICs: the adapters of arrays, and the portal that each node uses.
+//! iSCSI across virtual NICs: the portal through which each node reaches a storage array, and the
+//! end of its sessions when it loses the array.
 
 use std::net::SocketAddr;
 
@@ -24,7 +25,8 @@ impl Live {
     }
 
     /// Returns the portal through which a node reaches a disk whose array has several portals: the
-    /// first portal that the node has a path to. `None` for an array with one portal.
+    /// first portal that the node has a path to. `None` if there is no such path, the array has one
+    /// portal, or the lab has no virtual NICs.
     pub(super) fn portal_in_use(&self, node: NodeId, disk: &plan::Disk) -> Option<DiskCondition> {
         let addresses = &self.state.plan.arrays.get(disk.array)?.addresses;
         if !self.options.expose_tun || addresses.len() < 2 {

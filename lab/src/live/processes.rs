@@ -12,8 +12,8 @@ use top::restype::Runner;
 use super::Live;
 use super::history::{Event, Instance};
 
-/// The longest time for which a starting process shows neither its parent's environment nor its
-/// own.
+/// The longest time for which `/proc` shows no environment for a process that is starting, so that
+/// the process cannot be attributed to a lab.
 const STARTING_MAX: Duration = Duration::from_millis(200);
 /// The most rounds of killing processes that have survived the lab. Each round may orphan the
 /// children of the processes that it kills.

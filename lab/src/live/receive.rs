@@ -168,8 +168,8 @@ impl Live {
         self.write_last(node);
     }
 
-    /// Polls the target for the holder of a disk's reservation at once, so that the lab sees a new
-    /// holder together with the node's notice about the disk.
+    /// Polls the iSCSI target for the holder of a disk's reservation at once, so that the lab sees
+    /// a new holder together with the node's notice about the disk.
     pub(super) fn poll_holder(&mut self, disk: DiskId) {
         let target = self.targets.iter().find(|it| it.lun(disk).is_some());
         if let Some(target) = target {
@@ -202,7 +202,8 @@ impl Live {
         }
     }
 
-    /// Appends the last entry of the lab's log to its node's log file.
+    /// Appends the last entry of the lab's log to the log file of `node`, if it is a node's notice
+    /// and not routine detail such as a health check.
     fn write_last(&self, node: NodeId) {
         let (Some(entry), Some(server)) = (self.state.log.entries().last(), self.server(node))
         else {

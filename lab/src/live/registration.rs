@@ -31,7 +31,7 @@ pub(super) struct Controller {
     pub(super) network: NetworkId,
 }
 
-/// The resource behind a connection.
+/// The resource behind a connection from a resource host.
 #[derive(Debug)]
 pub(super) struct Holder {
     pub(super) node: NodeId,
@@ -41,7 +41,8 @@ pub(super) struct Holder {
     pub(super) host: Weak<()>,
 }
 
-/// A finished job, and the request that waits for it; the daily registration has no request.
+/// A finished job, and the request that waits for it. The daily renewal of a name's registration
+/// has no request.
 #[derive(Debug)]
 pub(crate) struct Registered {
     connection: ConnectionId,
@@ -147,7 +148,8 @@ impl Live {
     }
 
     /// Returns the domain controller if a node's packets reach it and come back. Otherwise no
-    /// packets are sent, and the network model decides the result at once, as in the simulator.
+    /// packets are sent, and the lab's model of the networks decides the result at once, as in the
+    /// simulator.
     fn controller_for(&self, node: NodeId) -> Option<&Controller> {
         let (controller, me) = (self.controller.as_ref()?, Station::from(node));
         let networks = &self.state.networks;

@@ -16,7 +16,8 @@ pub(crate) struct Reserved {
 }
 
 impl Live {
-    /// Records an entry from the target of the array with this index in the plan.
+    /// Records an entry for the invariant checkers. `place` is the index in `plan.arrays` of the
+    /// storage array whose target has logged the entry.
     pub(super) fn reserved(&mut self, place: usize, logged: &Reserved) {
         let mut disks = self.state.plan.disks.iter();
         let Some(disk) = disks.find(|it| it.array == place && it.lun == logged.lun) else {

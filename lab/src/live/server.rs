@@ -1,4 +1,4 @@
-//! One member's machine: its power, and the process of its cluster service.
+//! One cluster member's machine: its power, and the process of its cluster service.
 
 use std::ffi::OsString;
 use std::io::Read;
@@ -54,7 +54,7 @@ pub(super) struct Start<'a> {
     /// The addresses of the iSCSI targets, one for each array.
     pub(super) portals: Vec<String>,
     pub(super) clock: Clock,
-    /// Names of the members, by number.
+    /// The names of the members, in the order of their node ids.
     pub(super) names: &'a [String],
     pub(super) environment: &'a [(&'static str, String)],
     pub(super) trace_polls: bool,
@@ -216,7 +216,8 @@ impl Server {
         self.faults = None;
     }
 
-    /// Kills the machine at the end of the lab, keeping its last reported state.
+    /// Kills the machine at the end of the lab. Unlike [`Self::power_off`], this keeps the queue of
+    /// faults for its service.
     pub(super) fn kill(&mut self) {
         self.machine.power_off();
     }
@@ -283,8 +284,8 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     }
 }
 
-/// Starts a thread that forwards an incarnation's reports from `stdout` to the inbox, until the
-/// incarnation ends. Returns a token that lives as long as `stdout` is open.
+/// Starts a thread that forwards an incarnation's reports from `stdout` to `inbox`, the lab's queue
+/// of inputs, until the incarnation ends. Returns a token that lives as long as `stdout` is open.
 fn spawn_reader(
     node: NodeId,
     incarnation: u32,
@@ -333,7 +334,7 @@ pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Puts the cluster database on a member's disk, as setup does.
+/// Puts the cluster database on a member's disk, as the setup of a cluster node does.
 pub(super) fn install(folder: &Path, image: &[u8]) -> Result<(), LabError> {
     fs::create_dir_all(folder).map_err(LabError::path("make", folder))?;
     let file = folder.join(FileName::Hive.label());

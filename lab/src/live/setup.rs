@@ -77,7 +77,7 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.checkpoint().image();
     for member in &plan.members {
-        // A spare server gets its database when it is added.
+        // A spare server, which is not in the cluster at first, gets its database when it is added.
         let image = member.spare.as_ref().map_or(image.as_slice(), |_| &[]);
         server::install(&folder.node(&member.machine.name), image)?;
     }

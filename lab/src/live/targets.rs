@@ -30,8 +30,8 @@ use crate::ledger::LedgerEntry;
 use crate::machine::{Machine, Machines, Part, Reach};
 use crate::{LabError, LabFolder, external, part_logs};
 
-/// How long a target may take to answer, and for how long a target that timed out gets no further
-/// requests, because each request blocks the lab's thread.
+/// How long a target may take to answer and, in the next constant, for how long a target that timed
+/// out gets no further requests, because each request blocks the lab's thread.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 const LEFT_ALONE: Duration = Duration::from_secs(10);
 /// How long a target may take to start.
@@ -81,8 +81,9 @@ impl Lab<'_> {
         self.plan.arrays.get(place).map_or("", |it| &it.name)
     }
 
-    /// Starts the target of an array on its machine. Its readiness and its end arrive as inputs;
-    /// the returned channel gets the address at which it listens.
+    /// Starts the target of the array with index `place` on its machine. The target's readiness and
+    /// its end arrive in `inbox`, the lab's queue of inputs; the returned channel gets the address
+    /// at which the target listens.
     fn run(
         &self,
         (place, incarnation): (usize, u32),
@@ -237,7 +238,8 @@ impl Target {
         silent_at.is_some_and(|it| it.elapsed() < LEFT_ALONE)
     }
 
-    /// Injects or heals a fault; `words` are the keys of a request to its control socket.
+    /// Injects or heals a fault; `words` are the keys and values of a request to the target's
+    /// control socket.
     pub(crate) fn fault(&self, words: &[(&str, String)]) -> std::io::Result<()> {
         self.ask(words)?;
         // Healing a LUN also turns off its tracking of unflushed writes, so turn that on again.

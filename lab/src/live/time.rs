@@ -1,4 +1,5 @@
-//! The event loop of a live lab: it handles inputs and runs the actions that are due.
+//! The event loop of a lab that runs in real time: it handles the messages from the lab's threads
+//! (inputs), and runs the actions that are due.
 
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -27,11 +28,12 @@ pub(super) enum Later {
     Due(NodeId, Due),
     /// A machine that is not a member gets its adapters back.
     StartNic(usize),
-    /// A target that has ended is started again.
+    /// The iSCSI target of the array with this index is started again after it has ended.
     StartTarget(usize),
     /// LUN faults are sent again to the targets that did not answer.
     TellUnits,
-    /// A node that was added is set up once the snapshot of the member that was asked has it.
+    /// The added `node` is set up once the member `asked`, which was asked to add it, reports a
+    /// cluster database that lists it.
     SetUp {
         asked: NodeId,
         node: NodeId,
@@ -54,7 +56,8 @@ pub(super) enum Later {
         resource: ResourceId,
         report: NameReport,
     },
-    /// The network name behind this connection registers again.
+    /// The Network Name resource behind this connection from a resource host renews its
+    /// registration.
     Register(ConnectionId),
 }
 

@@ -1,7 +1,7 @@
 //! Real background clients, for machines with virtual NICs.
 //!
 //! Each client is a process in its machine's network namespace that probes a cluster address and
-//! prints each result. Without virtual NICs, the lab's model decides what a client would see.
+//! prints each result. Without virtual NICs, the lab simulates the clients instead.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};

@@ -1,10 +1,10 @@
 //! The mount service: mounts the file systems of clustered disks for the nodes that own them.
 //!
-//! Each node has a directory for each disk in the lab's folder, which its machine sees at the
-//! disk's `mount` path. The node serves the disk's blocks through FUSE ([`runtime::mounts`]); this
-//! service has the privileges to mount them. For a shared volume the node also serves that
-//! directory through FUSE ([`runtime::volumes`]), and the disk's file system is mounted in a
-//! sibling directory that no machine sees.
+//! Each node has a directory for each disk in the lab's folder, which its machine sees at the path
+//! in the disk's `mount` key of the lab file. The node serves the disk's blocks as one file through
+//! FUSE ([`runtime::mounts`]); this service has the privileges to mount that file. For a cluster
+//! shared volume the node also serves the directory itself through FUSE ([`runtime::volumes`]), and
+//! the disk's file system is mounted in a sibling directory that no machine sees.
 
 mod changes;
 mod disk;
@@ -147,8 +147,8 @@ pub(crate) fn start(
         .map_err(LabError::path("listen at", &socket))
 }
 
-/// Unmounts everything that a lab's ledger lists. The lab's nodes must have ended, so that no I/O
-/// waits for a node. Loop devices are released with their file systems.
+/// Unmounts everything that a lab's ledger (its list of things to remove) has. The lab's nodes must
+/// have ended, so that no I/O waits for a node. Loop devices are released with their file systems.
 pub(crate) fn remove_all(folder: &LabFolder) -> Result<(), LabError> {
     for entry in ledger::entries(&folder.ledger()) {
         if let LedgerEntry::Mount {

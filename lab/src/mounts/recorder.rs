@@ -17,12 +17,12 @@ use super::image;
 /// The files of one disk's recording.
 #[derive(Debug)]
 pub(super) struct Recorder {
-    /// The target's file with the disk's blocks.
+    /// The iSCSI target's file with the disk's blocks.
     disk: PathBuf,
     /// The path of the recording's files, without their extensions.
     stem: PathBuf,
     clock: Clock,
-    /// When the recorded mount was complete.
+    /// The time at which the file system was mounted; `None` until then.
     mounted_at: Mutex<Option<Timestamp>>,
 }
 
@@ -44,7 +44,8 @@ impl Recorder {
         image::create_anew(&self.stem.with_extension("log"))
     }
 
-    /// Notes that the file system exists and is mounted, so that crash states may begin.
+    /// Notes that the file system exists and is mounted. Crash states are built only for later
+    /// times.
     pub(super) fn note_mounted(&self) {
         *self.mounted_at.lock() = Some(self.clock.mono());
     }

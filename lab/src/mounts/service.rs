@@ -68,10 +68,12 @@ impl fmt::Debug for Mounts {
 pub(super) struct Service {
     disks: BTreeMap<DiskId, Arc<Disk>>,
     slots: BTreeMap<(NodeId, DiskId), Slot>,
-    /// The value of [`rhs::family::LAB`] for the programs that it starts.
+    /// The lab's id, which marks the programs that the service starts: it is the value of their
+    /// environment variable [`rhs::family::LAB`].
     pub(super) lab: String,
     log: Box<dyn Fn(String) + Send + Sync>,
-    /// Whether files' change times are recorded, because a workload will ask for them.
+    /// Whether files' change times are recorded at each unmount, as evidence that the lab's
+    /// workload uses the disk.
     records_changes: bool,
     /// Whether file systems are mounted with options that do not hide a missing sync.
     is_strict: bool,
@@ -203,9 +205,9 @@ impl Service {
         }
     }
 
-    /// Passes a FUSE connection to the node, or reports the error in `fuse`; returns whether there
-    /// was a connection. Only the node keeps the connection open, so that it is aborted when the
-    /// node ends.
+    /// Passes the FUSE connection in `fuse` to the node, or logs the error that `fuse` holds;
+    /// returns whether there was a connection. Only the node keeps the connection open, so that it
+    /// is aborted when the node ends.
     fn hand_over(&self, stream: &UnixStream, slot: &Slot, fuse: io::Result<OwnedFd>) -> bool {
         let fuse = fuse.inspect_err(|error| self.report(slot, "mount", error));
         fuse.map(|it| rhs::descriptors::send(stream, &[it.as_fd()]))

@@ -1,4 +1,4 @@
-//! The system calls and programs behind a mount.
+//! The system calls and programs behind the mount of a clustered disk.
 //!
 //! Root mounts the kernel's ext4 on a loop device. Other users run `fuse2fs`, which has no journal
 //! and so needs `e2fsck` first.
@@ -91,7 +91,8 @@ fn command(program: &str) -> Command {
     command
 }
 
-/// Returns a command that is marked so that it is killed with its lab.
+/// Returns a command with the environment variable by which the lab with the id `lab` finds and
+/// kills its processes.
 fn of_lab(program: &str, lab: &str) -> Command {
     let mut command = command(program);
     command.env(rhs::family::LAB, lab);
@@ -230,7 +231,7 @@ pub(super) struct Mounted {
 }
 
 impl Mounted {
-    /// Mounts a disk. With `is_strict`, the file system writes no unsynced data early.
+    /// Mounts a disk. With `is_strict`, root mounts it with the options [`STRICT`].
     pub(super) fn new(point: &MountPoint, is_strict: bool, lab: &str) -> io::Result<Self> {
         let mut mounted = Self {
             directory: point.directory.clone(),
@@ -299,7 +300,7 @@ impl Mounted {
     pub(super) fn unmount(mut self) -> io::Result<()> {
         let root = File::open(&self.directory)?;
         rustix::fs::syncfs(&root)?;
-        // This is what makes fuse2fs write out its cache.
+        // The fsync of the root directory is what makes fuse2fs write out its cache.
         root.sync_all()?;
         drop(root);
         self.is_attached = false;

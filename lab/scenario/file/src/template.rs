@@ -61,8 +61,8 @@ pub(crate) fn expand<'n>(
         .collect()
 }
 
-/// Returns a word as the file's schema version (`lab:`) reads it. Versions before 3 drop the
-/// leading zeros of a range, which is reported as a warning.
+/// Returns a name or name range as the file's schema version (the key `lab:`) reads it. Versions
+/// before 3 drop the leading zeros of a range, which is reported as a warning.
 pub(crate) fn as_version_reads<'t>(
     word: &'t str,
     span: Span,

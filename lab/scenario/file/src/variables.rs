@@ -17,8 +17,9 @@ const VALUE_BYTES_MAX: usize = 256;
 /// Values that override the defaults of a lab file's variables, by name.
 pub type Overrides = BTreeMap<String, String>;
 
-/// Replaces the defaults of variables in the YAML tree by `overrides`, so that parsing the lab's
-/// text again gives the same values. The overrides are then validated like defaults.
+/// Replaces the defaults of variables in the YAML tree by `overrides`, so that the tree keeps the
+/// overrides when it is written as text and parsed again. The overrides are later validated like
+/// defaults.
 pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &mut Sink) {
     for (name, value) in overrides {
         let variable = entry(root, "vars").and_then(|it| entry(it, name));

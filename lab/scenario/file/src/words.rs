@@ -158,7 +158,8 @@ pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
     })
 }
 
-/// Resolves the start option of the cluster service, given directly or as a switch like `/fq`.
+/// Resolves the start option of the cluster service, given directly or as a `net start` switch such
+/// as `/fq` (force quorum).
 ///
 /// # Errors
 /// Both `option` and `switch` are given, or the option does not fit `release` or the lab's quorum

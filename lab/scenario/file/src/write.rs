@@ -1,4 +1,5 @@
-//! Serializes a YAML tree, which gives a single text for a lab that is made of several files.
+//! Serializes a YAML tree to text, for example to get a single text for a lab that is made of
+//! several files.
 
 use crate::yaml::{Key, Node, Value};
 

@@ -23,11 +23,12 @@ macro_rules! record {
         pub(crate) struct $record {
             /// The span of the mapping.
             pub(crate) span: crate::source::Span,
-            /// Whether a problem inside it was already reported.
+            /// Whether a problem inside the mapping was already reported.
             pub(crate) broken: bool,
             $($(#[doc = $doc])+ pub(crate) $field: Option<$type>,)+
             $(
-                /// The keys that go with `do`.
+                /// The keys that are allowed or not depending on the value of the mapping's key
+                /// `do`.
                 pub(crate) $rest: crate::syntax::forms::Rest,
             )?
         }

@@ -51,7 +51,8 @@ impl Plain for Count {
     }
 }
 
-/// The value of `fails` or `refused`: whether an error is expected, and which.
+/// The value of a scenario step's key `fails` or `refused`: whether an error is expected, and
+/// which.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorNumber {
     /// `false`: no error.
@@ -176,7 +177,7 @@ pub(crate) fn whole(text: &str) -> Option<u64> {
     text.parse().ok().or_else(|| of_decimal(text))
 }
 
-/// Parses a float that has no fraction and is small enough to be exact.
+/// Parses a float that has no fraction, is not negative and is small enough to be exact.
 fn of_decimal(text: &str) -> Option<u64> {
     let number: f64 = text.parse().ok()?;
     let is_whole = number.fract() == 0.0 && (0.0..EXACT_MAX).contains(&number);

@@ -111,7 +111,7 @@ impl AsRef<str> for ObjectName {
     }
 }
 
-/// The name of a rack, which is free text without spaces.
+/// The name of a rack: 1 to 63 ASCII letters, digits, `-` and `_`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RackName(pub(crate) String);
 
@@ -166,7 +166,7 @@ pub(super) fn resource_name(text: &str) -> Result<ResourceName, Problem> {
     Err(problem.hint("write a resource as `group/resource`"))
 }
 
-/// `array/lun`.
+/// A reference to a logical unit of a storage array: `array/lun`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LunName {
     pub(crate) array: String,

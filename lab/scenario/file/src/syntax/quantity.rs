@@ -42,7 +42,7 @@ fn read_duration(text: &str) -> Result<Duration, Problem> {
     }
 }
 
-/// Largest factor of a duration.
+/// The largest number by which a duration may be multiplied or divided.
 const FACTOR_MAX: u32 = 9_999;
 
 fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
@@ -87,7 +87,7 @@ fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
     }
 }
 
-/// Ten years.
+/// The longest duration, in microseconds: ten years.
 const MICROS_MAX: u64 = 3_650 * 86_400 * 1_000_000;
 
 fn bad_duration(text: &str, hint: &str) -> Problem {
@@ -253,7 +253,7 @@ text_form!(
     }
 );
 
-/// A duration, or `never`.
+/// The delay until a retry: a duration, or `None` for `never`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retry(pub(crate) Option<Duration>);
 

@@ -120,8 +120,8 @@ impl ResourceSpec {
         self.r#type.as_ref().map(|it| &it.value)
     }
 
-    /// Returns the text keys that are set. A type's descriptor can map any of them to a private
-    /// property.
+    /// Returns the keys with free text that are set, each with its value. Depending on the resource
+    /// type, any of them can stand for a private property of the resource.
     pub(crate) fn texts(&self) -> impl Iterator<Item = (&'static str, &At<Text>)> {
         let keys = [
             ("name", &self.name),

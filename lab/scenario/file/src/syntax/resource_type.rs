@@ -101,7 +101,8 @@ impl ResourceType {
     }
 }
 
-/// Returns the built-in types except witnesses, which `cluster.witness` declares.
+/// Returns the built-in types except those of witnesses, which a lab file declares under the key
+/// `cluster.witness` instead.
 fn built_in() -> impl Iterator<Item = Kind> {
     let all = Kind::ALL.iter().copied();
     all.filter(|kind| kind.runner() != Runner::Witness)
@@ -172,8 +173,9 @@ impl Decode for TypeName {
             return Some(Self { value, span });
         }
         let own = registered.map(|it| (it.as_str(), ""));
-        // Do not suggest the very name that is being rejected. That could happen for SQL Server
-        // Agent, which is among the keywords but is registered implicitly only in a lab file.
+        // Do not suggest the very name that is being rejected. That could happen for the type SQL
+        // Server Agent (`AGENT`): `keywords` always lists it, but it is valid only if it is among
+        // the decoder's registered types.
         let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
         let problem = Problem::unknown_keyword(&name, &allowed);

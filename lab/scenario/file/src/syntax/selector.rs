@@ -1,4 +1,5 @@
-//! Parses selectors: a single one, or a list.
+//! Parses selectors, the expressions that pick nodes, networks or groups, such as `n*`, `any 2` or
+//! `owner-of(web)`. A value is a single selector or a list of them.
 
 use std::borrow::Cow;
 
@@ -106,7 +107,7 @@ impl<const OBJECTS: bool> Plain for Single<OBJECTS> {
     }
 }
 
-/// Reads a selector word of machines or networks.
+/// Parses a single selector of machines or networks.
 pub(crate) fn parse(text: &str) -> Result<Selector, Problem> {
     parse_as(text, is_name)
 }

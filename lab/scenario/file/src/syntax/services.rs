@@ -1,5 +1,5 @@
-//! The syntax of a machine's services: its own with their command lines, or a list of the built-in
-//! ones of its kind.
+//! The syntax of a machine's services: either the user's services with their command lines, or a
+//! list of those that are built into that kind of machine, such as a member or a domain controller.
 
 use std::borrow::Cow;
 
@@ -56,9 +56,9 @@ keywords! {
 /// The services of a machine.
 #[derive(Debug, Clone)]
 pub(crate) enum ServicesSpec {
-    /// Command lines by name.
+    /// The user's services: command lines by service name.
     Own(Pairs<At<Text>>),
-    /// The built-in services of its kind; it has none of its own.
+    /// Services that come with the kind of machine; the machine has none of the user's.
     BuiltIn(OneOrMany<At<BuiltInService>>),
 }
 

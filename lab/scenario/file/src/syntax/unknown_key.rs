@@ -16,8 +16,9 @@ const PLACES_MAX: usize = 3;
 /// [`Decode::paths_to`] of some type.
 pub(crate) type PathsTo = fn(&str, usize) -> Vec<String>;
 
-/// Implements [`Decode::paths_to`] for a mapping. `fields` has that function for the value type of
-/// each of the `keys`.
+/// Implements [`Decode::paths_to`] for a mapping: returns the dotted paths at which `key` is
+/// allowed `depth` levels below the mapping. `fields` has `paths_to` of the value type of each of
+/// the `keys`.
 pub(crate) fn paths_in(
     keys: &[KeySpec],
     fields: &[PathsTo],
@@ -40,7 +41,7 @@ pub(crate) fn paths_in(
 /// The keys of a mapping.
 pub(super) struct Known<'k> {
     pub(super) keys: &'k [KeySpec],
-    /// The keys that go with `do`.
+    /// The keys that are allowed or not depending on the value of the mapping's key `do`.
     pub(super) others: &'k [String],
     /// The function that finds a key in the mapping's nested values.
     pub(super) below: PathsTo,
@@ -55,7 +56,7 @@ impl Known<'_> {
             .collect()
     }
 
-    /// Lists the keys as the manual spells them, each once.
+    /// Lists the keys, each once, in the spelling that the user manual prefers among synonyms.
     pub(super) fn words(&self) -> Vec<String> {
         let mut words = Vec::new();
         for name in self.names() {

@@ -31,7 +31,7 @@ keywords! {
     later {}
 }
 
-/// A quorum model, by its name in 2003 or in later generations.
+/// A quorum model, by its name in Windows Server 2003 or in later releases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ModelKeyword {
     NodeMajority,
@@ -44,7 +44,7 @@ pub(crate) enum ModelKeyword {
 }
 
 impl ModelKeyword {
-    /// Returns whether it is a model of 2003.
+    /// Returns whether this is a quorum model of Windows Server 2003.
     pub(crate) fn is_2003(self) -> bool {
         matches!(self, Self::Local | Self::SharedDisk | Self::MajorityNodeSet)
     }
@@ -240,7 +240,7 @@ keywords! {
     later {}
 }
 
-/// Whether a resource runs in the shared monitor process or its own.
+/// Whether a resource runs in the node's shared resource monitor process or in a separate one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MonitorKeyword {
     Shared,
@@ -313,7 +313,7 @@ keywords! {
     later {}
 }
 
-/// A service of the directory.
+/// A service of the lab's domain controller: DNS, Active Directory or the NetBIOS name server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DirectoryKeyword {
     Dns,

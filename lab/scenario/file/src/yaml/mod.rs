@@ -29,7 +29,7 @@ pub(crate) const HELD_VALUES_MAX: usize = 2 * VALUES_MAX;
 /// The bytes of text that count as one value, so that long text counts as several.
 const BYTES_PER_VALUE: usize = 32;
 
-/// A finished value with the figures that the limits need.
+/// A finished value, with its count of values and its nesting depth for checking the limits.
 #[derive(Clone)]
 struct Built {
     node: Arc<Node>,
@@ -333,7 +333,8 @@ fn syntax_error(source: &Source, error: &ScanError) -> Diagnostic {
     }
 }
 
-/// Returns a hint for a range such as `n[1-3]`, which needs quotes inside `{ }` but not in a block.
+/// Returns a hint if the syntax error is at a name range such as `n[1-3]`, which needs quotes
+/// inside `{ }` but not in block style.
 fn range_hint(source: &Source, span: Span) -> Option<String> {
     let before = source.text()[..span.start].chars().next_back()?;
     let name = before.is_alphanumeric() || matches!(before, '-' | '_');

@@ -60,9 +60,9 @@ impl Node {
         self.text() == Some(wanted)
     }
 
-    /// Returns whether any nested scalar names `group`: alone, as in `group/resource`, or as in
-    /// `owner-of(group)`. Names under the key `operation` do not count, because they are looked up
-    /// only when that step runs.
+    /// Returns whether any nested scalar names the cluster group `group`: alone, as in
+    /// `group/resource`, or as in `owner-of(group)`. Names under the key `operation` do not count,
+    /// because they are looked up only when the scenario step with that key runs.
     pub(crate) fn names_group(&self, group: &str) -> bool {
         match &self.value {
             Value::Scalar { text, .. } => {
