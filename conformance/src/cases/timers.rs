@@ -55,8 +55,8 @@ impl Timers {
     /// Reads the timers of Windows (reference 6.1, 6.2 and 10). A regroup timer that the PowerShell
     /// module hides gets its default.
     ///
-    /// Only the opening stage of a regroup waits for the silent node. The others answer, so no
-    /// later stage reaches its timeout. A published log has 4.3 s for the whole regroup.
+    /// Only the opening stage of a regroup waits for the silent node. The surviving nodes answer,
+    /// so no later stage times out. In a published cluster log, the whole regroup took 4.3 s.
     fn of_windows(trial: &mut Trial<'_>) -> Result<Self, Stop> {
         let opening = seconds(trial, "ClusSvcRegroupOpeningTimeout", 5)?;
         let later = seconds(trial, "ClusSvcRegroupPruningTimeout", 5)?

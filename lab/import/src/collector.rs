@@ -1,7 +1,7 @@
 //! Assembles the collector, a PowerShell script that lists a real cluster.
 
-/// Expands to the function of `collect.ps1` and its call, without a line end, so that a pipe can
-/// follow.
+/// Expands to the function defined in `collect.ps1` and a call to it. No newline follows, so
+/// that a pipe can be appended.
 macro_rules! listing {
     () => {
         concat!(

@@ -37,7 +37,7 @@ fn hosts<'a>(disks: &'a mut [Disk<'_>]) -> impl Iterator<Item = &'a mut Host> {
 }
 
 /// Swaps each host with its counterpart in `others`, if it has one. The host that is swapped in
-/// takes over the single paths. A second call undoes the swap.
+/// takes over the original host's individual paths to the LUN. A second call undoes the swap.
 fn exchange(disks: &mut [Disk<'_>], others: &mut [Option<Host>]) {
     for (host, other) in hosts(disks).zip(others) {
         if let Some(other) = other {

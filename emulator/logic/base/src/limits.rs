@@ -7,8 +7,8 @@ pub const NETWORKS_MAX: usize = 32;
 /// The largest number of outputs of one call of a manager (a state machine of the cluster service).
 /// One call may concern every group and resource.
 pub const OUTBOX_MAX: usize = 8 * (GROUPS_MAX + RESOURCES_MAX);
-/// The largest number of outputs that the router passes between managers for one event. More
-/// indicate a cycle.
+/// The largest number of outputs that the node's message router passes between managers for one
+/// event. More indicate a cycle.
 pub const HOPS_MAX: usize = 4 * OUTBOX_MAX;
 /// The largest number of groups: the 8,000 roles of Windows, plus the groups of shared volumes.
 pub const GROUPS_MAX: usize = 8_192;

@@ -4,8 +4,8 @@ use crate::{Outbox, Timestamp};
 
 /// One state machine of the cluster service.
 ///
-/// A manager handles each input to completion and emits requests and facts. The node's router
-/// delivers those to other managers: managers never call each other.
+/// A manager handles each input to completion and emits requests and facts. The node's message
+/// router delivers those to other managers: managers never call each other.
 pub trait Manager {
     /// The state that the manager may read: the time, the facts published by managers of its own
     /// and lower tiers (layers) of the service, and the random number generator.

@@ -2,8 +2,8 @@
 
 use crate::limits::OUTBOX_MAX;
 
-/// The outputs of one call of a manager. The node's router delivers them before anything else
-/// happens.
+/// The outputs of one call of a manager. The node's message router delivers them before anything
+/// else happens.
 #[derive(Clone, Debug)]
 pub struct Outbox<T> {
     items: Vec<T>,

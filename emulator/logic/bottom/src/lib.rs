@@ -7,8 +7,8 @@
 //! tables and keeps a disk offline until this node owns it.
 //!
 //! Each module is a manager: a state machine that takes an `Input` and emits `Output`s, and never
-//! calls another one. The router of the crate `node` delivers those outputs, and the shell (the
-//! simulator or the real runtime) performs the I/O. To learn a module, read its `messages.rs`
+//! calls another one. The message router of the crate `node` delivers those outputs, and the shell
+//! (the simulator or the real runtime) performs the I/O. To learn a module, read its `messages.rs`
 //! first; `partmgr` is the smallest.
 
 pub mod clusdisk;
@@ -25,7 +25,8 @@ use std::collections::BTreeMap;
 
 use base::{DiskId, NodeId, NodeSet, Now, Rng};
 
-/// The state that this tier publishes for all managers to read. Only the router writes it.
+/// The state that this tier publishes for all managers to read. Only the node's message router
+/// writes it.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// netft: nodes with at least one route up, this node included.

@@ -32,8 +32,9 @@ use base::{
 
 use settings::votes::Configuration;
 
-/// The state of the middle tier, which this tier and the top tier may read. Only the node's router
-/// writes it. A name before a colon below is the manager that publishes the field.
+/// The state of the middle tier, which this tier and the top tier may read. Managers do not
+/// write it: they emit changes, which the crate `node` applies between their calls. A name before a
+/// colon below is the manager that emits the field's changes.
 #[derive(Clone, Debug)]
 pub struct Facts {
     /// This node.
@@ -69,8 +70,8 @@ pub struct Facts {
     pub synchronised: membership::Synchronised,
     /// The cluster-wide settings that the hive holds, in typed form.
     pub settings: Arc<settings::Settings>,
-    /// host: nodes that say they were added while this node was away. A node outside any cluster
-    /// may connect to them, but only `settings` decides the votes.
+    /// host: nodes that say they were added while this node was away. While this node is not a
+    /// member it may connect to them, but only `settings` determines who votes.
     pub introduced: BTreeMap<NodeId, settings::NodeSettings>,
     /// object: owners and states of all cluster objects.
     pub objects: Arc<object::ObjectTable>,

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{Record, Work, name, read};
 
-/// The maximum number of result files; a Kubernetes Indexed Job has no more shards.
+/// The maximum number of result files, equal to the shard limit of a Kubernetes Indexed Job.
 const FILES_MAX: usize = 100_000;
 
 /// The progress of a run's shards.

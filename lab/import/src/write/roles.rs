@@ -96,7 +96,8 @@ impl Model {
     }
 }
 
-/// Removes the failback properties if failback is enabled, and returns them as the key `failback`.
+/// Returns the value of the key `failback`, which is empty if failback is disabled. Removes
+/// `AutoFailbackType` from `properties`, and the window's hours if the value includes them.
 fn failback(properties: &mut Properties) -> Yaml {
     if properties.remove("AutoFailbackType") != Some(Value::Number(1)) {
         return Yaml::EMPTY;

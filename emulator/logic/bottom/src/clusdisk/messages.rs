@@ -135,7 +135,7 @@ pub enum Input {
     Done { io: IoId, outcome: scsi::Outcome },
     /// From the shell: a [`FileSystemRequest`] ended.
     FileSystemDone { disk: DiskId, io: IoId, ok: bool },
-    /// From the router, which connects the node's managers: the timing settings from the cluster
+    /// From the node's message router: the timing settings from the cluster
     /// database.
     Configure {
         interval: Duration,

@@ -21,7 +21,8 @@ pub struct Heartbeat {
     /// that still has the route up to take it down too.
     pub losses: u32,
     /// In a reply: how often the sender has lost its last route to the receiver. A higher number
-    /// makes the receiver lose the sender too, even if one of its own routes was up at all times.
+    /// makes the receiver declare the sender lost too, even if one of its own routes was up at all
+    /// times.
     pub partings: u32,
 }
 
@@ -71,7 +72,7 @@ pub enum Input {
     /// From the code that drives the node, before any other input: the node's earliest timer is
     /// overdue by this long.
     Overdue { by: Duration },
-    /// From the router: peers and networks, at boot and whenever settings change.
+    /// From the node's message router: peers and networks, at boot and whenever settings change.
     Configure {
         incarnation: Incarnation,
         peers: Vec<Peer>,
@@ -138,8 +139,8 @@ pub enum Output {
         peer: NodeId,
         up: bool,
     },
-    /// To topology: the same report as `Communication`. A loss is reported only if the peer answers
-    /// on another network, so that this network is at fault.
+    /// To topology: like `Communication`, but a loss is reported only if the peer answers on
+    /// another network, which shows that this network is at fault.
     Contact {
         network: NetworkId,
         peer: NodeId,

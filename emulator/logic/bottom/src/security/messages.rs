@@ -131,7 +131,7 @@ pub enum Refusal {
 /// An input of the security manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the router: the cluster's settings, at start and whenever they change.
+    /// From the node's message router: the cluster's settings, at start and whenever they change.
     Configure {
         cluster: String,
         secret: Secret,

@@ -70,8 +70,9 @@ struct PrivatePart {
     recipient: Option<HostAddress>,
 }
 
-/// Answers one request; returns `None` if it is malformed. `local` is the address that the request
-/// arrived at, which clients compare with the one in the reply.
+/// Answers one request; returns `None` if its header is malformed. Other errors get an error reply.
+/// `local` is the address that the request arrived at, which clients compare with the one in the
+/// reply.
 pub fn answer(
     store: &mut Store,
     request: &[u8],

@@ -173,7 +173,8 @@ impl Database {
             txlog::Output::Durable | txlog::Output::CheckpointDone => self.kept(out),
             txlog::Output::Unreadable => self.fail(false, out),
             txlog::Output::Failed => self.fail(true, out),
-            // The node's router passes disk requests to the I/O layer, so none arrives here.
+            // The node's message router passes disk requests to the I/O layer, so none arrives
+            // here.
             txlog::Output::Disk { .. } => {}
         }
     }

@@ -95,7 +95,8 @@ pub enum Input {
     Paused { after: Duration },
     /// From gum: this node is an active member now.
     Opened,
-    /// From the router: the settings changed, so nodes may have been added or evicted.
+    /// From the node's message router: the settings changed, so nodes may have been added or
+    /// evicted.
     SettingsChanged,
 }
 

@@ -8,8 +8,9 @@
 //! stops acknowledging or cannot keep up. Before a view ends, a repair gives all continuing members
 //! the same multicasts.
 //!
-//! An idle manager sends nothing and sets no timer. Two jobs lie elsewhere: the node's router finds
-//! the owner of an object that a message is for, and the security manager signs frames.
+//! An idle manager sends nothing and sets no timer. Two jobs lie elsewhere: the node's message
+//! router finds the owner of an object that a message is for, and the security manager signs
+//! frames.
 
 mod causal;
 mod gem;

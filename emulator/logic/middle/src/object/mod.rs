@@ -1,8 +1,8 @@
 //! The object manager, which keeps the in-memory tables of owners and states (OM-1 to OM-6).
 //!
 //! It applies the volatile part of each committed global update and publishes the tables, so they
-//! are equal on all nodes. The router uses them to address a message to an object's owner. The
-//! database manager keeps the persistent state.
+//! are equal on all nodes. The node's message router uses them to address a message to an object's
+//! owner. The database manager keeps the persistent state.
 
 mod owner;
 mod resource_rows;

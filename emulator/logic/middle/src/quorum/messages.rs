@@ -49,7 +49,8 @@ pub enum Input {
     WitnessServes { serves: bool },
     /// From gum: the view is open; weights may be adjusted by an update (dynamic quorum).
     Opened,
-    /// From the router: the cluster database changed, so the votes or the quorum model may differ.
+    /// From the node's message router: the cluster database changed, so the votes or the quorum
+    /// model may differ.
     SettingsChanged,
     /// From database: an update was applied, and all facts show it.
     Applied,

@@ -19,7 +19,7 @@ pub enum Input {
     Opened,
     /// From object: the tables of owners and states have changed.
     ObjectsChanged,
-    /// From membership: an administrator started `node` so that its quarantine ends.
+    /// From membership: an administrator started `node` with the option that clears its quarantine.
     Clear { node: NodeId },
     /// From gum: the proposal has ended, whether or not it was carried out.
     Done,

@@ -97,7 +97,7 @@ pub enum Event {
 /// An input of the witness manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the router: the settings may name another witness.
+    /// From the node's message router: the settings may name another witness.
     SettingsChanged,
     /// From quorum and rcm: get the witness, or confirm that it is still held.
     Acquire { claim: Claim },

@@ -161,8 +161,8 @@ impl WitnessManager {
             share::Output::Remembers { log } => {
                 out.push(Output::Database(DatabaseInput::ShareRemembers { log }));
             }
-            // The node's router passes requests for the share to the I/O layer, so none arrives
-            // here.
+            // The node's message router passes requests for the share to the I/O layer, so none
+            // arrives here.
             share::Output::Share { .. } => {}
         }
     }

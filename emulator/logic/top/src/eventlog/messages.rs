@@ -59,7 +59,7 @@ pub enum Message {
 /// An input of the manager.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the router: a notice of this node.
+    /// From the node's message router: a notice of this node.
     Noticed(Notice),
     /// From another member.
     Message { from: NodeId, message: Message },

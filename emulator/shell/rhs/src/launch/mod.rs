@@ -2,8 +2,9 @@
 //! its environment and user, and subject to its power-off and pause.
 //!
 //! `looksalive supervise` executes a [`Launch`] and behaves like the command itself: it has the
-//! command's standard streams and exit code, and forwards signals. Killing it kills everything that
-//! the command has started. Processes that outlive the command stay processes of the machine.
+//! command's standard streams and exit code, and forwards signals. Killing the supervisor kills
+//! all descendants of the command. If the command exits by itself, they keep running on the
+//! machine.
 
 mod enter;
 pub mod mount_table;
@@ -64,7 +65,8 @@ pub struct Launch {
     pub holder: Option<u32>,
     /// The machine's cgroup, which is created when it is first needed.
     pub cgroup: Option<PathBuf>,
-    /// The socket of the container that starts the command; absent: it starts here.
+    /// The socket of the container in which to start the command. If absent, the supervisor starts
+    /// the command itself.
     pub container: Option<PathBuf>,
     /// Everything is prepared, but the command is not started.
     pub is_dry_run: bool,

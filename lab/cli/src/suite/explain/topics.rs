@@ -11,7 +11,7 @@ const FILLERS: [&str; 5] = ["id", "code", "number", "status", "property"];
 /// One thing to explain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Topic {
-    /// A number or a name in lower case, with `event` or `error` if that stood before it.
+    /// A number or a lower-case name, with the preceding keyword (`event` or `error`), if any.
     Word(Option<&'static str>, String),
     /// The description of a recognised log row that has no event ID.
     Row(String),

@@ -93,7 +93,8 @@ forms! {
             required group: At<ObjectName>,
             /// The node of the replica.
             required to: At<Name>,
-            /// True forces it if need be. SQL Server: FORCE_FAILOVER_ALLOW_DATA_LOSS.
+            /// True forces the failover even if data may be lost. SQL Server:
+            /// FORCE_FAILOVER_ALLOW_DATA_LOSS.
             optional allow_data_loss: At<bool>,
         } => products::fail_over(&group, to, is_set(allow_data_loss.as_ref()), cx, decoder);
         /// Resumes a replica after a forced failover. SQL Server: SET HADR RESUME.
@@ -275,7 +276,8 @@ forms! {
         "quorum" {
             /// The new witness.
             required witness: WitnessSpec,
-            /// `disk-only` if the witness disk is to count alone; otherwise the witness decides.
+            /// `disk-only` gives the witness disk the only vote. If left out, the model follows
+            /// from the kind of witness.
             optional model: At<ModelKeyword>,
         } => Some(operations::quorum(&witness, model.as_ref(), rest.keyword_span(), cx, decoder));
         /// Adds a disk to Available Storage. Windows: Add-ClusterDisk.

@@ -1,5 +1,5 @@
-//! Waits for a node's cluster service to end or to join the cluster. A cluster cannot report the
-//! end of its last member or the start of its first, so the service's state is read from the
+//! Waits for a node's cluster service to end or to join the cluster. A cluster cannot report that
+//! its last member has stopped or its first has started, so the service's state is read from the
 //! machines, as the service control manager does.
 
 use std::time::Duration;

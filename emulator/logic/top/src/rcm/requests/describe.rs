@@ -99,7 +99,7 @@ pub(crate) fn of_network(turn: &Turn<'_, '_>, resource: ResourceId, name: &str) 
     }))
 }
 
-/// Returns the subnet mask of a subnet in prefix notation.
+/// Converts a CIDR subnet, such as `10.0.0.0/24`, to its dotted mask.
 fn mask(subnet: &str) -> Option<String> {
     let (_, length) = subnet.split_once('/')?;
     let length: u32 = length.parse().ok().filter(|length| *length <= 32)?;
