@@ -1,8 +1,8 @@
 //! Common properties that are stored and replicated but have no effect.
 //!
 //! Names come from Windows Server's metadata, and bounds and defaults from Microsoft's page on each
-//! property (sources RS, M and W in reference section 0; source PSGC for values that a cluster
-//! prints). Where no page names a default, it is 0 or empty.
+//! property, or from the output shown on its page on `Get-Cluster`. Where no page names a default,
+//! it is 0 or empty.
 
 use super::{Form, NONE, Owner, Property, Unset};
 use crate::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};

@@ -48,7 +48,7 @@ pub struct Descriptor {
     pub one_per_group: bool,
     /// The GroupType that a resource of this type gives its group, and a rank. If a group's
     /// resources give different types, the one with the lowest rank applies. The GroupType numbers
-    /// are from source RS; the ranks are unsourced.
+    /// are from Microsoft's crate `windows-sys`; the ranks are unsourced.
     pub group_type: Option<(u32, u8)>,
     /// Shortest and longest time of Online in the simulator, in milliseconds; unsourced.
     pub online_ms: (u64, u64),

@@ -3,7 +3,7 @@
 //!
 //! Facts: reference sections 1.3 (characteristics, classes), 1.4 (ERROR_INVALID_FUNCTION asks for
 //! default handling) and 1.5 (a control code that does not return is a deadlock as well). The
-//! codes' numbers are those of Windows Server's API metadata (source RS). In answers, numbers are
+//! codes' numbers are from Microsoft's crate `windows-sys`. In answers, numbers are
 //! little-endian DWORDs and texts are UTF-16 with a final zero, as in Windows Server; property
 //! lists are not implemented.
 

@@ -1,7 +1,7 @@
 //! Derived properties, which are computed from the cluster's state when they are read.
 //!
 //! Facts: reference sections 1.1 (StatusInformation of a resource), 3 (GroupType) and 4.1
-//! (QuorumType, QuorumTypeValue). Numbers are those of Windows Server's API metadata (source RS).
+//! (QuorumType, QuorumTypeValue). Numbers are from Microsoft's crate `windows-sys`.
 
 use base::{Feature, GroupId, QuorumModel, ResourceId};
 use middle::database::Value;

@@ -201,7 +201,7 @@ impl Resources {
         }
     }
 
-    /// Handles a signalled event handle. The sources disagree (conflict C1) on whether IsAlive
+    /// Handles a signalled event handle. Two pages of Microsoft disagree on whether IsAlive
     /// verifies the failure or the resource is terminated at once, so a cluster property chooses.
     pub(crate) fn signalled(
         &mut self,
