@@ -302,3 +302,27 @@ cluster: { name: C1, address: 10.0.0.100 }
     assert!(advice(file::model::BackendKind::Local).ends_with("ignores `image`, `cap-add`"));
     assert!(advice(file::model::BackendKind::Sim).ends_with("`cap-add`, `binds`, `env`"));
 }
+
+#[test]
+fn a_role_that_any_nested_step_creates_is_known() {
+    let steps = "[{ name: a, do: create, group: g }, { name: b, do: online, role: g }]";
+    for outer in [
+        "{ steps: STEPS }",
+        "{ repeat: { times: 1, steps: STEPS } }",
+        "{ run: 1s, then: STEPS }",
+        "{ random: { for: 1m, every: { between: [5s, 9s] }, pick: { pause: 1 }, \
+           heal: { then: STEPS } } }",
+        "{ run: 1s, ask: { text: Why, answer: 1, try: STEPS } }",
+    ] {
+        let step = outer.replace("STEPS", steps);
+        lab(&format!(
+            "lab: 4
+name: own
+networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
+nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
+cluster: {{ name: C1, address: 10.0.0.100 }}
+scenario: [{step}, {{ expect: {{ role: g, is: online, within: 1m }} }}]
+"
+        ));
+    }
+}

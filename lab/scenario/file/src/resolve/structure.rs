@@ -44,12 +44,7 @@ impl Scope {
     fn add_of(&mut self, steps: &[StepSpec]) {
         for step in steps {
             self.add_step(&step.act);
-            let lists = [&step.steps, &step.serial, &step.parallel];
-            let repeated = step.repeat.as_ref().and_then(|it| it.steps.as_deref());
-            let then = step.then.as_ref().map(|then| then.items.as_slice());
-            let lists = lists.into_iter().filter_map(|it| it.as_deref());
-            let lists = lists.chain(repeated).chain(then);
-            lists.for_each(|inner| self.add_of(inner));
+            step.nested().for_each(|inner| self.add_of(inner));
         }
     }
 

@@ -80,6 +80,25 @@ record! {
     rest { act: Actions }
 }
 
+impl StepSpec {
+    /// Returns every list of steps that is directly inside this step.
+    pub(crate) fn nested(&self) -> impl Iterator<Item = &[Self]> {
+        let heal = self.random.as_ref().and_then(|random| random.heal.as_ref());
+        let lists = [
+            self.steps.as_ref(),
+            self.serial.as_ref(),
+            self.parallel.as_ref(),
+            self.repeat
+                .as_ref()
+                .and_then(|repeat| repeat.steps.as_ref()),
+            heal.and_then(|heal| Some(&heal.then.as_ref()?.items)),
+            self.then.as_ref().map(|then| &then.items),
+            self.ask.as_ref().and_then(|ask| ask.r#try.as_ref()),
+        ];
+        lists.into_iter().flatten().map(Vec::as_slice)
+    }
+}
+
 record! {
     /// Steps one after the other, several times.
     RepeatSpec {
