@@ -159,7 +159,7 @@ def a_running_lab_is_watched_and_broken(suite):
             page.act("node n2", "Power it on")
             page.until("!document.querySelector('[data-node=n2]').matches('.off')")
             for request, why in [("'../../api/live', { since: 0 }", "whole address"),
-                                 ("'live', { step: '{ do: create, group: x }' }", "not give")]:
+                                 ("'live', { step: '{ do: create, group: x }' }", "not available")]:
                 said = page.call("backend", f"it.post({request})")
                 check(why in said.get("error", ""), said)
             suite.looksalive("down")
