@@ -8,11 +8,15 @@ it 'knows the cluster service of every node' {
     "$($services.Status)" -eq 'Running Running' -and $services[1].MachineName -eq 'n2' -and
     (refuses { Get-Service Nothing } 'NoServiceFoundForGivenName')
 }
-it 'stops the service of a node and starts it' {
-    Get-Service ClusSvc -ComputerName n3 | Stop-Service
-    $stopped = (Get-Service ClusSvc -ComputerName n3).Status
-    Get-Service ClusSvc -ComputerName n3 | Start-Service
-    $stopped -eq 'Stopped' -and (soon { (Get-ClusterNode n3).State -eq 'Up' })
+it 'stops the service of a node, which is down at once, and starts it' {
+    # The other nodes may notice a stop only after the process has ended, but not in every round.
+    $rounds = foreach ($round in 1..8) {
+        Get-Service ClusSvc -ComputerName n3 | Stop-Service
+        "$((Get-ClusterNode n3).State) $((Get-Service ClusSvc -ComputerName n3).Status)"
+        Get-Service ClusSvc -ComputerName n3 | Start-Service
+        if (-not (soon { (Get-ClusterNode n3).State -eq 'Up' })) { 'not up' }
+    }
+    same "$($rounds | Select-Object -Unique)" 'Down Stopped'
 }
 it 'has CIM classes with numbers for states' {
     $space = @{ Namespace = 'root\MSCluster' }

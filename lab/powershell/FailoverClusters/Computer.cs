@@ -97,7 +97,10 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
     internal void SetService(bool running)
     {
         if (running == RunsService) { return; }
-        Lab.Run(running ? Operation.StartNodes([Name]) : Operation.StopNodes([Name]));
+        // A stop is awaited until the other nodes have removed this one. Otherwise a script that
+        // starts the service again and waits for Up could see the state from before the stop.
+        if (running) { Lab.Run(Operation.StartNodes([Name])); }
+        else { Lab.Run(Operation.StopNodes([Name]), wait: 30); }
         // A service leaves the cluster some time before its process ends.
         Until(() => Lab.Status().Nodes.Any(it => it.Name == Name
             && (it.Machine == MachineState.Running) == running), 30);
