@@ -101,7 +101,7 @@ impl Node {
         }
     }
 
-    /// Returns how much the value counts against [`VALUES_MAX`].
+    /// Returns how much the value counts against `VALUES_MAX`.
     pub(crate) fn weight(&self) -> usize {
         match &self.value {
             Value::Scalar { text, .. } => 1 + text.len() / BYTES_PER_VALUE,

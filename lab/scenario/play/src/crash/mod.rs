@@ -2,7 +2,7 @@
 //!
 //! A backend records each write and flush of a mounted disk ([`CrashDisks`]). A crash state is
 //! built from a prefix of that recording: all writes before a disk's last flush, and a part of each
-//! later write. [`choose`] picks the states, and a step of the scenario starts the user's server on
+//! later write. `choose` picks the states, and a step of the scenario starts the user's server on
 //! each of them.
 
 mod points;

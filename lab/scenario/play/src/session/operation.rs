@@ -16,7 +16,7 @@ use crate::operation::Underway;
 
 impl Session {
     /// Begins an operation at the active member with the lowest node number. The reply to a read is
-    /// kept until [`requests::forget`].
+    /// kept until [`crate::requests::forget`].
     ///
     /// # Errors
     /// The operation names something that does not exist, or no node can be asked.
