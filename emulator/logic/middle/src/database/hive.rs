@@ -224,9 +224,13 @@ impl Hive {
         }
     }
 
-    /// Returns whether a key belongs to a group, resource, node or network that is not there.
+    /// Returns whether a key belongs to a group, resource, node or network that is not there. The
+    /// keys below `Checkpoints\N` belong to resource N.
     #[must_use]
     pub fn is_deleted(&self, key: &str) -> bool {
+        if let Some(path) = key.strip_prefix("Checkpoints\\") {
+            return self.is_deleted(&format!("Resources\\{path}"));
+        }
         object_of(key).is_some_and(|object| !self.keys.contains_key(object))
     }
 

@@ -6,9 +6,8 @@
 //! it goes offline. It is restored before the resource comes online, so edits made while offline
 //! are overwritten. A failed restore logs event 1024 or 1121, and the resource still comes online.
 //!
-//! Not done here: watching and writing keys, which the resource host does, and deleting the
-//! checkpoints of a deleted resource. `Checkpoints` is our name for the database key that holds
-//! them.
+//! Not done here: watching and writing keys, which the resource host does. `Checkpoints` is our
+//! name for the database key that holds them.
 
 mod messages;
 #[cfg(test)]
@@ -93,6 +92,8 @@ impl Checkpoints {
             }));
             return;
         }
+        // A retry of older content would overwrite this one.
+        self.waiting.remove(&(save.resource, save.key.clone()));
         let known = saved(&cx.middle.hive, save.resource, &save.key);
         if known == Some(save.data.as_slice()) && self.proposed.is_empty() {
             return;
@@ -190,9 +191,14 @@ impl Manager for Checkpoints {
     }
 }
 
+/// Returns the key that holds all checkpoints of a resource.
+pub(crate) fn root_key(resource: ResourceId) -> String {
+    format!("Checkpoints\\{resource}")
+}
+
 /// Returns the key that holds a resource's checkpoints of one kind.
 fn key_of(resource: ResourceId, kind: CheckpointKind) -> String {
-    format!("Checkpoints\\{resource}\\{}", kind.label())
+    format!("{}\\{}", root_key(resource), kind.label())
 }
 
 /// Returns the content of a checkpoint in the cluster database.

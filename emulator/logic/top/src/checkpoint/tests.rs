@@ -3,6 +3,7 @@ use std::sync::Arc;
 use base::NodeId;
 
 use super::*;
+use crate::rcm::model::ResourceSettings;
 use crate::testing;
 
 const APP: ResourceId = ResourceId(4);
@@ -24,9 +25,11 @@ struct Bench {
 impl Bench {
     fn new() -> Self {
         let me = NodeId::new(1).expect("1 to 64");
+        let mut facts = testing::facts(me);
+        Arc::make_mut(&mut facts.hive).create(&ResourceSettings::key(APP));
         Self {
             manager: Checkpoints::default(),
-            facts: testing::facts(me),
+            facts,
         }
     }
 
@@ -117,6 +120,31 @@ fn a_save_that_met_a_regroup_is_proposed_again_with_its_newest_content() {
     assert_eq!(again.len(), 1);
     bench.apply(&again);
     assert_eq!(bench.restore(), Some(b"two".to_vec()));
+}
+
+#[test]
+fn a_failed_save_is_not_retried_after_a_newer_one() {
+    let mut bench = Bench::new();
+    let [Output::Propose { ticket, .. }] = bench.saved(b"one")[..] else {
+        unreachable!("one proposal");
+    };
+    let result = Err(Failure::Busy);
+    bench.handle(Input::Done { ticket, result });
+    let outputs = bench.saved(b"two");
+    let ticket = bench.apply(&outputs).expect("a proposal");
+    let result = Ok(base::PaxosTag::default());
+    bench.handle(Input::Done { ticket, result });
+    assert_eq!(bench.handle(Input::Opened), []);
+}
+
+#[test]
+fn a_save_that_commits_after_the_deletion_of_its_resource_is_dropped() {
+    let mut bench = Bench::new();
+    let outputs = bench.saved(b"one");
+    let key = ResourceSettings::key(APP);
+    Arc::make_mut(&mut bench.facts.hive).apply(&HiveChange::DeleteKey { key });
+    bench.apply(&outputs);
+    assert_eq!(bench.restore(), None);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use middle::object::StateChange;
 
 use super::commands::Refusal;
 use super::create::next_number;
+use crate::checkpoint::root_key;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::turn::Turn;
 
@@ -77,8 +78,9 @@ impl Draft {
 
     pub(super) fn delete_resource(&mut self, resource: ResourceId) {
         self.leave(resource);
-        let key = ResourceSettings::key(resource);
-        self.hive.apply(&HiveChange::DeleteKey { key });
+        for key in [ResourceSettings::key(resource), root_key(resource)] {
+            self.hive.apply(&HiveChange::DeleteKey { key });
+        }
         self.states.push(StateChange::ResourceDeleted { resource });
     }
 

@@ -104,8 +104,11 @@ fn what_is_deleted_is_gone_from_database_tables_and_hosts() {
     let (mut world, group, lower, upper) = fixture(2);
     world.admin(1, AdminCommand::OfflineGroup { group });
     for resource in [upper, lower] {
+        let checkpoints = format!("Checkpoints\\{resource}\\registry");
+        world.hive_mut().create(&checkpoints);
         let reply = world.admin(2, AdminCommand::DeleteResource { resource });
         assert_eq!(reply, AdminReply::Done);
+        assert!(!world.hive().keys().contains_key(checkpoints.as_str()));
         assert!(!world.calls_of(resource, "Close").is_empty());
         let key = ResourceSettings::key(resource);
         assert_eq!(world.hive().text(&key, "Type"), None);

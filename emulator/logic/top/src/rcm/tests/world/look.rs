@@ -52,6 +52,10 @@ impl World {
         &self.hive
     }
 
+    pub(crate) fn hive_mut(&mut self) -> &mut middle::database::Hive {
+        std::sync::Arc::make_mut(&mut self.hive)
+    }
+
     /// Returns the times at which a notice was logged, newest last.
     pub(crate) fn times(&self, wanted: impl Fn(&Notice) -> bool) -> Vec<Timestamp> {
         let found = self.log.iter().filter(|(_, _, notice)| wanted(notice));
