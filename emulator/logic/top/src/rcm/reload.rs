@@ -13,8 +13,7 @@ use super::turn::Turn;
 use crate::rcm::groups::group::Group;
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
-use crate::rcm::resources::resource::{Place, Resource};
-use crate::rcm::resources::state::Cause;
+use crate::rcm::resources::resource::Place;
 use crate::rcm::supervisor::Supervisor;
 
 impl Supervisor {
@@ -47,12 +46,7 @@ impl Supervisor {
             }
         }
         for id in groups {
-            let order = self
-                .groups
-                .records
-                .get(&id)
-                .map(|group| group.order.clone());
-            for resource in order.unwrap_or_default() {
+            for resource in self.groups.order_of(id) {
                 self.resources.adopt_resource(turn, id, resource);
             }
             self.groups.unsettled.insert(id);
@@ -71,21 +65,14 @@ impl Supervisor {
             self.set_wanted(id, turn.model.is_kept_online(id));
             let state = self.resources.state_of(id);
             if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
-                self.resources
-                    .transition(turn, &mut self.groups, id, Cause::OfflineBegun);
-                self.resources.terminate(turn, &mut self.groups, id);
+                self.resources.abort(turn, &mut self.groups, id);
             }
         }
     }
 
     /// Terminates a deleted resource and closes its instance, without waiting for the answers.
     fn end_deleted(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if !self
-            .resources
-            .records
-            .get(&id)
-            .is_none_or(Resource::is_down)
-        {
+        if !self.resources.is_down(id) {
             self.resources.terminate(turn, &mut self.groups, id);
         }
         match self

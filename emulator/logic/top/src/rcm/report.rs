@@ -21,17 +21,13 @@ use super::deadlines::NodeTimer;
 use super::turn::Turn;
 use crate::api::{AdminCommand, code};
 use crate::dll::Reply;
-use crate::rcm::requests::Admin;
-use crate::rcm::requests::commands::Origin;
-use crate::rcm::requests::commands::answer_done;
-use crate::rcm::requests::commands::answer_no_quorum;
-use crate::rcm::requests::commands::handler;
-use crate::rcm::requests::commands::refuse;
-use crate::rcm::requests::commands::validate;
+use crate::rcm::requests::commands::{
+    Origin, answer_done, answer_no_quorum, handler, refuse, validate,
+};
 use crate::rcm::requests::dlls::Caller;
 use crate::rcm::requests::evict::is_being_evicted;
-use crate::rcm::requests::tasks;
 use crate::rcm::requests::tasks::accept;
+use crate::rcm::requests::{Admin, tasks};
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 
@@ -332,9 +328,7 @@ impl Supervisor {
             }
             Then::Act { origin, command } => {
                 if command.changes_objects() {
-                    self.groups
-                        .unsettled
-                        .extend(self.groups.records.keys().copied());
+                    self.groups.unsettle_all();
                 }
                 self.carry_out_here(turn, origin, command);
             }

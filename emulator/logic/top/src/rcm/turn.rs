@@ -3,7 +3,7 @@
 //! The facts are the state that lower tiers publish for all managers to read. The model is the
 //! typed form of the groups and resources in the cluster database.
 
-use base::{Defaults, NodeId, Notice, Outbox, Timestamp};
+use base::{Defaults, NodeId, Notice, Outbox, ResourceId, ResourceState, Timestamp};
 
 use super::Output;
 use super::config::Config;
@@ -40,6 +40,12 @@ impl<'c> Turn<'_, 'c> {
     /// Returns the facts of the middle tier.
     pub(crate) fn middle(&self) -> &'c middle::Facts {
         self.cx.middle
+    }
+
+    /// Returns a resource's state as its owner last reported it to the cluster; Offline if none has.
+    pub(crate) fn reported_state(&self, id: ResourceId) -> ResourceState {
+        let row = self.middle().objects.resources.get(&id);
+        row.map_or(ResourceState::Offline, |row| row.state)
     }
 
     /// Adds an output to the outbox.

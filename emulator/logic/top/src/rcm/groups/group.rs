@@ -273,14 +273,7 @@ impl Supervisor {
         let falling = self
             .groups
             .dependents(turn.model, group, id)
-            .any(|dependent| {
-                !ready.contains(&dependent)
-                    && !self
-                        .resources
-                        .records
-                        .get(&dependent)
-                        .is_none_or(Resource::is_down)
-            });
+            .any(|dependent| !ready.contains(&dependent) && !self.resources.is_down(dependent));
         if !falling {
             self.resources.place_resource(turn, id);
             if let Some(group) = self.groups.records.get_mut(&group) {
@@ -309,9 +302,7 @@ impl Supervisor {
                 self.resources.call_next(turn, &mut self.groups, id);
             }
             ResourceState::OnlinePending => {
-                self.resources
-                    .transition(turn, &mut self.groups, id, Cause::OfflineBegun);
-                self.resources.terminate(turn, &mut self.groups, id);
+                self.resources.abort(turn, &mut self.groups, id);
             }
             ResourceState::Failed if self.may_forget_failure(turn.model, group, id) => {
                 self.resources
@@ -324,12 +315,7 @@ impl Supervisor {
     /// Returns whether a failed resource may become Offline: the resource is not wanted here, and
     /// it and its dependents are down.
     fn may_forget_failure(&self, model: &Model, group: GroupId, id: ResourceId) -> bool {
-        let down = |id| {
-            self.resources
-                .records
-                .get(&id)
-                .is_none_or(Resource::is_down)
-        };
+        let down = |id| self.resources.is_down(id);
         let runs = self.groups.records.get(&group).is_some_and(Group::runs);
         let wanted = self
             .resources
@@ -348,11 +334,7 @@ impl Supervisor {
         ready: &BTreeSet<ResourceId>,
     ) -> bool {
         self.groups.dependents(model, group, id).any(|dependent| {
-            !self
-                .resources
-                .records
-                .get(&dependent)
-                .is_none_or(Resource::is_down)
+            !self.resources.is_down(dependent)
                 && !self
                     .resources
                     .has_online_providers(model, dependent, Some(id), ready)
@@ -365,9 +347,7 @@ impl Supervisor {
         for id in order {
             match self.resources.state_of(*id) {
                 ResourceState::Online | ResourceState::OnlinePending => {
-                    self.resources
-                        .transition(turn, &mut self.groups, *id, Cause::OfflineBegun);
-                    self.resources.terminate(turn, &mut self.groups, *id);
+                    self.resources.abort(turn, &mut self.groups, *id);
                 }
                 ResourceState::Failed
                     if self
@@ -444,6 +424,31 @@ impl Resources {
 }
 
 impl Groups {
+    /// Sets a timer of a group, and updates the group's deadline.
+    pub(crate) fn set_timer(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        id: GroupId,
+        timer: Timer,
+        at: Timestamp,
+    ) {
+        if let Some(group) = self.records.get_mut(&id) {
+            group.set(timer, at);
+            self.arm_group(turn, id);
+        }
+    }
+
+    /// Marks every group of this node for settling.
+    pub(crate) fn unsettle_all(&mut self) {
+        self.unsettled.extend(self.records.keys().copied());
+    }
+
+    /// Returns a group's resources, providers first; none if the group is not on this node.
+    pub(crate) fn order_of(&self, id: GroupId) -> Vec<ResourceId> {
+        let group = self.records.get(&id);
+        group.map(|group| group.order.clone()).unwrap_or_default()
+    }
+
     /// Updates the deadline index from a group's timers.
     pub(crate) fn arm_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if let Some(group) = self.records.get_mut(&id) {

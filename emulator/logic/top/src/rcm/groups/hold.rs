@@ -11,16 +11,13 @@
 
 use std::collections::BTreeSet;
 
-use base::{
-    Feature, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
-};
+use base::{Feature, GroupId, GroupState, Notice, ResourceState, StateChangeCause};
 
 use super::group::{Group, Timer};
 use super::persist;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::subnet::shown_state;
-use crate::rcm::model::ColdStart;
-use crate::rcm::model::Model;
+use crate::rcm::model::{ColdStart, Model};
 use crate::rcm::owners::queue;
 use crate::rcm::report::Then;
 use crate::rcm::resources::Resources;
@@ -162,11 +159,7 @@ impl Supervisor {
         };
         let groups: Vec<GroupId> = self.groups.records.iter().filter_map(held).collect();
         for id in groups {
-            let owner: NodeId = turn.me();
-            let reason = crate::rcm::owners::placement::Reason::BestPossible { owner };
-            if let Some(to) = self.groups.choose(turn, id, reason) {
-                self.groups.leave(id, Some(to), StateChangeCause::Move);
-            }
+            self.groups.move_if_possible(turn, id);
         }
     }
 }
@@ -183,8 +176,7 @@ impl Groups {
     /// Returns a hold if the shared volume of the group's virtual machine is not online.
     fn waits_for_volume(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
         let (volume, on) = self.volumes.volume_of(turn.model, id)?;
-        let row = turn.middle().objects.resources.get(&volume);
-        let is_online = row.is_some_and(|it| it.state == ResourceState::Online);
+        let is_online = turn.reported_state(volume) == ResourceState::Online;
         (!is_online).then_some(Hold::Dependency { on })
     }
 
@@ -192,9 +184,8 @@ impl Groups {
     /// until GroupDependencyTimeout.
     fn waits_for(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<Hold> {
         let settings = turn.model.groups.get(&id)?;
-        let group = self.records.get(&id)?;
-        let since = group.since;
-        let until = since + turn.model.cluster.group_dependency_timeout;
+        let group = self.records.get_mut(&id)?;
+        let until = group.since + turn.model.cluster.group_dependency_timeout;
         if group.started || turn.now() >= until {
             return None;
         }
@@ -206,41 +197,19 @@ impl Groups {
         let delayed = settings.after.iter().max_by_key(|it| it.delay).copied();
         match (missing, delayed) {
             (Some(on), _) => {
-                self.wake_at(turn, id, until);
-                self.all_online(id, None);
+                group.providers_since = None;
+                self.set_timer(turn, id, Timer::Dependencies, until);
                 Some(Hold::Dependency { on })
             }
             (None, Some(last)) => {
-                let began = self.all_online(id, Some(turn.now()));
-                let start = began + last.delay;
+                let start = *group.providers_since.get_or_insert(turn.now()) + last.delay;
                 let waits = turn.now() < start;
                 if waits {
-                    self.wake_at(turn, id, start);
+                    self.set_timer(turn, id, Timer::Dependencies, start);
                 }
                 waits.then_some(Hold::Dependency { on: last.group })
             }
             (None, None) => None,
-        }
-    }
-
-    /// Returns since when all provider groups are online, and records `since` as that time if none
-    /// is recorded. `None` clears the time.
-    fn all_online(&mut self, id: GroupId, since: Option<Timestamp>) -> Timestamp {
-        let now = since.unwrap_or_default();
-        match (self.records.get_mut(&id), since) {
-            (Some(group), Some(_)) => *group.providers_since.get_or_insert(now),
-            (Some(group), None) => {
-                group.providers_since = None;
-                now
-            }
-            (None, _) => now,
-        }
-    }
-
-    pub(crate) fn wake_at(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, at: Timestamp) {
-        if let Some(group) = self.records.get_mut(&id) {
-            group.set(Timer::Dependencies, at);
-            self.arm_group(turn, id);
         }
     }
 

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use base::{Feature, GroupId, GroupState, NetworkId, NodeId, ResourceId, ResourceState};
+use base::{Feature, GroupId, GroupState, NetworkId, NodeId, ResourceId};
 use middle::settings::{NetworkRole, Settings};
 
 use crate::rcm::ResourceParameters;
@@ -88,11 +88,7 @@ pub(crate) fn shown_state(turn: &Turn<'_, '_>, group: GroupId) -> GroupState {
     let is_on = |network| networks.is_empty() || networks.contains(&network);
     let of_group = turn.model.of_group(group).map(|(resource, _)| resource);
     let here = of_group.filter(|it| !is_elsewhere(turn.model, *it, is_on));
-    let rows = &facts.objects.resources;
-    GroupState::derive(here.map(|it| {
-        let row = rows.get(&it);
-        row.map_or(ResourceState::Offline, |row| row.state)
-    }))
+    GroupState::derive(here.map(|id| turn.reported_state(id)))
 }
 
 fn networks_of(settings: &Settings, node: NodeId) -> Vec<NetworkId> {

@@ -16,8 +16,7 @@ use crate::rcm::groups::hold::Hold;
 use crate::rcm::owners::orphans::can_host;
 use crate::rcm::requests::commands::Refusal;
 use crate::rcm::requests::outcomes::has_lost_volume;
-use crate::rcm::requests::validate::refuse_locked;
-use crate::rcm::requests::validate::validate_target;
+use crate::rcm::requests::validate::{refuse_locked, validate_target};
 use crate::rcm::turn::Turn;
 
 /// The flags of the move that brought a group to its owner.

@@ -118,10 +118,7 @@ impl Groups {
             return;
         };
         for (id, _) in turn.model.of_group(group) {
-            let row = turn.middle().objects.resources.get(&id);
-            if turn.model.is_kept_online(id)
-                && row.is_none_or(|row| row.state != ResourceState::Failed)
-            {
+            if turn.model.is_kept_online(id) && turn.reported_state(id) != ResourceState::Failed {
                 *free = free.saturating_sub(memory(turn, &ResourceSettings::key(id)).unwrap_or(0));
             }
         }

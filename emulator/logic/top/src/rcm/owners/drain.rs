@@ -15,8 +15,7 @@ use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::owners::failback::until_failback;
 use crate::rcm::requests::commands::Refusal;
-use crate::rcm::requests::validate::refuse_locked;
-use crate::rcm::requests::validate::validate_target;
+use crate::rcm::requests::validate::{refuse_locked, validate_target};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 

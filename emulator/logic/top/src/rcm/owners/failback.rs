@@ -12,7 +12,7 @@ use super::orphans::log_choice;
 use super::owner::members;
 use super::placement;
 use crate::rcm::groups::Groups;
-use crate::rcm::groups::group::Timer;
+use crate::rcm::groups::group::{Group, Timer};
 use crate::rcm::model::{CORE_GROUP, Failback};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
@@ -41,9 +41,9 @@ impl Supervisor {
         };
         if wait.is_zero() {
             self.go_home(turn, id);
-        } else if let Some(group) = self.groups.records.get_mut(&id) {
-            group.set(Timer::Failback, turn.now() + wait);
-            self.groups.arm_group(turn, id);
+        } else {
+            self.groups
+                .set_timer(turn, id, Timer::Failback, turn.now() + wait);
         }
     }
 
@@ -51,18 +51,14 @@ impl Supervisor {
     pub(crate) fn failback_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if self.groups.open {
             self.fail_back(turn, id);
-        } else if let Some(group) = self.groups.records.get_mut(&id) {
-            group.set(Timer::Failback, turn.now() + RECHECK);
-            self.groups.arm_group(turn, id);
+        } else {
+            self.groups
+                .set_timer(turn, id, Timer::Failback, turn.now() + RECHECK);
         }
     }
 
     fn go_home(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let runs = self
-            .groups
-            .records
-            .get(&id)
-            .is_some_and(crate::rcm::groups::group::Group::stays);
+        let runs = self.groups.records.get(&id).is_some_and(Group::stays);
         let preferred = turn.model.groups.get(&id).map(|it| &it.preferred_owners);
         let preferred = preferred.cloned().unwrap_or_default();
         if let Some(home) = self.groups.home(turn, id).filter(|_| runs) {

@@ -65,22 +65,17 @@ impl Resources {
                 });
                 self.arm_resource(turn, id);
             }
-            Verdict::GiveUp => {
-                turn.notice(Notice::RestartsExhausted { resource: id });
-                log_incomplete(turn, group);
-                self.give_up(turn, id);
-            }
-            Verdict::FailOver if self.has_alternative(turn.model, groups, id) => {
-                turn.notice(Notice::RestartsExhausted { resource: id });
-                log_incomplete(turn, group);
-                self.give_up(turn, id);
-            }
-            Verdict::FailOver => {
+            Verdict::FailOver if !self.has_alternative(turn.model, groups, id) => {
                 turn.notice(Notice::RestartsExhausted { resource: id });
                 if let Some(group) = groups.records.get_mut(&group) {
                     group.failover_wanted = true;
                 }
                 self.fail_over(turn, groups, group);
+            }
+            Verdict::GiveUp | Verdict::FailOver => {
+                turn.notice(Notice::RestartsExhausted { resource: id });
+                log_incomplete(turn, group);
+                self.give_up(turn, id);
             }
         }
     }

@@ -22,7 +22,6 @@ use crate::rcm::groups::group::{Group, Timer};
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::Place;
-use crate::rcm::resources::state::Cause;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
@@ -72,24 +71,21 @@ impl Supervisor {
             let hosted = matches!(resource.place, Place::Host(_)) && !(is_machine && isolates);
             match resource.state {
                 ResourceState::Online | ResourceState::OnlinePending if hosted => {
-                    self.resources
-                        .transition(turn, &mut self.groups, *id, Cause::OfflineBegun);
-                    self.terminate_soon(turn, *id);
+                    self.resources.abort(turn, &mut self.groups, *id);
+                    self.resources.shorten_call_timeouts(turn, *id);
                 }
                 // A Terminate that is in flight already would otherwise have the full deadlock
                 // timeout.
                 _ if hosted && resource.terminating.is_some() => {
                     self.resources.shorten_call_timeouts(turn, *id)
                 }
-                ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
+                ResourceState::OfflinePending if hosted => {
+                    self.resources.terminate(turn, &mut self.groups, *id);
+                    self.resources.shorten_call_timeouts(turn, *id);
+                }
                 _ => {}
             }
         }
-    }
-
-    fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        self.resources.terminate(turn, &mut self.groups, id);
-        self.resources.shorten_call_timeouts(turn, id);
     }
 }
 
@@ -169,11 +165,8 @@ impl Groups {
             .iter()
             .filter(|(_, group)| group.awaits_lost_owner);
         for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
-            if let Some((group, (_, until))) =
-                self.records.get_mut(&id).zip(self.lost.awaited_by(id))
-            {
-                group.set(Timer::LostOwner, until);
-                self.arm_group(turn, id);
+            if let Some((_, until)) = self.lost.awaited_by(id) {
+                self.set_timer(turn, id, Timer::LostOwner, until);
             }
         }
     }
@@ -256,14 +249,14 @@ impl Groups {
 
     pub(crate) fn fence_self(&mut self) {
         self.self_fence.is_active = true;
-        self.unsettled.extend(self.records.keys().copied());
+        self.unsettle_all();
     }
 
     /// Stops the self-fence timer and lets resources start again, once quorum is certain.
     pub(crate) fn lift_self_fence(&mut self, turn: &mut Turn<'_, '_>) {
         turn.deadlines.set(NodeTimer::SelfFence, None);
         if std::mem::take(&mut self.self_fence.is_active) {
-            self.unsettled.extend(self.records.keys().copied());
+            self.unsettle_all();
         }
     }
 }

@@ -19,15 +19,14 @@ use super::placement::Reason;
 use crate::api::{AdminReply, code, private};
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Timer;
-use crate::rcm::model::Model;
-use crate::rcm::model::{Priority, types};
+use crate::rcm::model::{Model, Priority, types};
 use crate::rcm::owners::isolated::is_of_machines;
 use crate::rcm::owners::orphans::can_host;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
 use crate::rcm::requests::tasks::{answer_accepted, departure};
-use crate::rcm::requests::validate::refuse_moving;
-use crate::rcm::requests::validate::validate_move;
+use crate::rcm::requests::validate::{refuse_moving, validate_move};
 use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::log_event;
 use crate::rcm::resources::pending::pending_timeout;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
@@ -221,11 +220,7 @@ impl Resources {
             return;
         }
         if !was_logged {
-            let event = ResourceEvent::NetworkDisconnected;
-            turn.notice(Notice::OfResource {
-                resource: id,
-                event,
-            });
+            log_event(turn, id, ResourceEvent::NetworkDisconnected);
         }
         let group = resource.group;
         let targets = groups.available(turn, group).intersection(linked);

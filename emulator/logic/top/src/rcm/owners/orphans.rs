@@ -131,6 +131,19 @@ impl Groups {
         self.choose_among(turn, group, reason, available)
     }
 
+    /// Chooses the best node other than this one for a group, and logs the choice.
+    pub(crate) fn best_other(&self, turn: &mut Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
+        let owner = turn.me();
+        self.choose(turn, group, Reason::BestPossible { owner })
+    }
+
+    /// Starts moving a group to the best other node, if there is one.
+    pub(crate) fn move_if_possible(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
+        if let Some(to) = self.best_other(turn, group) {
+            self.leave(group, Some(to), StateChangeCause::Move);
+        }
+    }
+
     /// Works like [`Self::choose`], but only among the `available` nodes.
     pub(crate) fn choose_among(
         &self,

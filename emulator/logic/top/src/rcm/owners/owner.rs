@@ -12,14 +12,12 @@ use middle::object::{FailoverCount, GroupRow, StateChange};
 
 use super::arrival::Arrival;
 use super::drain::DrainStatus;
-use super::placement::Reason;
 use crate::api::MoveRules;
 use crate::rcm::deadlines::Due;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::{Group, Leaving};
 use crate::rcm::model::{CORE_GROUP, Priority, ResourceSettings};
-use crate::rcm::owners::orphans::can_host;
-use crate::rcm::owners::orphans::default_owner;
+use crate::rcm::owners::orphans::{can_host, default_owner};
 use crate::rcm::owners::queue::unqueue;
 use crate::rcm::report::Then;
 use crate::rcm::resources::Resources;
@@ -74,9 +72,7 @@ impl Supervisor {
         self.groups.claim_core_group(turn);
         self.groups.yield_core_group(turn);
         self.groups.members = members(turn);
-        self.groups
-            .unsettled
-            .extend(self.groups.records.keys().copied());
+        self.groups.unsettle_all();
         self.groups.witness.send_witness_state(turn);
     }
 
@@ -285,8 +281,8 @@ impl Supervisor {
             }
             return;
         }
-        let (owner, drains) = (turn.me(), turn.model.cluster.drain_on_shutdown);
-        let to = drains.then(|| self.groups.choose(turn, id, Reason::BestPossible { owner }));
+        let drains = turn.model.cluster.drain_on_shutdown;
+        let to = drains.then(|| self.groups.best_other(turn, id));
         match to.flatten().filter(|_| self.groups.open) {
             Some(to) => self.depart(turn, id, to, StateChangeCause::Shutdown),
             None => self.groups.leave(id, None, StateChangeCause::Shutdown),
@@ -356,8 +352,7 @@ impl Groups {
 
     /// Records that a change of owner has reset a group's resources to Offline in the object table.
     fn count_offline(&self, turn: &mut Turn<'_, '_>, group: GroupId) {
-        let order = self.records.get(&group).map(|group| group.order.clone());
-        for resource in order.unwrap_or_default() {
+        for resource in self.order_of(group) {
             turn.report.assume_offline(resource);
         }
     }
@@ -373,9 +368,7 @@ impl Groups {
 
     /// Chooses another target, as the first is unavailable. If there is none, the group stays.
     fn leave_elsewhere(&mut self, turn: &mut Turn<'_, '_>, id: GroupId, cause: StateChangeCause) {
-        let owner = turn.me();
-        let to = self.choose(turn, id, Reason::BestPossible { owner });
-        match to {
+        match self.best_other(turn, id) {
             Some(to) => {
                 self.leave(id, Some(to), cause);
                 self.propose_owner(turn, id, to, cause);
@@ -439,8 +432,7 @@ impl Groups {
 
     /// Returns the best other node for a group, or logs that there is none.
     pub(crate) fn best_target(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<NodeId> {
-        let owner = turn.me();
-        let to = self.choose(turn, id, Reason::BestPossible { owner });
+        let to = self.best_other(turn, id);
         if to.is_none() {
             turn.notice(Notice::NoOwnerAvailable { group: id });
             self.drain_failed(turn, id);

@@ -11,17 +11,14 @@
 //! Settling a group means starting and stopping its resources to match what is wanted; each changed
 //! group is settled before the current call ends.
 
-use base::{Feature, GroupId, ResourceId, StateChangeCause, Timestamp, code};
+use base::{Feature, GroupId, ResourceId, Timestamp, code};
 
-use super::placement::Reason;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
-use crate::rcm::model::CORE_GROUP;
-use crate::rcm::model::Model;
+use crate::rcm::model::{CORE_GROUP, Model};
 use crate::rcm::owners::room::propose_no_room;
 use crate::rcm::resources::Resources;
-use crate::rcm::resources::state::Cause;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
@@ -109,10 +106,7 @@ impl Supervisor {
             return;
         }
         self.groups.unsettled.insert(by);
-        let owner = turn.me();
-        if let Some(to) = self.groups.choose(turn, id, Reason::BestPossible { owner }) {
-            self.groups.leave(id, Some(to), StateChangeCause::Move);
-        }
+        self.groups.move_if_possible(turn, id);
     }
 }
 
@@ -133,8 +127,7 @@ impl Resources {
             return false;
         };
         let from = self.victim(turn.model, groups, group);
-        self.transition(turn, groups, id, Cause::OfflineBegun);
-        self.terminate(turn, groups, id);
+        self.abort(turn, groups, id);
         if let Some(record) = self.records.get_mut(&id) {
             record.held = true;
         }

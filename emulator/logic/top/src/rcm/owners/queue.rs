@@ -19,7 +19,6 @@ use base::{Feature, GroupId, NodeId, Notice, StateChangeCause};
 use middle::database::Change;
 use middle::object::StateChange;
 
-use super::placement::Reason;
 use crate::api::code;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
@@ -107,9 +106,8 @@ impl Groups {
         group: GroupId,
         to: Option<NodeId>,
     ) -> Option<NodeId> {
-        let owner = turn.me();
         match to {
-            None => self.choose(turn, group, Reason::BestPossible { owner }),
+            None => self.best_other(turn, group),
             Some(to) => {
                 let fits = self.available(turn, group).contains(to);
                 let meets = turn.model.cluster.enforced_anti_affinity

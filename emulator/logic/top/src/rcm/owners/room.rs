@@ -19,6 +19,7 @@ use middle::object::StateChange;
 use super::placement::Reason;
 use super::preempt::Lacking;
 use crate::rcm::groups::Groups;
+use crate::rcm::groups::group::Timer;
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
@@ -69,7 +70,7 @@ impl Groups {
             return false;
         };
         if turn.now() < at + PAUSE {
-            self.wake_at(turn, id, at + PAUSE);
+            self.set_timer(turn, id, Timer::Dependencies, at + PAUSE);
             return false;
         }
         if !here {

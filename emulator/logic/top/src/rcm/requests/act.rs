@@ -98,12 +98,7 @@ impl Supervisor {
         if let Some(record) = self.groups.records.get_mut(&group) {
             record.cold &= !wanted;
         }
-        let order = self
-            .groups
-            .records
-            .get(&group)
-            .map(|group| group.order.clone());
-        for resource in order.unwrap_or_default() {
+        for resource in self.groups.order_of(group) {
             self.set_wanted(resource, wanted);
         }
     }

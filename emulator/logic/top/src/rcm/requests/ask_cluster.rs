@@ -80,10 +80,7 @@ fn voter(turn: &Turn<'_, '_>, input: &[u8]) -> Result<Voter, Refusal> {
 fn keeps_quorum(turn: &Turn<'_, '_>, voter: &Voter, evicted: bool) -> bool {
     let mut settings = (*turn.middle().settings).clone();
     let witness = witness_resource(turn);
-    let online = |id| {
-        let row = turn.middle().objects.resources.get(&id);
-        row.is_some_and(|row| row.state == ResourceState::Online)
-    };
+    let online = |id| turn.reported_state(id) == ResourceState::Online;
     let mut witness_votes = witness.is_some_and(online);
     let mut left = members(turn);
     match voter {

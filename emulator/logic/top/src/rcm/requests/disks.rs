@@ -14,16 +14,11 @@ use super::private::private_key;
 use super::require;
 use crate::api::{AVAILABLE_STORAGE, Object, code};
 use crate::rcm::groups::Groups;
-use crate::rcm::model::Model;
-use crate::rcm::model::{CORE_GROUP, GroupSettings, ResourceSettings};
+use crate::rcm::model::{CORE_GROUP, GroupSettings, Model, ResourceSettings};
 use crate::rcm::owners::owner::members;
-use crate::rcm::requests::commands::group_of;
-use crate::rcm::requests::commands::owner_of;
-use crate::rcm::requests::delete::change_group;
-use crate::rcm::requests::delete::connected;
-use crate::rcm::requests::delete::validate_other_group;
-use crate::rcm::requests::validate::refuse_absent;
-use crate::rcm::requests::validate::refuse_moving;
+use crate::rcm::requests::commands::{group_of, owner_of};
+use crate::rcm::requests::delete::{change_group, connected, validate_other_group};
+use crate::rcm::requests::validate::{refuse_absent, refuse_moving};
 use crate::rcm::storage::volumes::{MAINTENANCE, REDIRECTED};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
@@ -175,8 +170,7 @@ pub(super) fn claim_disk(
     let Some(user) = user_of(turn.model, disk) else {
         return Ok(());
     };
-    let row = turn.middle().objects.resources.get(&user);
-    let runs = row.is_some_and(|it| it.state == ResourceState::Online);
+    let runs = turn.reported_state(user) == ResourceState::Online;
     if runs || turn.model.is_kept_online(user) || !is_available(turn.model, user) {
         return Err(in_use(turn.model, user));
     }

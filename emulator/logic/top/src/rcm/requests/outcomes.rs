@@ -16,7 +16,7 @@ use crate::api::{AdminReply, Task, Work, code};
 use crate::rcm::Output;
 use crate::rcm::groups::group::Group;
 use crate::rcm::groups::hold::Hold;
-use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::{CORE_GROUP, Model};
 use crate::rcm::owners::drain::DrainStatus;
 use crate::rcm::owners::owner::members;
 use crate::rcm::owners::queue::queued;
@@ -34,13 +34,9 @@ enum Progress {
 }
 
 use crate::rcm::groups::Groups;
-use crate::rcm::model::Model;
 use crate::rcm::requests::Admin;
 use crate::rcm::requests::act::with_providers;
-use crate::rcm::requests::commands::group_of;
-use crate::rcm::requests::commands::live_member;
-use crate::rcm::requests::commands::other_owner_refusal;
-use crate::rcm::requests::commands::owner_of;
+use crate::rcm::requests::commands::{group_of, live_member, other_owner_refusal, owner_of};
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 use Progress::{Succeeded, UnderWay};
@@ -323,8 +319,7 @@ pub(crate) fn has_lost_volume(turn: &Turn<'_, '_>, groups: &Groups, group: Group
         .volumes
         .volume_of(turn.model, group)
         .is_some_and(|(volume, of)| {
-            let row = turn.middle().objects.resources.get(&volume);
-            row.is_some_and(|it| it.state == ResourceState::Failed)
+            turn.reported_state(volume) == ResourceState::Failed
                 || !turn.model.is_kept_online(volume)
                 || owned(turn, groups, of).is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)
         })
@@ -348,8 +343,7 @@ fn is_reported(
     id: ResourceId,
     state: ResourceState,
 ) -> bool {
-    let row = turn.middle().objects.resources.get(&id);
-    resources.state_of(id) == state && row.map(|it| it.state).unwrap_or_default() == state
+    resources.state_of(id) == state && turn.reported_state(id) == state
 }
 
 fn drain_outcome(turn: &Turn<'_, '_>, groups: &Groups, node: NodeId) -> Outcome {

@@ -12,9 +12,7 @@ use crate::api::property::Stored;
 use crate::api::{Object, code, private};
 use crate::rcm::groups::Groups;
 use crate::rcm::requests::derived::derived;
-use crate::rcm::requests::properties::object_exists;
-use crate::rcm::requests::properties::private_properties;
-use crate::rcm::requests::properties::validate_known;
+use crate::rcm::requests::properties::{object_exists, private_properties, validate_known};
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 

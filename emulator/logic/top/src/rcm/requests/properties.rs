@@ -5,10 +5,7 @@
 
 use std::net::Ipv4Addr;
 
-use base::{
-    Generation, InterfaceState, NetworkId, NetworkState, NodeId, NodeStanding, ResourceId,
-    ResourceState,
-};
+use base::{Generation, InterfaceState, NetworkId, NetworkState, NodeId, NodeStanding, ResourceId};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::settings::NetworkRole;
 use middle::topology;
@@ -20,19 +17,15 @@ use crate::api::property::{Property, Stored, VOTING};
 use crate::api::{Entry, Object, code, private};
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::subnet::shown_state;
-use crate::rcm::model::Model;
-use crate::rcm::model::ResourceSettings;
+use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::isolated;
-use crate::rcm::owners::isolated::is_resource_unmonitored;
-use crate::rcm::owners::isolated::is_unmonitored;
+use crate::rcm::owners::isolated::{is_resource_unmonitored, is_unmonitored};
 use crate::rcm::owners::owner::members;
 use crate::rcm::requests::commands::group_of;
 use crate::rcm::requests::configure::votes_after;
 use crate::rcm::requests::create::refuse_rename;
-use crate::rcm::requests::dependencies::expression_by_ids;
-use crate::rcm::requests::dependencies::expression_by_names;
-use crate::rcm::requests::derived::derived;
-use crate::rcm::requests::derived::resource_status;
+use crate::rcm::requests::dependencies::{expression_by_ids, expression_by_names};
+use crate::rcm::requests::derived::{derived, resource_status};
 use crate::rcm::requests::private::private_values;
 use crate::rcm::requests::versions::table_of;
 use crate::rcm::supervisor::Supervisor;
@@ -343,10 +336,7 @@ pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
 
 fn groups_and_resources(turn: &Turn<'_, '_>) -> Vec<Entry> {
     let objects = &turn.middle().objects;
-    let state = |id| {
-        let row = objects.resources.get(&id);
-        row.map_or(ResourceState::Offline, |row| row.state)
-    };
+    let state = |id| turn.reported_state(id);
     let mut entries = Vec::new();
     for (group, settings) in &turn.model.groups {
         entries.push(Entry {

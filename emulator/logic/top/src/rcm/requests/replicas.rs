@@ -10,14 +10,11 @@ use middle::object::StateChange;
 use super::commands::Refusal;
 use crate::api::code;
 use crate::api::replicas::{ReplicaRecord, ReplicaReport};
-use crate::rcm::groups::Groups;
-use crate::rcm::groups::persist;
+use crate::rcm::groups::{Groups, persist};
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::owners::queue::queued;
-use crate::rcm::requests::commands::group_of;
-use crate::rcm::requests::commands::owner_of;
-use crate::rcm::requests::validate::refuse_absent;
-use crate::rcm::requests::validate::refuse_locked;
+use crate::rcm::requests::commands::{group_of, owner_of};
+use crate::rcm::requests::validate::{refuse_absent, refuse_locked};
 use crate::rcm::resources::Resources;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
@@ -56,8 +53,7 @@ fn refuse_planned(
     resource: ResourceId,
     record: &ReplicaRecord,
 ) -> Result<(), Refusal> {
-    let row = turn.middle().objects.resources.get(&resource);
-    let has_primary = row.is_some_and(|it| it.state == ResourceState::Online)
+    let has_primary = turn.reported_state(resource) == ResourceState::Online
         && owner_of(turn, group_of(turn.model, resource)?).is_ok();
     let is_forcing = record.target.is_some() && record.is_forced;
     let why = if is_primary(resources, resource) {

@@ -8,8 +8,7 @@ use middle::database::{Change, HiveChange};
 
 use super::commands::Refusal;
 use crate::api::code;
-use crate::rcm::model::Model;
-use crate::rcm::model::{Registration, types};
+use crate::rcm::model::{Model, Registration, types};
 use crate::rcm::requests::create::changes_to;
 use crate::rcm::turn::Turn;
 

@@ -11,37 +11,31 @@ use middle::settings::ReadWriteMode;
 use super::commands::Refusal;
 use super::fault_domains;
 use crate::api::{AdminCommand, code};
-use crate::rcm::groups::Groups;
-use crate::rcm::groups::persist;
+use crate::rcm::groups::{Groups, persist};
 use crate::rcm::model::Model;
 use crate::rcm::owners::drain::space_degraded;
 use crate::rcm::owners::orphans::can_host;
 use crate::rcm::owners::placement::Reason;
 use crate::rcm::requests::act::with_providers;
-use crate::rcm::requests::commands::group_of;
-use crate::rcm::requests::commands::live_member;
-use crate::rcm::requests::configure::validate_add;
-use crate::rcm::requests::configure::validate_quorum;
-use crate::rcm::requests::create::validate_new_group;
-use crate::rcm::requests::create::validate_new_resource;
-use crate::rcm::requests::delete::validate_deleted_group;
-use crate::rcm::requests::delete::validate_deleted_resource;
-use crate::rcm::requests::delete::validate_other_group;
+use crate::rcm::requests::commands::{group_of, live_member};
+use crate::rcm::requests::configure::{validate_add, validate_quorum};
+use crate::rcm::requests::create::{validate_new_group, validate_new_resource};
+use crate::rcm::requests::delete::{
+    validate_deleted_group, validate_deleted_resource, validate_other_group,
+};
 use crate::rcm::requests::dependencies::validate_dependency;
-use crate::rcm::requests::disks::add_disk;
-use crate::rcm::requests::disks::add_shared_volume;
-use crate::rcm::requests::disks::move_to_available_storage;
-use crate::rcm::requests::disks::place_available_storage;
-use crate::rcm::requests::disks::remove_shared_volume;
+use crate::rcm::requests::disks::{
+    add_disk, add_shared_volume, move_to_available_storage, place_available_storage,
+    remove_shared_volume,
+};
 use crate::rcm::requests::evict::validate_evict;
 use crate::rcm::requests::possible::validate_possible_owner;
 use crate::rcm::requests::private::validate_private;
 use crate::rcm::requests::properties::validate_property;
-use crate::rcm::requests::replicas::validate_replica_failover;
-use crate::rcm::requests::replicas::validate_replica_report;
-use crate::rcm::requests::replicas::validate_resumed_replica;
-use crate::rcm::requests::types::register_type;
-use crate::rcm::requests::types::unregister_type;
+use crate::rcm::requests::replicas::{
+    validate_replica_failover, validate_replica_report, validate_resumed_replica,
+};
+use crate::rcm::requests::types::{register_type, unregister_type};
 use crate::rcm::requests::versions::validate_level;
 use crate::rcm::resources::Resources;
 use crate::rcm::storage::witness::witness_resource;

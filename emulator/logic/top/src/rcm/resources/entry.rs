@@ -13,11 +13,10 @@ use super::resource::{Call, Phase, Place, Resource, Restoring, Timer};
 use super::state::Cause;
 use crate::api::private;
 use crate::rcm::groups::Groups;
-use crate::rcm::groups::subnet::alternatives;
-use crate::rcm::groups::subnet::is_not_for_clients;
-use crate::rcm::model::Model;
-use crate::rcm::model::ResourceSettings;
+use crate::rcm::groups::subnet::{alternatives, is_not_for_clients};
+use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::log_event;
 use crate::rcm::storage::devices;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output};
@@ -90,11 +89,7 @@ impl Resources {
         match resource.place {
             Place::Disk(_) | Place::Share => self.call_device(turn, groups, id, EntryName::Online),
             Place::Host(_) if clients_are_out => {
-                let event = ResourceEvent::NetworkNotForClients;
-                turn.notice(Notice::OfResource {
-                    resource: id,
-                    event,
-                });
+                log_event(turn, id, ResourceEvent::NetworkNotForClients);
                 self.fail(turn, groups, id);
             }
             Place::Host(_) if interface_is_down => self.fail(turn, groups, id),
@@ -355,7 +350,7 @@ impl Resources {
         };
         resource.forget_call();
         log_return(turn, id, place, done.entry, result);
-        self.await_status(turn, turn.now(), id);
+        self.await_status(turn, id);
         match done.entry {
             EntryName::Open => self.opened_instance(turn, groups, id, result),
             EntryName::Online | EntryName::Offline => {
@@ -426,6 +421,17 @@ impl Resources {
     ) {
         self.transition(turn, groups, id, Cause::Broke);
         self.apply_policy(turn, groups, id);
+    }
+
+    /// Takes a running or starting resource offline with Terminate instead of Offline.
+    pub(crate) fn abort(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        self.transition(turn, groups, id, Cause::OfflineBegun);
+        self.terminate(turn, groups, id);
+    }
+
+    /// Returns whether a resource is down, or is not on this node.
+    pub(crate) fn is_down(&self, id: ResourceId) -> bool {
+        self.records.get(&id).is_none_or(Resource::is_down)
     }
 
     pub(crate) fn state_of(&self, id: ResourceId) -> ResourceState {

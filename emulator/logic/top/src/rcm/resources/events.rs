@@ -50,7 +50,7 @@ impl Resources {
     }
 }
 
-fn log_event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ResourceEvent) {
+pub(crate) fn log_event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ResourceEvent) {
     turn.notice(Notice::OfResource { resource, event });
 }
 

@@ -146,7 +146,7 @@ impl Resources {
         resource.forget_call();
         // The resource may have begun to go offline during a health check.
         let is_wanted = resource.state == ResourceState::Online || resource.phase == Phase::Called;
-        self.await_status(turn, turn.now(), id);
+        self.await_status(turn, id);
         if is_wanted {
             self.run_device(turn, groups, id, call.entry);
         }

@@ -16,8 +16,7 @@ use super::standby::Standby;
 use super::state::Cause;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::Model;
-use crate::rcm::requests::dlls::Caller;
-use crate::rcm::requests::dlls::dll_request;
+use crate::rcm::requests::dlls::{Caller, dll_request};
 use crate::rcm::resources::Resources;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, HostCommand, HostReport, Output};
@@ -250,7 +249,7 @@ impl Resources {
                 }
             }
         }
-        self.await_status(turn, turn.now(), id);
+        self.await_status(turn, id);
     }
 
     /// Returns whether a resource that hung may get its own host, within its type's

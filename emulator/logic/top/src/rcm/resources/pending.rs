@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use base::{EntryName, Notice, ResourceId, ResourceState, Timestamp};
+use base::{EntryName, Notice, ResourceId, ResourceState};
 
 use super::entry::log_return;
 use super::resource::{Phase, Place, Timer};
@@ -133,13 +133,13 @@ impl Resources {
     }
 
     /// Starts the pending timer of a pending resource, unless it is running already.
-    pub(crate) fn await_status(&mut self, turn: &Turn<'_, '_>, now: Timestamp, id: ResourceId) {
+    pub(crate) fn await_status(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
         let timeout = pending_timeout(turn, id);
         if let Some(resource) = self.records.get_mut(&id)
             && resource.state.is_pending()
             && !resource.timers.is_set(Timer::Pending)
         {
-            resource.set(Timer::Pending, now + timeout);
+            resource.set(Timer::Pending, turn.now() + timeout);
         }
     }
 }

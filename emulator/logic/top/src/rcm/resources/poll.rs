@@ -10,8 +10,7 @@ use base::{EntryName, Feature, NetworkId, Notice, ResourceId, ResourceState};
 
 use super::resource::{Place, Timer};
 use crate::rcm::groups::Groups;
-use crate::rcm::model::Model;
-use crate::rcm::model::TypeSettings;
+use crate::rcm::model::{Model, TypeSettings};
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::entry::network_of;
 use crate::rcm::resources::events::log_unhealthy;

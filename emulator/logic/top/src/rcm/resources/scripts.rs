@@ -8,12 +8,13 @@
 
 use std::time::Duration;
 
-use base::{Feature, Notice, ResourceEvent, ResourceId};
+use base::{Feature, ResourceEvent, ResourceId};
 
 use super::resource::Place;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::resources::Resources;
+use crate::rcm::resources::events::log_event;
 use crate::rcm::turn::Turn;
 
 impl Resources {
@@ -43,11 +44,7 @@ impl Resources {
         // Close the instance without waiting for the hung call.
         self.close(turn, id, host);
         self.hosts.entry(host).or_default().refused.insert(id);
-        let event = ResourceEvent::ScriptTimedOut;
-        turn.notice(Notice::OfResource {
-            resource: id,
-            event,
-        });
+        log_event(turn, id, ResourceEvent::ScriptTimedOut);
         self.lose_host(turn, groups, id);
         true
     }
@@ -67,11 +64,7 @@ impl Resources {
         if !host.is_some_and(|host| host.refused.contains(&id)) {
             return false;
         }
-        let event = ResourceEvent::ScriptRefused;
-        turn.notice(Notice::OfResource {
-            resource: id,
-            event,
-        });
+        log_event(turn, id, ResourceEvent::ScriptRefused);
         self.mark_failed(turn, groups, id);
         true
     }

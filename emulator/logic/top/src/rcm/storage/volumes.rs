@@ -19,10 +19,7 @@ use crate::rcm::groups::Groups;
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
-use crate::rcm::requests::commands::answer_done;
-use crate::rcm::requests::commands::group_of;
-use crate::rcm::requests::commands::refuse;
-use crate::rcm::requests::commands::{Origin, Refusal, answer};
+use crate::rcm::requests::commands::{Origin, Refusal, answer, answer_done, group_of, refuse};
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
@@ -212,8 +209,7 @@ impl Supervisor {
         let state = if owner == Some(turn.me()) {
             self.resources.state_of(id)
         } else {
-            let row = turn.middle().objects.resources.get(&id);
-            row.map_or(ResourceState::Offline, |row| row.state)
+            turn.reported_state(id)
         };
         let [redirected, maintenance] = flags;
         let cause = row.map(|row| row.cause).unwrap_or_default();

@@ -33,10 +33,9 @@ impl WitnessResource {
     /// the witness keeps its vote.
     pub(crate) fn send_witness_state(&mut self, turn: &mut Turn<'_, '_>) {
         let resource = witness_resource(turn);
-        let rows = &turn.middle().objects.resources;
         // A new resource that went offline before its first report has no recorded state, so it
         // counts as Offline.
-        let state = resource.map(|id| rows.get(&id).map_or(ResourceState::Offline, |it| it.state));
+        let state = resource.map(|id| turn.reported_state(id));
         let before = self.out_of_service.filter(|id| Some(*id) == resource);
         let out = match state {
             Some(ResourceState::Failed) => resource,
