@@ -122,7 +122,7 @@ kinds! {
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \
         {r}]";
     Routine: context, "a routine step";
-    OtherError: context, "not understood: {d}";
+    OtherError: context, "not understood[: {d}]";
 }
 
 impl Fact {

@@ -8,7 +8,9 @@
 
 mod align;
 #[cfg(feature = "binary")]
-mod binary;
+mod archive;
+#[cfg(feature = "binary")]
+mod evtx;
 mod fact;
 mod kind;
 mod lines;

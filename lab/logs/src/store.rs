@@ -131,7 +131,7 @@ impl Store {
         file.errors_not_understood += u64::from(record.is_error);
         if record.is_error && self.errors < ERRORS_MAX {
             self.errors += 1;
-            let text = self.intern(&record.text);
+            let text = self.intern(&record.text).filter(|text| !text.is_empty());
             let what = (Kind::OtherError, Source::Unverified, record.event);
             self.keep(record, what, [None, None, None, text]);
         }

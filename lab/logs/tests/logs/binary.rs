@@ -6,7 +6,7 @@ use std::io::{Cursor, Write};
 
 use super::{REMOVED, lines, read};
 
-/// Writes an element in the binary XML of MS-EVEN6, each name in its place.
+/// Writes an element of a template in the binary XML of MS-EVEN6, each name in its place.
 fn element(
     chunk: &mut Vec<u8>,
     name: &str,
@@ -19,7 +19,8 @@ fn element(
         counted(chunk, name);
         chunk.extend([0; 2]);
     };
-    chunk.extend([if attribute.is_some() { 0x41 } else { 0x01 }, 0, 0, 0, 0]);
+    chunk.extend([if attribute.is_some() { 0x41 } else { 0x01 }, 0xff, 0xff]);
+    chunk.extend([0; 4]);
     put_name(chunk, name);
     if let Some((key, value)) = attribute {
         chunk.extend([0, 0, 0, 0, 0x06]);
@@ -43,24 +44,65 @@ fn text(value: &str) -> impl Fn(&mut Vec<u8>) {
     }
 }
 
-/// Returns a file with one record, number 7: event 1135 about n2.
+/// Writes a fragment that is an instance of a new template. `values` writes the values, and returns
+/// the type and the end of each.
+fn instance<const N: usize>(
+    chunk: &mut Vec<u8>,
+    template: &dyn Fn(&mut Vec<u8>),
+    values: &dyn Fn(&mut Vec<u8>) -> [(u8, usize); N],
+) {
+    let offset = |number: usize| u32::try_from(number).unwrap().to_le_bytes();
+    chunk.extend([0x0f, 1, 1, 0, 0x0c, 1, 0, 0, 0, 0]);
+    chunk.extend(offset(chunk.len() + 4));
+    chunk.extend([0; 24]);
+    let body = chunk.len();
+    chunk.extend([0x0f, 1, 1, 0]);
+    template(chunk);
+    chunk.push(0);
+    let size = offset(chunk.len() - body);
+    chunk[body - 4..body].copy_from_slice(&size);
+    chunk.extend(offset(N));
+    let descriptors = chunk.len();
+    chunk.resize(descriptors + 4 * N, 0);
+    let mut start = chunk.len();
+    for (index, (kind, end)) in values(chunk).into_iter().enumerate() {
+        let [low, high, ..] = offset(end - std::mem::replace(&mut start, end));
+        chunk[descriptors + 4 * index..][..3].copy_from_slice(&[low, high, kind]);
+    }
+    chunk.push(0);
+}
+
+fn substitution(index: u8, kind: u8) -> impl Fn(&mut Vec<u8>) {
+    move |chunk| chunk.extend([0x0e, index, 0, kind])
+}
+
+fn value(chunk: &mut Vec<u8>, kind: u8, text: &str) -> (u8, usize) {
+    chunk.extend(text.encode_utf16().flat_map(u16::to_le_bytes));
+    (kind, chunk.len())
+}
+
+/// Returns a file with one record, number 7: event 1135 about n2. As in the files of Windows, it has
+/// a null value that takes up bytes, and a nested template with an array of strings.
 fn evtx() -> Vec<u8> {
     let mut chunk = b"ElfChnk\0".to_vec();
     chunk.resize(512, 0);
     chunk.extend([0x2a, 0x2a, 0, 0, 0, 0, 0, 0]);
     chunk.extend([7_u64, 0].map(u64::to_le_bytes).concat());
-    chunk.extend([0x0f, 1, 1, 0]);
-    element(&mut chunk, "Event", None, &|chunk| {
-        let provider = ("Name", "Microsoft-Windows-FailoverClustering");
-        element(chunk, "Provider", Some(provider), &|_| {});
-        element(chunk, "EventID", None, &text("1135"));
-        element(
-            chunk,
-            "TimeCreated",
-            Some(("SystemTime", "2024-03-25T14:05:09Z")),
-            &|_| {},
-        );
-        element(chunk, "Data", None, &text("n2"));
+    let event = |chunk: &mut Vec<u8>| {
+        element(chunk, "Event", None, &|chunk| {
+            let provider = ("Name", "Microsoft-Windows-FailoverClustering");
+            element(chunk, "Provider", Some(provider), &|_| {});
+            element(chunk, "EventID", None, &substitution(1, 0x01));
+            let time = ("SystemTime", "2024-03-25T14:05:09Z");
+            element(chunk, "TimeCreated", Some(time), &|_| {});
+            substitution(2, 0x21)(chunk);
+        });
+    };
+    let data = |chunk: &mut Vec<u8>| element(chunk, "Data", None, &substitution(0, 0x81));
+    instance(&mut chunk, &event, &|chunk| {
+        let (null, number) = (value(chunk, 0x00, "unused"), value(chunk, 0x01, "1135\0"));
+        instance(chunk, &data, &|chunk| [value(chunk, 0x81, "n2\0more\0")]);
+        [null, number, (0x21, chunk.len())]
     });
     chunk.extend([0; 5]);
     let end = u32::try_from(chunk.len()).unwrap();
