@@ -268,10 +268,10 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
             .meaning
             .splice(..0, [meaning.to_owned()].into_iter().chain(lacking));
     }
-    found
-        .sources
-        .splice(..0, events::source(id).and_then(conformance::address));
-    found.sources.dedup();
+    if let Some(main) = events::source(id).and_then(conformance::address) {
+        found.sources.retain(|source| *source != main);
+        found.sources.insert(0, main);
+    }
     let (causes, checks) = events::advice(id).unzip();
     found.causes.extend(causes.map(str::to_owned));
     found.checks.extend(checks.map(str::to_owned));

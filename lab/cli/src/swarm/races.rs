@@ -3,6 +3,7 @@
 
 use std::fmt::Write;
 
+use base::counted;
 use serde_json::json;
 use sim::swarm::{Race, RaceOutcome, Swarm};
 
@@ -16,9 +17,8 @@ pub(super) fn run(attack: &Attack, seeds: &Swarm, format: Format) -> anyhow::Res
         let outcome = Race::draw(seed, seeds.lab.as_ref())?.run()?;
         let RaceOutcome { steps, runs, .. } = outcome;
         let verdict = outcome.failure.as_ref().map_or("passed", |_| "failed");
-        output::error(&format!(
-            "seed {seed} {verdict}: {runs} runs at {steps} steps"
-        ));
+        let (runs, steps) = (counted(runs, "run"), counted(steps, "step"));
+        output::error(&format!("seed {seed} {verdict}: {runs} at {steps}"));
         Ok(outcome)
     });
     let outcomes: Vec<RaceOutcome> = outcomes.into_iter().collect::<anyhow::Result<_>>()?;

@@ -130,6 +130,9 @@ fn every_logged_event_is_explained_and_has_a_lab_or_case() {
             "{id}"
         );
         assert!(has("labs") || has("cases"), "{id}");
+        let sources = found["sources"].as_array().unwrap();
+        let distinct = BTreeSet::from_iter(sources.iter().map(Json::as_str));
+        assert_eq!(distinct.len(), sources.len(), "{id} repeats a source");
         let is_harmless = found["label"] == "Information" || id == 1011;
         assert!(is_harmless || has("causes") && has("checks"), "{id}");
     }

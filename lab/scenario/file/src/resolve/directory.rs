@@ -144,7 +144,8 @@ fn update_policy(
     }
 }
 
-/// The largest port offset at which the highest service port, kpasswd's 464, is still valid.
+/// The largest port offset at which kpasswd's port 464 is still valid. The global catalogue's port,
+/// 3268 plus the offset, is capped at 65535.
 const PORT_BASE_MAX: u32 = 65_535 - 464;
 
 fn port_base(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Option<u16> {
