@@ -81,8 +81,8 @@ fn value(chunk: &mut Vec<u8>, kind: u8, text: &str) -> (u8, usize) {
     (kind, chunk.len())
 }
 
-/// Returns a file with one record, number 7: event 1135 about n2. As in the files of Windows, it has
-/// a null value that takes up bytes, and a nested template with an array of strings.
+/// Returns a file with one record, number 7: event 1135 about n2. As in the files of Windows, it
+/// has a null value that takes up bytes, and a nested template with an array of strings.
 fn evtx() -> Vec<u8> {
     let mut chunk = b"ElfChnk\0".to_vec();
     chunk.resize(512, 0);

@@ -218,9 +218,15 @@ impl Hive {
         }
     }
 
+    /// Deletes a key with its subkeys. A resource's checkpoints are deleted with it.
     fn delete(&mut self, key: &str) {
         for (path, _) in self.clone().subtree(key) {
             self.keys.remove(path);
+        }
+        if let Some(resource) = key.strip_prefix("Resources\\")
+            && object_of(key) == Some(key)
+        {
+            self.delete(&format!("Checkpoints\\{resource}"));
         }
     }
 

@@ -7,7 +7,7 @@
 //! are overwritten. A failed restore logs event 1024 or 1121, and the resource still comes online.
 //!
 //! Not done here: watching and writing keys, which the resource host does. `Checkpoints` is our
-//! name for the database key that holds them.
+//! name for the database key that holds them; the database deletes them with their resource.
 
 mod messages;
 #[cfg(test)]
@@ -191,14 +191,9 @@ impl Manager for Checkpoints {
     }
 }
 
-/// Returns the key that holds all checkpoints of a resource.
-pub(crate) fn root_key(resource: ResourceId) -> String {
-    format!("Checkpoints\\{resource}")
-}
-
 /// Returns the key that holds a resource's checkpoints of one kind.
 fn key_of(resource: ResourceId, kind: CheckpointKind) -> String {
-    format!("{}\\{}", root_key(resource), kind.label())
+    format!("Checkpoints\\{resource}\\{}", kind.label())
 }
 
 /// Returns the content of a checkpoint in the cluster database.

@@ -3,10 +3,10 @@ use std::sync::Arc;
 use base::NodeId;
 
 use super::*;
-use crate::rcm::model::ResourceSettings;
 use crate::testing;
 
 const APP: ResourceId = ResourceId(4);
+const APP_KEY: &str = "Resources\\4";
 const HOST: HostId = HostId(0);
 
 fn key() -> CheckpointKey {
@@ -26,7 +26,7 @@ impl Bench {
     fn new() -> Self {
         let me = NodeId::new(1).expect("1 to 64");
         let mut facts = testing::facts(me);
-        Arc::make_mut(&mut facts.hive).create(&ResourceSettings::key(APP));
+        Arc::make_mut(&mut facts.hive).create(APP_KEY);
         Self {
             manager: Checkpoints::default(),
             facts,
@@ -141,7 +141,7 @@ fn a_failed_save_is_not_retried_after_a_newer_one() {
 fn a_save_that_commits_after_the_deletion_of_its_resource_is_dropped() {
     let mut bench = Bench::new();
     let outputs = bench.saved(b"one");
-    let key = ResourceSettings::key(APP);
+    let key = APP_KEY.to_owned();
     Arc::make_mut(&mut bench.facts.hive).apply(&HiveChange::DeleteKey { key });
     bench.apply(&outputs);
     assert_eq!(bench.restore(), None);

@@ -42,7 +42,7 @@ impl<'c> Turn<'_, 'c> {
         self.cx.middle
     }
 
-    /// Returns a resource's state as its owner last reported it to the cluster; Offline if none has.
+    /// Returns a resource's state as its owner last reported it to the cluster, or else Offline.
     pub(crate) fn reported_state(&self, id: ResourceId) -> ResourceState {
         let row = self.middle().objects.resources.get(&id);
         row.map_or(ResourceState::Offline, |row| row.state)

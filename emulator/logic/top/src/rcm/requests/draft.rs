@@ -9,7 +9,6 @@ use middle::object::StateChange;
 
 use super::commands::Refusal;
 use super::create::next_number;
-use crate::checkpoint::root_key;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 use crate::rcm::turn::Turn;
 
@@ -78,9 +77,8 @@ impl Draft {
 
     pub(super) fn delete_resource(&mut self, resource: ResourceId) {
         self.leave(resource);
-        for key in [ResourceSettings::key(resource), root_key(resource)] {
-            self.hive.apply(&HiveChange::DeleteKey { key });
-        }
+        let key = ResourceSettings::key(resource);
+        self.hive.apply(&HiveChange::DeleteKey { key });
         self.states.push(StateChange::ResourceDeleted { resource });
     }
 

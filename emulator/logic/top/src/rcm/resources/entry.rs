@@ -428,17 +428,6 @@ impl Resources {
         self.transition(turn, groups, id, Cause::OfflineBegun);
         self.terminate(turn, groups, id);
     }
-
-    /// Returns whether a resource is down, or is not on this node.
-    pub(crate) fn is_down(&self, id: ResourceId) -> bool {
-        self.records.get(&id).is_none_or(Resource::is_down)
-    }
-
-    pub(crate) fn state_of(&self, id: ResourceId) -> ResourceState {
-        self.records
-            .get(&id)
-            .map_or(ResourceState::Offline, |resource| resource.state)
-    }
 }
 
 /// Returns whether a resource is an IP address that binds NetBIOS over TCP/IP (NetBT).

@@ -47,6 +47,17 @@ pub(crate) struct Resources {
 }
 
 impl Resources {
+    /// Returns whether a resource is down, or is not on this node.
+    pub(crate) fn is_down(&self, id: ResourceId) -> bool {
+        self.records.get(&id).is_none_or(Resource::is_down)
+    }
+
+    pub(crate) fn state_of(&self, id: ResourceId) -> ResourceState {
+        self.records
+            .get(&id)
+            .map_or(ResourceState::Offline, |resource| resource.state)
+    }
+
     /// Publishes the states of the resources, if any has changed.
     pub(super) fn publish(&mut self, turn: &mut Turn<'_, '_>) {
         if std::mem::take(&mut self.changed) {
