@@ -54,9 +54,12 @@ scenario:
   - { do: delete, resource: web/name, expect: { event: 1150, within: 1m } }
 
   - name: a month has passed, and the next attempt to register also renews the password
-    fault: { directory: dns, do: refuse-updates }
-  - { do: online, role: web }
-  - do: heal
-  - fault: { node: all, do: clock-jump, offset: 744h }
-  - fault: { directory: ad, do: skew, offset: 744h }
-  - expect: { event: 1636, within: 16m }
+    # Only the simulator can set the clocks of nodes.
+    backends: [sim]
+    steps:
+      - fault: { directory: dns, do: refuse-updates }
+      - { do: online, role: web }
+      - do: heal
+      - fault: { node: all, do: clock-jump, offset: 744h }
+      - fault: { directory: ad, do: skew, offset: 744h }
+      - expect: { event: 1636, within: 16m }
