@@ -1,5 +1,5 @@
 # The faults of computer objects, each with its event.
-lab: 2
+lab: 4
 name: faults
 include: base.yaml
 backend:
@@ -29,15 +29,15 @@ scenario:
   - { do: heal, expect: { group: db, is: online, within: 1m } }
   - { do: offline, group: db, expect: { group: db, is: offline, within: 1m } }
   - fault: { directory: netbios, do: take-name, account: DB }
-  - { do: online, group: db, expect: { event: 1214, within: 1m } }
+  - { do: online, group: db, wait: false, expect: { event: 1214, within: 1m } }
   - { do: offline, group: db, expect: { group: db, is: offline, within: 1m } }
   - do: heal
   - fault: { directory: ad, do: skew, offset: 10m }
-  - { do: online, group: db, expect: { event: 1231, within: 1m } }
+  - { do: online, group: db, wait: false, expect: { event: 1231, within: 1m } }
   - { do: offline, group: db, expect: { group: db, is: offline, within: 1m } }
   - do: heal
   - fault: { directory: ad, do: disable, account: DB }
-  - { do: online, group: db, expect: { event: 1207, within: 1m } }
+  - { do: online, group: db, wait: false, expect: { event: 1207, within: 1m } }
   - { do: offline, group: db, expect: { group: db, is: offline, within: 1m } }
   - do: heal
   - { do: online, group: db, expect: { group: db, is: online, within: 1m } }
