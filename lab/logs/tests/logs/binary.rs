@@ -49,7 +49,7 @@ fn text(value: &str) -> impl Fn(&mut Vec<u8>) {
 fn instance<const N: usize>(
     chunk: &mut Vec<u8>,
     template: &dyn Fn(&mut Vec<u8>),
-    values: &dyn Fn(&mut Vec<u8>) -> [(u8, usize); N],
+    values: impl Fn(&mut Vec<u8>) -> [(u8, usize); N],
 ) {
     let offset = |number: usize| u32::try_from(number).unwrap().to_le_bytes();
     chunk.extend([0x0f, 1, 1, 0, 0x0c, 1, 0, 0, 0, 0]);
@@ -99,9 +99,9 @@ fn evtx() -> Vec<u8> {
         });
     };
     let data = |chunk: &mut Vec<u8>| element(chunk, "Data", None, &substitution(0, 0x81));
-    instance(&mut chunk, &event, &|chunk| {
+    instance(&mut chunk, &event, |chunk| {
         let (null, number) = (value(chunk, 0x00, "unused"), value(chunk, 0x01, "1135\0"));
-        instance(chunk, &data, &|chunk| [value(chunk, 0x81, "n2\0more\0")]);
+        instance(chunk, &data, |chunk| [value(chunk, 0x81, "n2\0more\0")]);
         [null, number, (0x21, chunk.len())]
     });
     chunk.extend([0; 5]);
