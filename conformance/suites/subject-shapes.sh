@@ -18,7 +18,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/subjects/stand-in.sh"
 [ $# = 0 ] || shift
 [ $# != 0 ] || set -- safe/1 safe/2 defects 2/disk/2016 4/share/2022
-timed='failover-timing looks-alive is-alive checks'
+timed='failover-timing looks-alive is-alive checks restart'
 
 # bring_up NODES WITNESS SPEED
 bring_up() {
