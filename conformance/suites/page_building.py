@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import zipfile
 
 from page_driver import check
 
@@ -103,7 +104,9 @@ def logs_are_explained(suite, page):
     page.click("#logs button", "Read")
     page.sees("#logs [role=status]", "no row has the form")
     check(not page.violations(), page.violations())
-    drop(page, saved_by_powershell(suite, path))
+    with zipfile.ZipFile(f"{suite.folder}/logs.zip", "w", zipfile.ZIP_DEFLATED) as archive:
+        archive.write(saved_by_powershell(suite, path), "cluster.log")
+    drop(page, archive.filename)
     report = json.loads(suite.looksalive("why", path, "--format", "json"))
     page.sees("#incidents", report["incidents"][0]["summary"])
     page.picture("why")

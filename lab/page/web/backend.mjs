@@ -15,11 +15,25 @@ function worker() {
     const stream = new Blob([packed]).stream().pipeThrough(new DecompressionStream("gzip"));
     return WebAssembly.compile(await new Response(stream).arrayBuffer());
   };
+  /**
+   * Returns a function that throws for each import. The crate zip links wasm-bindgen, whose
+   * imports must be there although the module never calls them.
+   * @param {WebAssembly.Module} module
+   */
+  const unusedImports = (module) => {
+    /** @type {WebAssembly.Imports} */
+    const imports = {};
+    for (const { module: from, name } of WebAssembly.Module.imports(module)) {
+      (imports[from] ??= {})[name] = () => { throw new Error(`${name} is not provided`); };
+    }
+    return imports;
+  };
   const output = () => new TextDecoder().decode(
     new Uint8Array(instance.memory.buffer, instance.answer_at() >>> 0, instance.answer_bytes()));
   /** @type {(route: string, request: object) => Promise<unknown>} */
   const call = async (route, request) => {
-    instance ??= (await WebAssembly.instantiate(await compiled, {})).exports;
+    const module = await compiled;
+    instance ??= (await WebAssembly.instantiate(module, unusedImports(module))).exports;
     const bytes = new TextEncoder().encode(JSON.stringify(request));
     // Making room may move the memory, so this comes first.
     const at = instance.room(bytes.length) >>> 0;
