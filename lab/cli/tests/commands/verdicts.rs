@@ -60,6 +60,22 @@ fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
 }
 
 #[test]
+fn a_swarm_names_the_limit_that_it_does_not_check() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("lab.yaml");
+    let lab = "lab: 4
+name: limited
+networks: { lan: { subnet: 10.0.0.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster: { name: CLU1, address: 10.0.0.100 }
+invariants: { limits: { failover-p99: 2s } }
+";
+    fs::write(&path, lab).unwrap();
+    let output = looksalive(&["swarm", path.to_str().unwrap(), "--seeds=1", "--for=1m"]);
+    assert!(text(&output.stdout).contains("leaves out the limits (failover-p99)"));
+}
+
+#[test]
 fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_inconclusive() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
