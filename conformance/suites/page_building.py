@@ -104,11 +104,13 @@ def logs_are_explained(suite, page):
     page.click("#logs button", "Read")
     page.sees("#logs [role=status]", "no row has the form")
     check(not page.violations(), page.violations())
-    with zipfile.ZipFile(f"{suite.folder}/logs.zip", "w", zipfile.ZIP_DEFLATED) as archive:
-        archive.write(saved_by_powershell(suite, path), "cluster.log")
-    drop(page, archive.filename)
+    drop(page, saved_by_powershell(suite, path))
     report = json.loads(suite.looksalive("why", path, "--format", "json"))
     page.sees("#incidents", report["incidents"][0]["summary"])
+    with zipfile.ZipFile(f"{suite.folder}/logs.zip", "w", zipfile.ZIP_DEFLATED) as archive:
+        archive.write(path, "cluster.log")
+    drop(page, archive.filename)
+    page.sees("#incidents", "logs.zip/cluster.log")
     page.picture("why")
     check(not page.violations(), page.violations())
     page.click("#incidents button", "Replay: power-off of sql2")
