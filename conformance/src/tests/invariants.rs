@@ -8,7 +8,8 @@ use play::Backend;
 use super::*;
 use crate::{BackendSubject, Kept, Table};
 
-/// The simulator; in one of the labs that it builds the program also runs on every node.
+/// A simulator with a planted defect: in lab number `in_lab`, the program runs on every node, which
+/// violates `single-owner`.
 #[derive(Clone, Default)]
 struct Doubled {
     in_lab: Option<u32>,

@@ -60,8 +60,8 @@ impl Symmetry {
         symmetry
     }
 
-    /// Returns one failure of each equivalence class, and for each of `all` the position of its
-    /// class.
+    /// Groups failures into equivalence classes. Returns one representative of each class, and for
+    /// each given failure the index of its representative.
     pub(crate) fn classify<'a>(&self, all: &'a [Failure]) -> (Vec<&'a Failure>, Vec<usize>) {
         let (mut distinct, mut known) = (Vec::new(), BTreeMap::new());
         let mut class = |failure: &'a Failure| {
@@ -95,8 +95,9 @@ impl Symmetry {
             .filter(|_| part.kind == FailureKind::Resource)
     }
 
-    /// Maps each group in the `played` failure to the group that has the same outcome in the
-    /// equivalent `actual` failure. Groups that map to themselves may be missing.
+    /// Translates the results of `played`, a simulated failure, to `actual`, an equivalent one that
+    /// was not simulated: maps each group to the group that has the same outcome after `actual`.
+    /// Groups that map to themselves may be missing.
     pub(crate) fn counterparts(
         &self,
         played: &Failure,
@@ -126,7 +127,7 @@ impl Symmetry {
     }
 }
 
-/// Returns a key of all properties of a node except its name and its groups.
+/// Returns a key that is equal for nodes with the same state, votes, machine settings and adapters.
 fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> String {
     let adapters = snapshot
         .interfaces

@@ -56,13 +56,13 @@ impl Serialize for Time {
 pub struct Fact {
     /// The kind of fact that the row states.
     pub kind: Kind,
-    /// Where the row's phrase or number is published.
+    /// The public source that documents the row's wording or event ID.
     pub source: Source,
     /// The event ID, if the row is an event.
     pub event: Option<u16>,
     /// When it was written. A row without a time has that of its neighbour in the file.
     pub at: Time,
-    /// The step of the row's own clock in milliseconds, such as 60,000; `None` without a time.
+    /// The resolution of the row's timestamp in milliseconds, such as 60,000; `None` without one.
     pub resolution: Option<u16>,
     /// The index of its file in [`Logs::files`].
     pub file: usize,
@@ -91,7 +91,7 @@ pub struct File {
     /// Whether it is a complete cluster log as Get-ClusterLog wrote it, so that the absence of a
     /// row is evidence too.
     pub is_whole: bool,
-    /// Its rows and events.
+    /// The number of its rows, events included.
     pub rows: u64,
     /// The rows that were not understood.
     pub not_understood: u64,
@@ -127,7 +127,7 @@ pub struct Logs {
 }
 
 impl Logs {
-    /// Returns whether no row had a known phrase or the form of a log.
+    /// Returns whether every row is unrelated text: not in a log format, and without known wording.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.files.iter().all(|file| file.rows == file.other_text)

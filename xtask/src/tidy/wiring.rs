@@ -3,9 +3,9 @@
 //! service, and the router passes their outputs on.
 //!
 //! A row reads `//! | quorum WitnessNeeded | rcm: bring the witness disk online |`; its first cell
-//! may name several variants with commas. Rows are compared with the variants of each manager's
-//! `enum Output`, and with the patterns `manager::Output::Variant` of the arms. Not checked here:
-//! that every variant has an arm, which the compiler sees to.
+//! may list several variants, separated by commas. Rows are compared with the variants of each
+//! manager's `enum Output`, and with the patterns `manager::Output::Variant` of the arms. The
+//! compiler checks that every variant has an arm.
 
 use super::source::{Source, Sources};
 use super::{Config, Problem};
@@ -111,7 +111,7 @@ fn outputs(sources: &Sources<'_>, config: &Config) -> Places {
     outputs
 }
 
-/// Collects the outputs that match patterns name.
+/// Collects the outputs that appear in the patterns of `match` arms.
 #[derive(Default)]
 struct Arms {
     path: String,

@@ -1,4 +1,4 @@
-//! The messages between nodes, of all managers.
+//! The messages that the managers of one node send to those of another.
 
 use std::sync::Arc;
 

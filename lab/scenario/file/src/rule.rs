@@ -70,7 +70,7 @@ rules! {
     BadDuration = "bad-duration",
     /// A duration is longer than zero.
     ZeroDuration = "zero-duration",
-    /// A size is a number with a unit of bytes.
+    /// A size is a number with a unit such as MiB.
     BadSize = "bad-size",
     /// A size is larger than zero.
     ZeroSize = "zero-size",
@@ -80,7 +80,7 @@ rules! {
     BadSubnet = "bad-subnet",
     /// A percentage is between 0 and 100.
     BadPercentage = "bad-percentage",
-    /// A rate is a number of bits in a second.
+    /// A rate is given in bits per second.
     BadRate = "bad-rate",
     /// A name has only the characters that names may have.
     BadName = "bad-name",
@@ -128,15 +128,15 @@ rules! {
     /// Members can talk to each other.
     NoClusterNetwork = "no-cluster-network",
 
-    /// A logical unit has one user.
+    /// A logical unit is used by at most one resource, or by the witness.
     LunUsedTwice = "lun-used-twice",
-    /// A disk lies on an array with reservations.
+    /// A disk is on an array that supports reservations.
     NoReservations = "no-reservations",
     /// A witness disk has at least 512 MiB.
     SmallWitness = "small-witness",
     /// A witness does not live on a member.
     WitnessOnMember = "witness-on-member",
-    /// The quorum model and the witness belong together.
+    /// The cluster has the kind of witness that its quorum model requires.
     QuorumModel = "quorum-model",
     /// At least one member has a vote.
     NoVotes = "no-votes",
@@ -157,7 +157,7 @@ rules! {
     FailbackWithoutPreferred = "failback-without-preferred",
     /// RetryPeriodOnFailure is at least RestartPeriod.
     RetryBeforeWindow = "retry-before-window",
-    /// A setting does something.
+    /// A setting has an effect in this lab.
     NoEffect = "no-effect",
 
     /// A step does something, and its keys are compatible.
@@ -166,7 +166,7 @@ rules! {
     BadFault = "bad-fault",
     /// An expectation has one subject and makes a claim about it.
     BadExpectation = "bad-expectation",
-    /// `within`, `for` and `always` fit together.
+    /// `within`, `for` and `always` are used only where they apply, and do not conflict.
     BadTiming = "bad-timing",
     /// An expectation leaves enough time for what it waits for.
     ImpossibleWithin = "impossible-within",

@@ -36,7 +36,7 @@ const START_RETRY: Duration = Duration::from_millis(200);
 pub(crate) enum Later {
     /// Send a report to the node.
     Report(HostReport),
-    /// Finish bringing a resource online; `call` is answered if it was not answered as pending.
+    /// Finish bringing a resource online. `call` is `None` if Online has already returned pending.
     Finish {
         resource: ResourceId,
         attempt: u64,
@@ -68,7 +68,8 @@ struct Instance {
     runs: bool,
     /// The service behind the resource has stopped working; a restart repairs it.
     broken: bool,
-    /// The checks whose tested object is missing; a restart repairs that.
+    /// The health checks that fail because the object that they probe is gone; a restart clears
+    /// them.
     lost: BTreeSet<Check>,
     /// The resource's entry points do not return, until its host process ends.
     hung: bool,
@@ -143,7 +144,7 @@ impl Hosts {
         scripts.is_broken(resource, self.node) || self.hosts.values().any(broken)
     }
 
-    /// Ends all host processes with the resources that they run.
+    /// Ends all host processes and their resources; virtual machines keep running.
     pub(crate) fn end_all(&mut self, outside: &mut Outside) {
         for host in std::mem::take(&mut self.hosts).into_values() {
             self.end(host, outside);
@@ -155,7 +156,7 @@ impl Hosts {
         self.hosts.keys().copied()
     }
 
-    /// Kills one host process with the resources that it runs.
+    /// Kills one host process and its resources; virtual machines keep running.
     pub(crate) fn die(&mut self, id: HostId, around: &mut Surroundings<'_>) -> Steps {
         self.exit(id, around.outside)
     }
@@ -466,8 +467,8 @@ fn controlled(call: CallId, resource: ResourceId, output: Vec<u8>, slowness: Dur
     vec![(CONTROL_TIME + slowness, Later::Report(report))]
 }
 
-/// The duration from which Online returns ERROR_IO_PENDING and reports later, as Windows Server
-/// advises for anything above 300 ms (reference section 1.4).
+/// The threshold for slow starts: Online then returns ERROR_IO_PENDING and reports later, as
+/// Windows Server advises for anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
 
 fn failure(code: u32) -> EntryResult {

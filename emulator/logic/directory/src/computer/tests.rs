@@ -67,7 +67,7 @@ impl Lab {
         (computer, next)
     }
 
-    /// Returns the answer of a copy of the store over Kerberos and LDAP, if the caller can log on.
+    /// Asks a copy of the store over Kerberos and LDAP; `None` if the caller cannot log on.
     fn remote_answer(&self, caller: Caller, ask: &Ask, asked_at: WallTime) -> Option<Answer> {
         let mut store = Store::replay(&self.store.snapshot()).unwrap();
         store.policy = self.store.policy;

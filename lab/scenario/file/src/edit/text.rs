@@ -7,7 +7,7 @@ use crate::source::Source;
 use crate::write::{quoted, word};
 use crate::yaml::{self, Key, Node, Value};
 
-/// The line width above which an entry is written in block style.
+/// The line width above which a mapping that contains a mapping is written in block style.
 const COLUMNS: usize = 100;
 
 /// A byte range of the old text, and its replacement.
@@ -136,7 +136,8 @@ fn item(node: &Node) -> String {
     }
 }
 
-/// Renders a value on one line. Equal values give equal text, however they were written.
+/// Renders a value on one line. The text does not depend on the value's original layout, so it can
+/// be used to compare values; a scalar that was quoted stays quoted.
 fn flow(node: &Node) -> String {
     match &node.value {
         Value::Scalar { .. } if node.is_null() => "~".to_owned(),

@@ -1,5 +1,5 @@
-//! The rows (log lines) in the sections System and Operational of a cluster log. Each has a Windows
-//! event's text but not its id.
+//! The rows (log lines) in the sections System and Operational of a cluster log. Each describes a
+//! Windows event, without giving its id.
 //!
 //! Source: reference section 17. A row has the key phrase by which tools recognise its event, with
 //! the names quoted as in Windows. The rest of the wording is our own.
@@ -163,7 +163,7 @@ pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
     vec![row]
 }
 
-/// Returns the name, the type and the role of a resource; empty texts if the plan lacks it.
+/// Returns the name, the type and the role of a resource; empty strings if the plan lacks it.
 fn describe(plan: &Plan, resource: Option<ResourceId>) -> [String; 3] {
     let known = resource.and_then(|it| plan.model.resources.get(&it));
     known.map_or_else(Default::default, |it| {

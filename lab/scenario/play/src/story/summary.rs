@@ -1,9 +1,9 @@
-//! Builds the summary of a run: the lines that the command `run` prints and the web page steps
-//! through.
+//! Builds the summary of a run: the lines that the command `run` prints, and that the web page
+//! shows one at a time.
 //!
-//! The lines are the sentences of the story (the run's narrative) without its details, the warnings
-//! and errors of the event log, every wait of more than 5 s, and the failures. An event that
-//! repeats for many objects is one line.
+//! The summary has the main sentences of the story (the run's narrative), the warnings and errors
+//! of the event log, every wait of more than 5 s, and the failures. An event that repeats for many
+//! objects is one line.
 
 mod forms;
 mod grouping;
@@ -53,7 +53,7 @@ pub struct Line {
     pub is_sentence: bool,
 }
 
-/// Summarises a run. `story` has the story's sentences by the indexes of their log entries.
+/// Summarises a run. `story` has the story's sentences, keyed by the index of their log entry.
 #[must_use]
 pub fn of(
     entries: &[Entry],

@@ -167,7 +167,8 @@ impl Caller {
         });
     }
 
-    /// Records a finished or timed-out call in the history; returns whether it was answered.
+    /// Records a finished or timed-out call in the history, and returns whether it succeeded.
+    /// Failed reads and definitely refused writes have no effect, so they are not recorded.
     fn answered(&mut self, call: Pending, reply: Option<&AdminReply>, now: Timestamp) -> bool {
         let Pending { began, writes, .. } = call;
         match (reply, writes) {

@@ -1,7 +1,8 @@
 //! Receives long write segments directly into the command's buffer, to avoid a copy.
 //!
 //! The part that is already in the receive buffer is copied, and the rest is read from the socket
-//! into place. This is not done with a data digest, which must be verified before any data is used.
+//! into place. Sessions with data digests always copy, because a digest must be verified before any
+//! data is used.
 
 use super::super::pdu::{HEADER_BYTES, Header, Opcode};
 use super::{Step, TargetSession};

@@ -14,7 +14,7 @@ use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// The names of the disk signature, which Windows Server lists among the private properties.
+/// The names of the private properties under which Windows Server lists a disk's signature.
 const SIGNATURES: [&str; 2] = ["DiskSignature", "Signature"];
 
 /// Describes all objects, the cluster first; with `own`, only this node and its groups and

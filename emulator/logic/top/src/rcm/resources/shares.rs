@@ -1,6 +1,6 @@
 //! Checks the shares of a file server as a whole.
 //!
-//! From 2008 on an unreadable share is logged, but tolerated while another share of the same file
+//! From 2008 on, an unreadable share is logged, but tolerated while another share of the same file
 //! server is readable, as published logs of real clusters show. Shares belong to the same file
 //! server if they depend on the same network name.
 
