@@ -21,6 +21,9 @@
 . "$here/with-sshd.sh"
 needs python3 python3
 needs node nodejs
+# Every health check starts Node.js, which with this variable first loads all root certificates.
+# That takes four times the CPU, and the checks of four nodes then miss their intervals.
+unset NODE_EXTRA_CA_CERTS
 export STAND_IN="$folder/stand-in" LOOKSALIVE="$program"
 machine=$here/subjects/machine.sh
 trap 'power_on_all; "$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
