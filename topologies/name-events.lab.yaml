@@ -33,7 +33,7 @@ cluster:
           { type: network-name, name: "WEB{i}", depends: ip, PublishPTRRecords: 1, DeleteVcoOnResCleanup: 1 }
 
 scenario:
-  - expect: { role: "*", is: online, within: 2m }
+  - expect: [{ role: "*", is: online, within: 2m }, { role: Cluster Group, is: online, within: 2m }]
 
   - name: objects are disabled
     fault: { directory: ad, do: disable, account: FS1 }
