@@ -5,6 +5,7 @@
 #   states    crash states find a flaw, and the kept state fails again
 #   rounds    rounds find a flaw, and a run that risked nothing is inconclusive
 #   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY
+#   slow      a failed sync is also found by a client that is slower than the disk's errors last
 #   stop      nothing is left of a drill after Ctrl-C, or after kill -9 and gc
 # shellcheck disable=SC2317 # Parts are called by name.
 set -eu
@@ -65,6 +66,13 @@ part_flaws() {
             ends "$code" '^verdict' run flaws "$design" "$flaw"
         grep -E '^  lost|^  at |on crash state|^verdict' "$folder/run.log" | sed -n '1p; $p' | uniq
     done 3<"$folder/rows"
+}
+
+part_slow() {
+    for flaw in ignores-sync-error retries-sync; do
+        check "a slow client finds $flaw" \
+            ends 1 '^  lost [0-9]' run two-rounds log "$flaw" --var 'delay=sleep 0.6'
+    done
 }
 
 # Prints the loop devices that have a file of this suite's labs.

@@ -4,6 +4,8 @@ name: flaws
 vars:
   design: { default: log }
   flaw: { default: none }
+  # A command that delays each write, as the start of a heavy client does.
+  delay: { default: 'true' }
 backend: { default: local }
 networks: { lan: { subnet: 10.10.1.0/24 } }
 defaults: { networks: [lan] }
@@ -31,7 +33,7 @@ workload:
   - name: numbers
     from: cli
     kind: command
-    write: curl -fsS --noproxy '*' -X POST 10.10.1.101:8080/{n}
+    write: ${var.delay}; curl -fsS --noproxy '*' -X POST 10.10.1.101:8080/{n}
     read: curl -fsS --noproxy '*' 10.10.1.101:8080
     verify: no-lost-ack
     timeout: 2s

@@ -27,7 +27,7 @@ const SERVICE_RESTART: Duration = Duration::from_secs(2);
 /// The latency of a slow disk. If a server acknowledges a write before its flush completes, this is
 /// long enough for the client to receive that acknowledgement while the flush is still pending.
 const SLOW: Duration = Duration::from_millis(40);
-/// The time for which a disk fails its writes.
+/// The time for which a disk fails its writes, before the latency of the clients is added.
 const ERRORS: Duration = Duration::from_millis(400);
 /// The delay between the moment when the server begins to start after a crash and the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
@@ -127,13 +127,14 @@ impl<'a> Rounds<'a> {
                 let fault = self.of_disks(&fault, "preempt-reservation, by: any 1", None);
                 fault.into_iter().chain([wait()]).collect()
             }
-            // Power off afterwards: a server that ignores a failed flush loses the write only when
-            // its cache is lost.
+            // The errors begin between writes: amid one they may fail only its last flush, when the
+            // data is on the disk already. Power off afterwards: a server that ignores a failed
+            // flush loses the write only when its cache is lost.
             Round::WriteErrors => {
                 let fault = LunFault::MediumError { blocks: None };
                 let fault = self.of_disks(&fault, "medium-error", Some(ERRORS));
                 let after = [self.burst(ERRORS * 2), power_off(), wait()];
-                fault.into_iter().chain(after).collect()
+                self.pause().into_iter().chain(fault).chain(after).collect()
             }
             Round::SecondCrash => {
                 let start = self.await_start().into_iter();
@@ -226,6 +227,13 @@ impl<'a> Rounds<'a> {
         }
     }
 
+    fn pause(&self) -> Option<Step> {
+        let within = self.within;
+        let text = "until the running writes have ended".to_owned();
+        let step = self.step(text, StepKind::Drill(DrillStep::Pause { within }));
+        self.has_clients().then_some(step)
+    }
+
     fn await_write(&self) -> Option<Step> {
         let within = self.within;
         let text = format!("a write is acknowledged within {}", span_text(within));
@@ -307,6 +315,7 @@ impl<'a> Rounds<'a> {
         let lasts = heal_after.map(|it| format!(", for: {}", span_text(it)));
         let fault = Fault {
             position: self.position,
+            outlasts_write: matches!(kind, FaultKind::Lun { .. }),
             kind,
             heal_after,
             may_miss: false,

@@ -41,9 +41,15 @@ pub enum DrillStep {
     Burst {
         /// The number of concurrent writes of each workload.
         clients: u32,
-        /// The duration of the step. The writes go on a little longer, so that the next fault hits
-        /// during the burst.
+        /// The duration of the step, to which the latency of a write is added. The writes go on a
+        /// little longer, so that the next fault hits during the burst.
         lasts: Duration,
+    },
+    /// The `command` workloads start no more commands until the next burst. The step waits until
+    /// their running commands have ended.
+    Pause {
+        /// The drill goes on after this time, even if a command still runs.
+        within: Duration,
     },
     /// Waits until a program of the role begins to start.
     AwaitStart {

@@ -53,6 +53,7 @@ pub(crate) fn resolve(
         kind,
         heal_after: spec.r#for.as_ref().map(|one| one.value),
         may_miss: false,
+        outlasts_write: false,
     })
 }
 

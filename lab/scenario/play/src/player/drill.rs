@@ -17,7 +17,7 @@ use crate::workload::{CommandClient, Record, roles};
 /// How long a burst continues after its step, so that the next fault hits during the burst.
 const BURST_TAIL: Duration = Duration::from_millis(200);
 
-/// A step that waits for the server.
+/// A step that waits for the server or its clients.
 pub(super) struct Awaiting<'s> {
     step: &'s DrillStep,
     row: usize,
@@ -27,12 +27,16 @@ pub(super) struct Awaiting<'s> {
     pub(super) deadline: Timestamp,
 }
 
-pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
-    let step_type = match part {
-        DrillStep::Burst { .. } => StepType::Run,
+/// Returns the type under which the report lists a step.
+pub(super) fn step_type(part: &DrillStep) -> StepType {
+    match part {
+        DrillStep::Burst { .. } | DrillStep::Pause { .. } => StepType::Run,
         _ => StepType::Expect,
-    };
-    let row = player.begin(step.position, None, step_type, &step.text);
+    }
+}
+
+pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
+    let row = player.begin(step.position, None, step_type(part), &step.text);
     let (now, world) = (player.now(), player.session.world());
     let awaiting = |within: &Duration| Awaiting {
         step: part,
@@ -43,9 +47,8 @@ pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player
     };
     match (part, world.can_run_commands()) {
         (DrillStep::Burst { clients, lasts }, _) => burst(row, *clients, *lasts, player),
-        (DrillStep::AwaitStart { within, .. }, _) | (DrillStep::AwaitWrite { within }, Ok(())) => {
-            Task::Awaiting(awaiting(within))
-        }
+        (DrillStep::Pause { within } | DrillStep::AwaitStart { within, .. }, _)
+        | (DrillStep::AwaitWrite { within }, Ok(())) => Task::Awaiting(awaiting(within)),
         (
             DrillStep::CrashStates {
                 role,
@@ -70,11 +73,12 @@ fn burst<'s>(row: usize, clients: u32, lasts: Duration, player: &mut Player<'_>)
         player.decide(row, Verdict::Failed, Some(why));
         return Task::Done;
     }
-    let now = player.now();
+    let (now, lasts) = (player.now(), lasts + player.write_latency());
     for record in &mut player.clients {
         record.begin_round(now);
     }
     for client in player.command_clients() {
+        client.set_paused(false);
         client.burst(now, now + lasts + BURST_TAIL, clients);
     }
     let at = now + lasts;
@@ -86,6 +90,13 @@ impl Awaiting<'_> {
     pub(super) fn poll(&self, player: &mut Player<'_>) -> bool {
         let now = player.now();
         let lacks = match self.step {
+            DrillStep::Pause { .. } => {
+                let are_idle = player.command_clients().map(|it| it.set_paused(true));
+                if are_idle.filter(|is_idle| !is_idle).count() > 0 && now < self.deadline {
+                    return false;
+                }
+                None
+            }
             DrillStep::AwaitStart { role, .. } => {
                 (!self.has_started(role, player)).then(|| "none has started".to_owned())
             }
@@ -139,6 +150,13 @@ impl Player<'_> {
         let now = self.now();
         let waiting = self.command_clients().map(|it| it.has_read(now));
         waiting.filter(|has_read| !has_read).count() == 0
+    }
+
+    /// Returns the current write latency of the slowest `command` workload.
+    pub(super) fn write_latency(&self) -> Duration {
+        let clients = self.clients.iter().filter_map(Record::command_client);
+        let latencies = clients.map(CommandClient::write_latency);
+        latencies.max().unwrap_or_default()
     }
 
     fn certain_failure(&self) -> Option<String> {

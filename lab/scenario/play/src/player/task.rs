@@ -292,8 +292,8 @@ fn skip(step: &Step, player: &mut Player<'_>) {
         }
         StepKind::Fault(_) | StepKind::Random(_) => own(StepType::Fault),
         StepKind::Do(..) => own(StepType::Do),
-        StepKind::Run(_) | StepKind::Drill(DrillStep::Burst { .. }) => own(StepType::Run),
-        StepKind::Drill(_) => own(StepType::Expect),
+        StepKind::Run(_) => own(StepType::Run),
+        StepKind::Drill(part) => own(drill::step_type(part)),
         _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
     };
     for (position, step_type, text) in rows {

@@ -30,6 +30,8 @@ const RETRY_EVERY: Duration = Duration::from_millis(500);
 const READ_LASTS: Duration = Duration::from_secs(1);
 /// How long the final read is repeated while it lacks values, before they count as lost.
 const STALE_MAX: Duration = Duration::from_secs(5);
+/// How many of the latest acknowledged writes determine the current latency.
+const LATENCY_SAMPLES: usize = 5;
 /// The longest output of a read; about eight million numbers.
 const READ_BYTES_MAX: usize = 64 << 20;
 /// How many characters of a write's output are kept for the report, in case the write is lost.
@@ -38,8 +40,8 @@ const WRITE_CHARACTERS_MAX: usize = 80;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Scenario,
-    /// No command is started, because the server is being tested on a crash state (disk contents
-    /// after a simulated power loss).
+    /// No command is started, because a drill prepares a fault or tests the server on a crash state
+    /// (disk contents after a simulated power loss).
     Paused,
     /// The scenario ended at `since`. One more write must be acknowledged, to end the last outage.
     LastWrite {
@@ -217,6 +219,17 @@ impl CommandClient {
             .chain(self.acknowledged.map(|it| it.1))
             .max()
             .unwrap_or_default()
+    }
+
+    /// Returns the median latency of the latest acknowledged writes, or zero if there is none. The
+    /// median ignores a single write that a failover has delayed.
+    pub(crate) fn write_latency(&self) -> Duration {
+        let latest = self.history.writes.iter().rev();
+        let latest = latest.filter_map(|it| Some(it.acknowledged()?.since(it.started)));
+        let mut latencies: Vec<Duration> = latest.take(LATENCY_SAMPLES).collect();
+        latencies.sort();
+        let median = latencies.get(latencies.len() / 2);
+        median.copied().unwrap_or_default()
     }
 
     /// Returns whether a write that began at this time or later was acknowledged.

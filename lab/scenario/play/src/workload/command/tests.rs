@@ -438,6 +438,18 @@ fn a_burst_keeps_its_clients_busy_and_does_not_flood_a_server_that_is_down() {
     }
 }
 
+#[test]
+fn the_write_latency_follows_the_client_and_ignores_one_delayed_write() {
+    let (mut test, slow) = (Test::new(), Duration::from_millis(900));
+    assert_eq!(test.client.write_latency(), Duration::ZERO);
+    test.run(1_000).with(|it| it.latency = slow).run(200);
+    test.with(|it| it.latency = LATENCY).run(900);
+    assert_eq!(test.client.longest_wait(test.server.now), slow);
+    assert_eq!(test.client.write_latency(), LATENCY);
+    test.with(|it| it.latency = slow).run(3_500);
+    assert_eq!(test.client.write_latency(), slow);
+}
+
 /// Each seed has five failovers amid bursts, and at most one defect.
 #[test]
 fn every_generated_defect_breaks_its_own_rule_and_no_sound_run_breaks_any() {
