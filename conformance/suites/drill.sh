@@ -5,7 +5,7 @@
 #   states    crash states find a flaw, and the kept state fails again
 #   rounds    rounds find a flaw, and a run that risked nothing is inconclusive
 #   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY
-#   slow      a failed sync is also found by a client that is slower than the disk's errors last
+#   slow      rounds find a mishandled sync error also when each write takes 600 ms
 #   stop      nothing is left of a drill after Ctrl-C, or after kill -9 and gc
 # shellcheck disable=SC2317 # Parts are called by name.
 set -eu
