@@ -10,11 +10,11 @@ use crate::session::{Drawing, Unfit};
 impl Player<'_> {
     /// Injects the fault of a step; `row` is the step's row in the report.
     pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
-        let mut fault = fault.clone();
-        if fault.outlasts_write {
-            fault.heal_after = fault.heal_after.map(|it| it + self.write_latency());
-        }
-        match self.session.inject(&fault) {
+        let lengthened = fault.outlasts_write.then(|| Fault {
+            heal_after: fault.heal_after.map(|it| it + self.write_latency()),
+            ..fault.clone()
+        });
+        match self.session.inject(lengthened.as_ref().unwrap_or(fault)) {
             Ok(injection) => self.await_targets(row, injection),
             Err(why) => self.decide(row, verdict_of(&why), Some(why.to_string())),
         }
