@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive, Offline, Online, Terminate};
 use base::ResourceState;
+use play::statistics::median;
 
 use super::{OFTEN, SCRIPT, checked_on_the_owner, checks, count, form, mark, since, watch};
 use crate::case::{Case, Mark, Stop};
@@ -75,8 +76,7 @@ fn is_alive_follows() -> Case {
             )?;
             // "At once" means well before the next periodic check. Use the median, because a busy
             // node may delay single calls.
-            delays.sort();
-            let at_once = delays.get(delays.len().saturating_sub(1) / 2) < Some(&secs(2));
+            let at_once = median(delays).is_some_and(|it| it < secs(2));
             trial.check("IsAlive follows within 2 s", at_once)
         }),
     }

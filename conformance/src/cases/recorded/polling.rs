@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive};
 use base::ResourceState;
+use play::statistics::median;
 
 use super::{OFTEN, SCRIPT, WATCH, checked_on_the_owner, form, watch};
 use crate::case::{Case, Mark, Stop};
@@ -31,16 +32,12 @@ fn is_polled(trial: &mut Trial<'_>, entry: EntryName, every: Duration) -> Result
     let calls = watch(trial, time)
         .into_iter()
         .filter(|it| it.entry == entry);
-    let mut gaps = gaps(&calls.map(|it| it.at).collect::<Vec<_>>());
-    gaps.sort();
+    let gaps = gaps(&calls.map(|it| it.at).collect::<Vec<_>>());
     let often = format!("{name} is called at least three times in {}", time.words());
     trial.check(&often, gaps.len() >= 2)?;
-    let median = gaps
-        .get(gaps.len().saturating_sub(1) / 2)
-        .copied()
-        .unwrap_or_default();
+    let longest = gaps.iter().max().copied().unwrap_or_default();
+    let median = median(gaps).unwrap_or_default();
     trial.interval(name, median, every)?;
-    let longest = gaps.last().copied().unwrap_or_default();
     trial.between(
         &format!("the longest pause of {name}"),
         longest,

@@ -30,6 +30,7 @@ pub mod session;
 mod settling;
 pub mod shell;
 pub mod state_dump;
+pub mod statistics;
 pub mod story;
 pub mod words;
 pub mod workload;

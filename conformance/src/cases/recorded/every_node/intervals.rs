@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive, Online};
 use base::ResourceState;
+use play::statistics::median;
 
 use super::{Script, break_all, form, seconds};
 use crate::case::{Case, Mark, Stop};
@@ -154,10 +155,8 @@ impl Check {
     fn interval(self, script: &Script, seen: &Observation) -> Option<Duration> {
         let pauses = self.pauses(script, seen);
         let (first, between) = pauses.split_first()?;
-        let mut between = between.to_vec();
-        between.sort();
-        match between.get(between.len().saturating_sub(1) / 2) {
-            Some(median) if between.len() >= self.gaps_needed() as usize => Some(*median),
+        match median(between.iter().copied()) {
+            Some(median) if between.len() >= self.gaps_needed() as usize => Some(median),
             _ => Some(*first).filter(|first| self.every >= LONG && self.is_right(*first)),
         }
     }

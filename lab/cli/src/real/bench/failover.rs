@@ -10,6 +10,7 @@ use clap::Args;
 use file::model::Lab;
 use play::Session;
 use play::report::{Failover as Found, Phases, RunReport, Verdict};
+use play::statistics::percentile;
 use serde_json::{Value, json};
 use sim::Options;
 
@@ -230,10 +231,7 @@ fn rows<'a>(predicted: &'a Times, measured: &'a Times) -> Vec<Row<'a>> {
 fn spread(times: &[f64]) -> Spread {
     let mut sorted = times.to_vec();
     sorted.sort_by(f64::total_cmp);
-    let at = |percent: usize| {
-        let place = (sorted.len() * percent).div_ceil(100).max(1) - 1;
-        sorted.get(place).copied().unwrap_or_default()
-    };
+    let at = |percent| percentile(&sorted, percent).unwrap_or_default();
     Spread {
         runs: sorted.len(),
         median: at(50),

@@ -5,6 +5,7 @@ use file::model::Lab;
 use super::downtime::{Outage, RESOLUTION};
 use crate::backend::Backend;
 use crate::report::{Broken, Failover, Millis, Unchecked};
+use crate::statistics::percentile;
 
 /// Returns the exceeded limits. `outages` are the role outages longer than the failover limit.
 pub(super) fn exceeded(
@@ -92,8 +93,7 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
     let lengths = unmeasured.map(|it| Millis::from(it.time.end.since(it.time.start)).0);
     let mut all: Vec<f64> = failed.map(took).chain(lengths).collect();
     all.sort_by(f64::total_cmp);
-    let rank = (all.len() * 99).div_ceil(100);
-    all.get(rank.checked_sub(1)?).copied().map(Millis)
+    percentile(&all, 99).map(Millis)
 }
 
 /// Returns whether this move accounts for an outage: it began no later than the outage and ended

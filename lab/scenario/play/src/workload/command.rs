@@ -21,6 +21,7 @@ use surroundings::net::Station;
 
 use super::Look;
 use crate::shell::{self, Command, CommandId, Finished, Shell};
+use crate::statistics::median;
 use numbers::Numbers;
 use set::{STALL, SetHistory};
 
@@ -226,10 +227,7 @@ impl CommandClient {
     pub(crate) fn write_latency(&self) -> Duration {
         let latest = self.history.writes.iter().rev();
         let latest = latest.filter_map(|it| Some(it.acknowledged()?.since(it.started)));
-        let mut latencies: Vec<Duration> = latest.take(LATENCY_SAMPLES).collect();
-        latencies.sort();
-        let median = latencies.get(latencies.len() / 2);
-        median.copied().unwrap_or_default()
+        median(latest.take(LATENCY_SAMPLES)).unwrap_or_default()
     }
 
     /// Returns whether a write that began at this time or later was acknowledged.
