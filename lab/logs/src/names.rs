@@ -47,7 +47,18 @@ fn classify(text: &str) -> (Rank, &str) {
     } else if text.bytes().all(|byte| byte.is_ascii_digit()) {
         (Rank::Number, text)
     } else {
-        (Rank::Name, text.split(['.', '(']).next().unwrap_or(text))
+        let name = text.split(['.', '(']).next().unwrap_or(text);
+        (Rank::Name, name.trim_end())
+    }
+}
+
+/// Returns the references to nodes in a row's value. A membership view lists several numbers. Any
+/// other value is one node, even with spaces, as in a renamed file or an anonymised log.
+fn references(value: &str) -> Vec<&str> {
+    let words = Vec::from_iter(value.split_whitespace());
+    match words.iter().all(|word| classify(word).0 == Rank::Number) {
+        true => words,
+        false => vec![value],
     }
 }
 
@@ -125,7 +136,7 @@ impl Names {
     /// Links the addresses, the number and the name in one file's rows about one lost node.
     fn learn_from_loss(&mut self, rows: &[&Fact]) {
         let lost = rows.iter().filter_map(|fact| fact.subject.as_deref());
-        let lost = BTreeSet::from_iter(lost.flat_map(str::split_whitespace).map(classify));
+        let lost = BTreeSet::from_iter(lost.flat_map(references).map(classify));
         let count = |rank| lost.iter().filter(|(of, _)| *of == rank).count();
         let has_one_writer = rows.iter().all(|fact| {
             let (first, own) = (&rows[0].node, &fact.node);
@@ -186,9 +197,7 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
     let mut resolved = |names: &mut Names, text: &str| match known.get(text) {
         Some(name) => Name::clone(name),
         None => {
-            // A row about a new membership view lists the numbers of all lost nodes, so resolve
-            // each.
-            let all = Vec::from_iter(text.split_whitespace().map(|node| names.node(node)));
+            let all = Vec::from_iter(references(text).into_iter().map(|node| names.node(node)));
             let name = Name::from(all.join(", "));
             insert(&mut known, Some(text.to_owned()), Some(Name::clone(&name)));
             name

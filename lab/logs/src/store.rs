@@ -74,7 +74,8 @@ impl Store {
         let length = own.to_ascii_lowercase().find("_cluster.log");
         let mut input = Input::default();
         input.file.name = name.to_owned();
-        input.file.node = length.map(|length| own[..length].to_owned());
+        let node = length.map(|length| own[..length].trim());
+        input.file.node = node.filter(|node| !node.is_empty()).map(str::to_owned);
         self.inputs.push(input);
     }
 

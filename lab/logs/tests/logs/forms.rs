@@ -1,6 +1,6 @@
 use logs::{FACTS_MAX, Kind, is_log};
 
-use super::{REMOVED, lines, read};
+use super::{REMOVED, lines, read, read_with};
 
 const XML: &str = "<Event xmlns='x'><System><Provider Name='Microsoft-Windows-FailoverClustering'/>\
     <EventID>1135</EventID><TimeCreated SystemTime='2024-03-25T14:05:09.000000000Z'/>\
@@ -161,6 +161,24 @@ fn tables_tie_numbers_addresses_and_resources_to_names() {
     ];
     assert_eq!(Vec::from_iter(logs.facts.iter().map(values)), wanted);
     assert_eq!(logs.facts[3].kind, Kind::ServiceRestarted);
+}
+
+#[test]
+fn only_numbers_are_a_list_of_nodes_and_a_name_may_have_spaces() {
+    let rows = "0a10.0b24::2024/03/25-14:05:09.000 INFO  [CORE] New View is <ViewChanged \
+                joiners=() downers=(2 3) newView=1(1)\n\
+                0a10.0b24::2024/03/25-14:06:09.000 INFO  [NODE] Connection to Node SQL B is broken";
+    for (file, writer) in [
+        ("Copy of n1_cluster.log", Some("Copy of n1")),
+        ("n1 (2)_cluster.log", Some("n1")),
+        ("_cluster.log", None),
+    ] {
+        let logs = read_with(&[(file, rows.as_bytes())], logs::Options::default());
+        let subjects = Vec::from_iter(logs.facts.iter().map(|fact| fact.subject.as_deref()));
+        assert_eq!(subjects, [Some("node 2, node 3"), Some("SQL B")]);
+        assert_eq!(logs.facts[0].node.as_deref(), writer);
+        assert_eq!(logs.nodes.len(), 1 + usize::from(writer.is_some()));
+    }
 }
 
 #[test]
