@@ -51,8 +51,8 @@ fn lead(finding: &Finding<'_>) -> i64 {
         Class::Failure => 1,
         Class::Offline | Class::Threshold => 0,
     };
-    let step = finding.facts[0].resolution.filter(|_| lead > 1);
-    lead + i64::from(step.unwrap_or(0) / 1_000)
+    let step = finding.facts.first().and_then(|fact| fact.resolution);
+    lead + i64::from(step.filter(|_| lead > 1).unwrap_or(0) / 1_000)
 }
 
 /// Returns whether two findings are about the same role, or may be.
@@ -90,7 +90,7 @@ fn explains(logs: &Logs, cause: &Finding<'_>, effect: &Finding<'_>) -> bool {
         (C::None, effect) => effect == C::Offline,
         (C::Storage | C::Deadlock, C::Quorum | C::SqlHealth | C::Deadlock) => true,
         (C::Witness | C::Resource, C::Quorum) => {
-            cause.class == C::Witness || cause.facts[0].role.is_some()
+            cause.class == C::Witness || cause.facts.first().is_some_and(|it| it.role.is_some())
         }
         (C::Storage | C::Deadlock, _) => is_of_role,
         (C::Network, C::Name | C::Join) => true,

@@ -124,7 +124,10 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
         fact.kind != Kind::UncleanShutdown && (is_own || subjects(fact).all(is_about_it))
     };
     let latest = &requests[requests.len().saturating_sub(64)..];
-    let explained = |fact: &&Fact| latest.iter().any(|request| follows(fact, request));
+    // The requests are the evidence of the finding, which therefore always has a row.
+    let explained = |fact: &&Fact| {
+        fact.kind == Kind::StopRequested || latest.iter().any(|request| follows(fact, request))
+    };
     let (mut own, mut rest): (Vec<_>, Vec<_>) = facts.iter().copied().partition(explained);
     if let Some(open) = rest.first().map(|fact| fact.at) {
         // A row about lost quorum names no node, so it belongs to the last loss before it.

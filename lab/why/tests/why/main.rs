@@ -2,6 +2,7 @@
 
 mod damaged;
 mod labs;
+mod mixed;
 mod replays;
 mod rows;
 

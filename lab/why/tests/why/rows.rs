@@ -49,6 +49,12 @@ const CASES: &[(&[&str], C, Certainty)] = &[
         C::NetworkLost, Proven),
     (&["1 n2 User32 1074 The process x.exe has initiated the restart", REMOVED],
         C::ClusterServiceStopped, Likely),
+    // A request to stop counts even if its node is called like a list of other nodes.
+    (&["1 [CORE] Graceful shutdown reported by node 1 2, reason ServiceStopReason::X",
+        "2 [CORE] Node 3: New View is <ViewChanged joiners=() downers=(1 2) newView=3(3)"],
+        C::ClusterServiceStopped, Proven),
+    (&["1 [CORE] Graceful shutdown reported by node SQL A, reason ServiceStopReason::X"],
+        C::ClusterServiceStopped, Proven),
     (&[LEASE], C::LeaseTimeout, Proven),
     // The lease ends first, but the silence began before.
     (&[WARNING, LEASE, LOST], C::NetworkLost, Unknown),
