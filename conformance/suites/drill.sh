@@ -52,9 +52,9 @@ part_states() {
 
 part_rounds() {
     check "a sound server survives failing writes and a second crash" \
-        ends 0 ' 0 lost' run two-rounds log none
+        ends 0 ' 0 lost' run last-rounds log none
     check "one that ignores a failed sync loses writes" \
-        ends 1 '^  lost [0-9]' run two-rounds log ignores-sync-error
+        ends 1 '^  lost [0-9]' run last-rounds log ignores-sync-error
     check "a run that risked nothing is inconclusive" \
         ends 2 'no unsynced write could have been lost' run bystander log no-sync
 }
@@ -71,7 +71,7 @@ part_flaws() {
 part_slow() {
     for flaw in ignores-sync-error retries-sync; do
         check "a slow client finds $flaw" \
-            ends 1 '^  lost [0-9]' run two-rounds log "$flaw" --var 'delay=sleep 0.6'
+            ends 1 '^  lost [0-9]' run last-rounds log "$flaw" --var 'delay=sleep 0.6'
     done
 }
 

@@ -16,13 +16,17 @@ use crate::syntax::{At, Decoder, DrillSpec, Natural};
 
 /// The default rounds. The last one leaves a server that has recovered from a crash, so the crash
 /// states cover its recovery too.
-const ROUNDS: [Round; 8] = [
+///
+/// Write errors come twice, because they test only the first write that meets them. If that write
+/// begins by creating a file, ext4 aborts its journal, and even a flawed server cannot acknowledge.
+const ROUNDS: [Round; 9] = [
     Round::PowerOff,
     Round::Partition,
     Round::Freeze,
     Round::Move,
     Round::SlowDisk,
     Round::Preempt,
+    Round::WriteErrors,
     Round::WriteErrors,
     Round::SecondCrash,
 ];

@@ -14,7 +14,7 @@ record! {
         /// The role of the server.
         required role: At<ObjectName>,
         /// The rounds, in this order. Left out: all that apply, except stall, kill-service and
-        /// kill-program.
+        /// kill-program, and with write-errors twice.
         optional rounds: Vec<At<Round>>,
         /// The number of concurrent writes of each workload before a fault, 1 to 64; default 4.
         optional clients: At<Natural>,
