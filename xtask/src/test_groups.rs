@@ -59,7 +59,9 @@ impl Tests {
         match (self.package.to_str(), self.name.as_str()) {
             (Some("lab/cli"), "docker") => "docker",
             (Some("lab/cli"), "nics") => "slow",
-            (Some("lab/sim" | "lab/import" | "lab/audit"), _) => "virtual-time",
+            (Some("lab/backends/sim" | "lab/analysis/import" | "lab/analysis/audit"), _) => {
+                "virtual-time"
+            }
             (Some("conformance" | "conformance/storage" | "xtask"), _) => "virtual-time",
             _ if self.package.starts_with("emulator/logic") => "virtual-time",
             _ => "wall-clock",
@@ -128,10 +130,10 @@ mod tests {
     #[test]
     fn what_decides_a_verdict_is_in_the_default_tier() {
         for (package, name) in [
-            ("lab/audit", "audit"),
+            ("lab/analysis/audit", "audit"),
             ("lab/cli", "sabotaged"),
-            ("lab/sim", "oracle"),
-            ("lab/sim", "published"),
+            ("lab/backends/sim", "oracle"),
+            ("lab/backends/sim", "published"),
         ] {
             let group = announced(package, name, true).unwrap().group();
             assert!(matches!(group, "virtual-time" | "wall-clock"), "{name}");

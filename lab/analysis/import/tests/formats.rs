@@ -1,0 +1,198 @@
+//! One cluster in the forms in which people have it, and input that has to be refused.
+
+use import::{Input, Model, Problem};
+
+const TABLES: &str = "\
+PS C:\\> Get-ClusterNode
+
+Name State Type
+---- ----- ----
+oak  Up    Node
+elm  Down  Node
+
+PS C:\\> Get-ClusterNetwork
+
+Name State             Role
+---- -----             ----
+lan     Up ClusterAndClient
+
+PS C:\\> Get-ClusterGroup
+
+Name          OwnerNode State
+----          --------- -----
+Cluster Group oak       Online
+Main Ledger   oak       Online
+
+PS C:\\> Get-ClusterResource
+
+Name               State  OwnerGroup    ResourceType
+----               -----  ----------    ------------
+File Share Witness Online Cluster Group File Share Witness
+books              Online Main Ledger   Generic Application
+";
+
+fn lab_of(files: &[Vec<u8>]) -> Result<String, Problem> {
+    let input = |bytes: &Vec<u8>| Input {
+        name: "in".to_owned(),
+        bytes: bytes.clone(),
+    };
+    let listed = import::read(&files.iter().map(input).collect::<Vec<_>>())?;
+    let lab = Model::of(&listed, None).lab_file(None)?;
+    Ok(lab
+        .lines()
+        .filter(|it| !it.starts_with('#'))
+        .collect::<Vec<_>>()
+        .join("\n"))
+}
+
+#[track_caller]
+fn assert_same(files: &[&str]) {
+    let files: Vec<Vec<u8>> = files.iter().map(|it| it.as_bytes().to_vec()).collect();
+    assert_eq!(lab_of(&files), lab_of(&[TABLES.into()]));
+}
+
+#[track_caller]
+fn assert_refused(text: &str, line: usize, words: &str) {
+    let problem = lab_of(&[text.into()]).unwrap_err();
+    assert!(
+        problem.place.starts_with(&format!("in:{line}:")) && problem.message.contains(words),
+        "{problem}"
+    );
+}
+
+#[test]
+fn tables_as_they_are_pasted_give_one_lab() {
+    let lines = |change: fn(&str) -> String| TABLES.lines().map(change).collect::<String>();
+    assert_same(&[&TABLES.replace('\n', "\r\n")]);
+    assert_same(&[&TABLES.repeat(2)]);
+    assert_same(&[&TABLES.replace(' ', "\u{a0}")]);
+    assert_same(&[&TABLES.replace("\n\n", "\n")]);
+    assert_same(&[&TABLES.replace("PS C:", "[oak]: PS C:")]);
+    assert_same(&[&TABLES.replace("elm  Down", "\nelm  Down")]);
+    assert_same(&[&TABLES.replace(
+        "elm  Down",
+        "WARNING: slow\nName State Type\n---- ----- ----\nelm  Down",
+    )]);
+    assert_same(&[&lines(|it| format!("{it}\n\n"))]);
+    assert_same(&[&lines(|it| format!("    {it}   \n"))]);
+    assert_same(&[&lines(|it| format!("\u{1b}[32;1m{it}\u{1b}[0m\n"))]);
+    assert_same(&[&lines(|it| {
+        if it.starts_with("PS") {
+            "\n".into()
+        } else {
+            format!("{it}\n")
+        }
+    })]);
+    assert_same(&[&format!(
+        "PS> Get-VM\n\nName State\n---- -----\nweb  Running\n\n{TABLES}"
+    )]);
+    let utf16: Vec<u8> = format!("\u{feff}{TABLES}")
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes)
+        .collect();
+    assert_eq!(lab_of(&[utf16]), lab_of(&[TABLES.into()]));
+}
+
+#[test]
+fn cut_and_wrapped_cells_are_put_together() {
+    let row = "books              Online Main Ledger   Generic Application";
+    assert_same(&[&TABLES.replace(row, "books              Online Main Led...   Generic Appl…")]);
+    let wrapped = concat!(
+        "books              Online Main          Generic\n",
+        "                          Ledger        Application"
+    );
+    assert_same(&[&TABLES.replace(row, wrapped)]);
+}
+
+#[test]
+fn csv_json_and_clixml_give_the_same_lab() {
+    let nodes = "#TYPE Microsoft.FailoverClusters.PowerShell.ClusterNode\n\
+                 \"Name\",\"State\"\n\"oak\",\"Up\"\n\"elm\",\"Down\"\n";
+    let networks = "sep=;\nName;State;Role\nlan;Up;ClusterAndClient\n;;\n";
+    let groups = r#"[{"Name":"Cluster Group","OwnerNode":{"Name":"oak","State":0},"State":0},
+        {"Name":"Main Ledger","OwnerNode":"oak","State":{"value":0,"Value":"Online"}}]"#;
+    let resource = |name: &str, group: &str, kind: &str| {
+        format!(
+            r#"<Obj><Props><S N="Name">{name}</S><Obj N="State"><ToString>Online</ToString>
+            <I32>2</I32></Obj><S N="OwnerGroup">{group}</S>
+            <Obj N="ResourceType"><Props><S N="Name">{kind}</S></Props></Obj></Props></Obj>"#
+        )
+    };
+    let witness = resource(
+        "File Share Witness",
+        "Cluster_x0020_Group",
+        "File Share Witness",
+    );
+    let resources = format!(
+        "<Objs>{witness}{}</Objs>",
+        resource("books", "Main&#32;Ledger", "Generic Application")
+    );
+    assert_same(&[nodes, networks, groups, &resources]);
+}
+
+#[test]
+fn ambiguous_input_is_refused_at_its_line() {
+    let cut = include_str!("../../../../fixtures/listings/cut-groups.txt");
+    assert_refused(cut, 34, "the window was too narrow");
+    assert_refused(
+        &TABLES.replace("Generic Application", "Generic S…"),
+        26,
+        "too narrow to tell the type",
+    );
+    assert_refused(
+        &TABLES.replace("elm  Down ", "elm  Aus  "),
+        6,
+        "`Aus` is not a state",
+    );
+    assert_refused(
+        &TABLES.replace("Ledger   oak", "Ledger   ash"),
+        19,
+        "the node `ash` is not listed",
+    );
+    assert_refused(
+        &format!("{TABLES}{}", TABLES.replace("Down", "Up  ")),
+        32,
+        "State is Up here, and Down in in:6",
+    );
+    let owners = "\nClusterObject OwnerNodes\n------------- ----------\nbooks         {oak...}\n";
+    assert_refused(
+        &format!("{TABLES}{owners}"),
+        30,
+        "OwnerNodes is not complete",
+    );
+    assert_refused(
+        "[{\"Name\": \"oak\",\n \"State\": }]",
+        2,
+        "JSON cannot be read",
+    );
+    assert_refused(
+        &format!("<Objs>\n{}", "<Obj>".repeat(100_000)),
+        2,
+        "nested too deeply",
+    );
+    assert_refused("{\"looksalive\": 4}", 1, "version 4");
+}
+
+#[test]
+fn damaged_listings_give_a_lab_or_a_message_about_the_input() {
+    let listing = include_bytes!("../../../../fixtures/listings/two-subnets.txt");
+    let pieces = [
+        "", " ", "\n", "…", "...", "{", "${x}", "\"", "--", "日本", "all", ":", "/", "\u{1b}[",
+        "0", "\t",
+    ];
+    let mut rng = base::Rng::new(1, 0);
+    for _ in 0..1_500 {
+        let mut bytes = listing.to_vec();
+        for _ in 0..rng.between(1, 3) {
+            let at = usize::try_from(rng.below(bytes.len() as u64 - 8)).unwrap();
+            let piece = rng.pick(&pieces).unwrap();
+            bytes.splice(
+                at..at + piece.chars().count() * usize::from(rng.below(4) > 0),
+                piece.bytes(),
+            );
+        }
+        if let Err(problem) = lab_of(std::slice::from_ref(&bytes)) {
+            assert!(problem.place.starts_with("in"), "{problem}");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! Defects of the cluster that the swarm found and that were repaired. Each lab in
+//! `fixtures/regressions` says in its first line what must hold.
+
+use std::path::Path;
+
+use file::model::Seed;
+use sim::swarm::{SwarmPlan, run_caught};
+
+#[test]
+fn plans_that_once_broke_a_rule_break_none() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../fixtures/regressions");
+    let (mut count, mut failures) = (0, Vec::new());
+    for entry in std::fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        let name = path.file_name().unwrap().to_string_lossy();
+        let checked = file::check(&name, &std::fs::read(&path).unwrap());
+        let problems = file::render::render(&checked, false);
+        let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
+        let Some(Seed::Fixed(seed)) = lab.backend.seed else {
+            panic!("{name} has no seed");
+        };
+        let plan = SwarmPlan::of_scenario(&lab, seed).unwrap();
+        failures.extend(
+            run_caught(&plan)
+                .failure
+                .map(|it| format!("{name}: {it:?}")),
+        );
+        count += 1;
+    }
+    assert!(count > 0);
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
