@@ -3,7 +3,7 @@
 
 use std::fmt::{self, Formatter};
 
-use layout::Text;
+use html::Text;
 
 use super::Row;
 use super::html::Name;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::fmt::{self, Display, Formatter};
 
-use layout::{Cell, Page, Text, Tone};
+use html::{Cell, Page, Text, Tone};
 
 use super::summary::{Line, Topic};
 use super::{Report, Row, chart};
@@ -147,7 +147,7 @@ impl Html<'_> {
                 let cells = columns.iter().map(|column| cell(column, node));
                 lines.push(line(Cell::plain(node), cells));
             }
-            f.write_str(&layout::table(["node"].into_iter().chain(heads), lines))?;
+            f.write_str(&html::table(["node"].into_iter().chain(heads), lines))?;
         }
         Ok(())
     }

@@ -12,7 +12,7 @@ use crate::address::Address;
 use crate::windows::{Fitness, Validation};
 use conformance::Verdict;
 use conformance::{Html, Report, Row};
-use layout::Page;
+use html::Page;
 
 /// Cases that did not pass for one reason.
 #[derive(Debug, Clone, Serialize)]
@@ -75,7 +75,7 @@ impl Findings {
     #[must_use]
     pub fn page(&self) -> Page {
         let mut page = Html(&self.report).page();
-        let mut first = layout::list("Not restored", &self.not_restored);
+        let mut first = html::list("Not restored", &self.not_restored);
         if let Some(windows) = &self.windows {
             let profile = windows.page();
             page.lead = profile.lead.or(page.lead);

@@ -1,7 +1,7 @@
 //! The result of the Windows profile (the tests of whether a LUN is fit for a Windows cluster) as
 //! an HTML page.
 
-use layout::{Cell, Page, Text, Tone};
+use html::{Cell, Page, Text, Tone};
 
 use super::report::{Fitness, LunFailure, Status, TestResult, Validation};
 
@@ -32,13 +32,13 @@ impl Validation {
 
     /// Returns the tests and the run's other findings, as HTML.
     fn sections(&self) -> String {
-        let mut html = layout::list("Not restored", &self.not_restored);
-        html += &layout::list("Stopped", self.reason.as_slice());
+        let mut html = html::list("Not restored", &self.not_restored);
+        html += &html::list("Stopped", self.reason.as_slice());
         html += &tests("Tests for Windows", &self.tests);
         if let Some(tool) = &self.host_tool {
             let heading = format!("Through the host's {}: {}", tool.name, tool.verdict);
             html += &tests(&heading, &tool.tests);
-            html += &layout::list("Stopped", tool.reason.as_slice());
+            html += &html::list("Stopped", tool.reason.as_slice());
         }
         html + &format!("<p class=muted>{}</p>", Text(self.disclaimer))
     }
@@ -66,7 +66,7 @@ fn tests(heading: &str, tests: &[TestResult]) -> String {
             Cell::plain(&details.collect::<Vec<_>>().join(" ")),
         ]
     };
-    let table = layout::table(["test", "result", "details"], tests.into_iter().map(row));
+    let table = html::table(["test", "result", "details"], tests.into_iter().map(row));
     format!("<h2>{}</h2>{table}", Text(heading))
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use base::counted;
-use layout::{Cell, Page, Text, Tone};
+use html::{Cell, Page, Text, Tone};
 
 use crate::report::{Finding, Played, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
@@ -106,7 +106,7 @@ impl Report {
                 Cell::plain(&outage),
             ]
         };
-        let table = layout::table(
+        let table = html::table(
             ["Failure", "Survived", "Longest outage"],
             kinds.iter().map(row),
         );
@@ -134,7 +134,7 @@ impl Report {
             finding
                 .roles
                 .first()
-                .map(|_| layout::table(["Role", "Outage"], rows)),
+                .map(|_| html::table(["Role", "Outage"], rows)),
         );
         if let Some(fix) = &finding.fix {
             let _ = write!(
@@ -149,7 +149,7 @@ impl Report {
                 .iter()
                 .map(|it| format!("<p>{}</p>", Text(it))),
         );
-        html + &layout::lab_file(&finding.lab)
+        html + &html::lab_file(&finding.lab)
     }
 
     fn matrix(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
@@ -210,7 +210,7 @@ fn list((heading, lines): &Section) -> String {
         Some(source) => format!("{} ({source})", line.text),
         None => line.text.clone(),
     };
-    layout::list(heading, &Vec::from_iter(lines.iter().map(text)))
+    html::list(heading, &Vec::from_iter(lines.iter().map(text)))
 }
 
 /// Returns the timeline of the failure with the index `at` in the report, as HTML.
@@ -226,7 +226,7 @@ fn replay(at: usize, played: &Played) -> String {
     };
     let rows =
         rows.map(|(second, what)| vec![Cell::plain(&format!("{second} s")), Cell::plain(what)]);
-    let table = layout::table(
+    let table = html::table(
         ["Time", "Event"],
         rows.chain([vec![Cell::plain(""), Cell::plain(&last)]]),
     );

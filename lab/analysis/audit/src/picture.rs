@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use layout::Text;
+use html::Text;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;

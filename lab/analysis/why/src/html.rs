@@ -1,7 +1,7 @@
 //! Formats the report of `looksalive why` as one web page, in the layout of the other commands'
 //! reports.
 
-use layout::{Cell, Page, Text, Tone, list, sublist, table};
+use html::{Cell, Page, Text, Tone, list, sublist, table};
 
 use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report, Row};
 
@@ -96,6 +96,6 @@ impl Replay {
                     .then(|| format!("<pre>{}</pre>", Text(&remedy.powershell))),
             );
         }
-        html + &layout::lab_file(&self.lab)
+        html + &html::lab_file(&self.lab)
     }
 }
