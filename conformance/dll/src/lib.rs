@@ -3,7 +3,7 @@
 //!
 //! Sources: reference sections 1.1, 1.2 and 1.4. Every case has its own monitor and cluster
 //! database, and a Wine prefix in which no resource has been online; no node runs.
-//! `conformance/suites/dlls.sh` proves each case by a planted defect.
+//! `conformance/suites/dlls/dlls.sh` proves each case by a planted defect.
 
 mod cases;
 mod database;

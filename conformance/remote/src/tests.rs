@@ -1,4 +1,4 @@
-//! Tests that need no cluster; `conformance/suites/subject-*.sh` cover the rest.
+//! Tests that need no cluster; `conformance/suites/subjects/*.sh` cover the rest.
 
 mod faults;
 

@@ -16,16 +16,16 @@
 # With SEED it gets random settings, from the example `random-settings` beside the program.
 # shellcheck shell=sh
 
-. "$here/common.sh"
-. "$here/with-powershell.sh"
-. "$here/with-sshd.sh"
+. "$here/../common/common.sh"
+. "$here/../common/with-powershell.sh"
+. "$here/../common/with-sshd.sh"
 needs python3 python3
 needs node nodejs
 # Every health check starts Node.js, which with this variable first loads all root certificates.
 # That takes four times the CPU, and the checks of four nodes then miss their intervals.
 unset NODE_EXTRA_CA_CERTS
 export STAND_IN="$folder/stand-in" LOOKSALIVE="$program"
-machine=$here/subjects/machine.sh
+machine=$here/machine.sh
 trap 'power_on_all; "$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
 serve
 mkdir -p "$STAND_IN/planted" "$STAND_IN/bin"
@@ -146,5 +146,5 @@ EOF
 
 # agree FILTER: each such case that applies gets the verdict that it gets on `local`.
 agree() {
-    python3 "$here/subjects/agree.py" "$program" "$folder/cluster.yaml" "$speed" "$1"
+    python3 "$here/agree.py" "$program" "$folder/cluster.yaml" "$speed" "$1"
 }

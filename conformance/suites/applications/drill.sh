@@ -1,0 +1,99 @@
+#!/bin/sh
+# The step `drill` against a server with planted flaws, and against its sound twins.
+#
+# Usage: drill.sh LOOKSALIVE BACKEND PART...
+#   states    crash states find a flaw, and the kept state fails again
+#   rounds    rounds find a flaw, and a run that risked nothing is inconclusive
+#   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY
+#   slow      rounds find a mishandled sync error also when each write takes 600 ms
+#   stop      nothing is left of a drill after Ctrl-C, or after kill -9 and gc
+# shellcheck disable=SC2317 # Parts are called by name.
+set -eu
+program=$1
+backend=$2
+shift 2
+here=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=conformance/suites/common/common.sh
+. "$here/../common/common.sh"
+# shellcheck source=conformance/suites/common/with-mounts.sh
+. "$here/../common/with-mounts.sh"
+needs curl curl
+needs /usr/bin/python3 python3
+[ -e /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
+if [ "$backend" = docker ]; then
+    # shellcheck source=conformance/suites/common/with-docker.sh
+    . "$here/../common/with-docker.sh"
+fi
+labs=$here/flaws
+
+# ends CODE PATTERN COMMAND LAB DESIGN FLAW OPTION...: it exits with the code, and prints the
+# pattern.
+ends() {
+    wanted=$1 pattern=$2 command=$3 lab=$labs/$4.lab.yaml design=$5 flaw=$6
+    shift 6
+    exits "$wanted" "$pattern" "$command" "$lab" --backend "$backend" \
+        --var "design=$design" --var "flaw=$flaw" "$@"
+}
+
+part_states() {
+    kept=$folder/report/crash-state
+    check "a sound server recovers from its crash states" \
+        ends 0 '9 states were tested' run short rename none
+    check "one that does not sync its directory loses a write" \
+        ends 1 'on crash state ., it lacks' run short rename no-directory-sync \
+        --report "$folder/report"
+    check "the report has the command that replays it" \
+        grep -q -e "looksalive replay .* --crash-state $kept" "$folder/run.log"
+    check "and the history" grep -q '"op":"read"' "$folder/report/history-numbers.ndjson"
+    check "the kept state fails again" \
+        ends 1 'on crash state 1, it lacks' replay short rename no-directory-sync \
+        --crash-state "$kept"
+}
+
+part_rounds() {
+    check "a sound server survives failing writes and a second crash" \
+        ends 0 ' 0 lost' run last-rounds log none
+    check "one that ignores a failed sync loses writes" \
+        ends 1 '^  lost [0-9]' run last-rounds log ignores-sync-error
+    check "a run that risked nothing is inconclusive" \
+        ends 2 'no unsynced write could have been lost' run bystander log no-sync
+}
+
+part_flaws() {
+    grep -v '^#' "$labs/flaws.tsv" | grep -E "${ONLY:-.}" >"$folder/rows"
+    while read -r design flaw code <&3; do
+        check "$design with $flaw ends with $code" \
+            ends "$code" '^verdict' run flaws "$design" "$flaw"
+        grep -E '^  lost|^  at |on crash state|^verdict' "$folder/run.log" | sed -n '1p; $p' | uniq
+    done 3<"$folder/rows"
+}
+
+part_slow() {
+    for flaw in ignores-sync-error retries-sync; do
+        check "a slow client finds $flaw" \
+            ends 1 '^  lost [0-9]' run last-rounds log "$flaw" --var 'delay=sleep 0.6'
+    done
+}
+
+# Prints the loop devices that have a file of this suite's labs.
+loops() { grep -l "$LOOKSALIVE_STATE/" /sys/block/loop*/loop/backing_file 2>/dev/null; }
+has_state() { loops | xargs -r grep -q '\.state'; }
+has_no_loop() { ! loops; }
+
+part_stop() {
+    for way in INT KILL; do
+        # A shell starts its background commands with SIGINT ignored.
+        env --default-signal=INT "$program" run --backend "$backend" "$labs/short.lab.yaml" \
+            >"$folder/run.log" 2>&1 &
+        check "a crash state is mounted" within 120 has_state
+        kill "-$way" $!
+        wait $! || true
+        [ "$way" = INT ] || "$program" gc
+        check "no loop device is left after SIG$way" within 10 has_no_loop
+        nothing_is_left
+    done
+}
+
+for part; do "part_$part"; done
+nothing_is_left
+finish "$failed"
