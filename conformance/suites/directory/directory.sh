@@ -3,7 +3,8 @@
 # against Samba in the same way, and prints the outcomes side by side.
 #
 #   conformance/suites/directory/directory.sh [PROGRAM]
-#   SAMBA=no conformance/suites/directory/directory.sh [PROGRAM]    without Samba, which takes two minutes
+#   SAMBA=no conformance/suites/directory/directory.sh [PROGRAM]
+#       without Samba, which takes two minutes
 #
 # Everything happens in network namespaces of its own: clients in one, the server in another, a
 # pair of virtual cables between them. Needs unshare, nsenter and ip, and dig and nsupdate (Debian:

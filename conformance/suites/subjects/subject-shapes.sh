@@ -2,10 +2,10 @@
 # Stand-ins for the usual Windows clusters, with a witness and two networks: at least 100 cases
 # apply, all of them pass, and defects of quorum and timing are found.
 #
-#   conformance/suites/subjects/subject-shapes.sh [PROGRAM]                  two shapes, and the defects
-#   conformance/suites/subjects/subject-shapes.sh PROGRAM defects            only those
-#   conformance/suites/subjects/subject-shapes.sh PROGRAM safe/1             the safe profile; also safe/2
-#   conformance/suites/subjects/subject-shapes.sh PROGRAM 4/cloud/2019 ...   nodes/witness/release
+#   subject-shapes.sh [PROGRAM]                  two shapes, and the defects
+#   subject-shapes.sh PROGRAM defects            only those
+#   subject-shapes.sh PROGRAM safe/1             the safe profile; also safe/2
+#   subject-shapes.sh PROGRAM 4/cloud/2019 ...   nodes/witness/release
 #
 # SPEED is how fast the lab's clocks run; cases that judge times always run at 1. REPORTS is a
 # folder that keeps the reports. SEED draws random settings. Needs what subjects/stand-in.sh says.

@@ -2,9 +2,9 @@
 # A lab on `local`, behind a real OpenSSH server on loopback, is judged as a cluster of Windows: its
 # verdicts equal those of the subject `local`, and it is not harmed.
 #
-#   conformance/suites/subjects/subject-windows.sh [PROGRAM]              a sample, and the guards
-#   conformance/suites/subjects/subject-windows.sh PROGRAM all            every case that applies: hours
-#   conformance/suites/subjects/subject-windows.sh PROGRAM 3/disk/1 ...   those of nodes/witness/networks
+#   subject-windows.sh [PROGRAM]              a sample, and the guards
+#   subject-windows.sh PROGRAM all            every case that applies: hours
+#   subject-windows.sh PROGRAM 3/disk/1 ...   those of nodes/witness/networks
 #
 # SPEED is how fast the lab's clocks run, CASES a filter. Needs what with-powershell.sh and
 # with-sshd.sh say. Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.

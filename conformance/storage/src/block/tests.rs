@@ -1,4 +1,4 @@
-//! Tests that need no device. `conformance/suites/storage/storage-linux.sh` runs the rest on a real kernel.
+//! Tests that need no device. The suite `storage-linux.sh` runs the rest on a real kernel.
 
 use super::super::initiator::{READ_KEYS, READ_RESERVATION};
 use super::super::port::{Answer, Bus};

@@ -1,0 +1,4 @@
+//! The integration tests of the conformance suite.
+
+mod planted;
+mod simulator;

@@ -1,0 +1,4 @@
+//! The integration tests of the middle tier.
+
+mod model;
+mod replication;

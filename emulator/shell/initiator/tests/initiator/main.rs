@@ -1,0 +1,4 @@
+//! The integration tests of the iSCSI initiator.
+
+mod path;
+mod refusal;

@@ -1,0 +1,13 @@
+//! The integration tests of the simulator and of the scenario player on it.
+
+mod bytes;
+mod clusters;
+mod evidence;
+mod oracle;
+mod play;
+mod published;
+mod quorum_tables;
+mod regressions;
+mod scenarios;
+mod topologies;
+mod words;

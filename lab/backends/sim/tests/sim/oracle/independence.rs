@@ -1,0 +1,43 @@
+//! The oracle shares no code with the evaluator.
+
+use std::path::Path;
+
+/// All that it may name of the package `play`: the raw state of the world, and its log.
+const ALLOWED: [&str; 3] = [
+    "use play::Backend;",
+    "use play::LabState;",
+    "use play::log::{What, WorldEvent};",
+];
+
+/// Methods of that state which say whether something works, and the modules that do.
+const FORBIDDEN: [&str; 12] = [
+    "serving",
+    "observ",
+    "Observ",
+    ".is_broken(",
+    ".is_failing(",
+    ".serves(",
+    ".works(",
+    ".holds(",
+    ".scripts",
+    ".checkers",
+    ".run_state(",
+    "sim::",
+];
+
+#[test]
+fn the_oracle_uses_nothing_of_the_evaluator() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/sim/oracle/reference");
+    let files = std::fs::read_dir(folder).unwrap();
+    let files: Vec<_> = files.map(|it| it.unwrap().path()).collect();
+    assert!(files.iter().any(|it| it.ends_with("client.rs")));
+    for file in files {
+        let source = std::fs::read_to_string(&file).unwrap();
+        for line in source.lines().filter(|it| !it.trim().starts_with("//")) {
+            let leaves_the_folder = line.contains("play::") || line.contains("crate::");
+            let is_shared = (leaves_the_folder && !ALLOWED.contains(&line))
+                || FORBIDDEN.iter().any(|it| line.contains(it));
+            assert!(!is_shared, "{}: {line}", file.display());
+        }
+    }
+}

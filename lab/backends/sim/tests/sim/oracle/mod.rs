@@ -1,0 +1,68 @@
+//! Searches for labs that pass wrongly: plays drawn labs, and holds each "passed" to an independent
+//! oracle.
+//!
+//! `ORACLE_SEEDS=1-20000` chooses the seeds. One seed, such as `ORACLE_SEEDS=17`, also prints a lab
+//! that fails although the oracle is content.
+
+mod completeness;
+mod generator;
+mod independence;
+mod planted;
+mod reference;
+mod tally;
+mod trial;
+
+use std::io::Write;
+use std::ops::RangeInclusive;
+use std::sync::Mutex;
+
+use tally::Tally;
+use trial::{Class, Outcome};
+
+/// The seeds of the default tier.
+const QUICK: RangeInclusive<u64> = 1..=700;
+
+#[test]
+fn no_lab_passes_against_the_oracle() {
+    let chosen = std::env::var("ORACLE_SEEDS").ok();
+    let seeds = chosen.as_deref().map_or(QUICK, parse_seeds);
+    let tally = search(seeds.clone());
+    let is_single = seeds.start() == seeds.end();
+    let examples = tally.examples(|it| is_single || it >= Class::FalsePass);
+    // Unlike `eprintln!`, this is shown also when the test passes.
+    writeln!(std::io::stderr(), "{examples}seeds {seeds:?}\n{tally}").unwrap();
+    assert_eq!(tally.count(Class::FalsePass), 0, "labs have passed wrongly");
+    assert_eq!(tally.count(Class::Panicked), 0, "labs have panicked");
+    if chosen.is_none() {
+        assert!(tally.percent(Class::Passed) >= 25, "too few labs pass");
+        assert!(tally.percent(Class::Refused) <= 3, "too many are refused");
+    }
+}
+
+/// Plays the labs of some seeds on all cores.
+fn search(seeds: RangeInclusive<u64>) -> Tally {
+    let (seeds, tally) = (Mutex::new(seeds), Mutex::new(Tally::default()));
+    let next = || seeds.lock().unwrap().next();
+    let work = || {
+        while let Some(seed) = next() {
+            let lab = generator::lab(seed);
+            let outcome = std::panic::catch_unwind(|| trial::compare(&lab));
+            let outcome = outcome.unwrap_or_else(|_| {
+                Outcome::unplayed(Class::Panicked, "panic".to_owned(), "see above".to_owned())
+            });
+            tally.lock().unwrap().add(seed, outcome);
+        }
+    };
+    std::thread::scope(|scope| {
+        for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(work);
+        }
+    });
+    tally.into_inner().unwrap()
+}
+
+fn parse_seeds(text: &str) -> RangeInclusive<u64> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    let number = |it: &str| it.parse().expect("ORACLE_SEEDS is like `17` or `1-20000`");
+    number(first)..=number(last)
+}

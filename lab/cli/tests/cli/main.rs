@@ -1,0 +1,8 @@
+//! The program as its users meet it. Tests that need a harness of their own are in `machines`.
+
+mod commands;
+mod import;
+mod local;
+mod manual;
+mod shards;
+mod target;

@@ -1,0 +1,6 @@
+//! The integration tests of the page's Rust side.
+
+mod builder;
+mod course;
+mod limits;
+mod spellings;

@@ -1,0 +1,9 @@
+//! The integration tests of lab files.
+
+mod corpus;
+mod drill;
+mod hostile;
+mod include;
+mod limits;
+mod model;
+mod versions;
