@@ -7,6 +7,7 @@ use futures_util::TryStreamExt;
 use rtnetlink::packet_route::address::{AddressAttribute, AddressFlags, AddressMessage};
 use rtnetlink::packet_route::route::RouteScope;
 use rtnetlink::{Error, Handle, LinkUnspec, RouteMessageBuilder};
+use tokio::sync::Mutex;
 
 use crate::arp::Mac;
 
@@ -28,19 +29,23 @@ pub(crate) enum Presence {
 }
 
 /// The kernel's adapters in this network namespace.
-#[derive(Clone, Debug)]
-pub(crate) struct Links(Handle);
+///
+/// Requests take turns. A netlink socket serves one dump at a time and answers a second with
+/// `EBUSY`, and a dump can skip entries if their list changes meanwhile.
+#[derive(Debug)]
+pub(crate) struct Links(Mutex<Handle>);
 
 impl Links {
     pub(crate) fn open() -> io::Result<Self> {
         let (connection, handle, _) = rtnetlink::new_connection()?;
         tokio::spawn(connection);
-        Ok(Self(handle))
+        Ok(Self(Mutex::new(handle)))
     }
 
     /// Returns the index of the adapter with this name.
     pub(crate) async fn find(&self, name: &str) -> io::Result<Index> {
-        let named = self.0.link().get().match_name(name.to_owned()).execute();
+        let netlink = self.0.lock().await;
+        let named = netlink.link().get().match_name(name.to_owned()).execute();
         let found = std::pin::pin!(named).try_next().await.map_err(system)?;
         let found = found.ok_or_else(|| {
             let why = format!("there is no adapter `{name}`");
@@ -56,6 +61,7 @@ impl Links {
         mac: Option<Mac>,
         mtu: Option<u16>,
     ) -> io::Result<()> {
+        let netlink = self.0.lock().await;
         let mut change = LinkUnspec::new_with_index(index);
         if let Some(mac) = mac {
             change = change.address(mac.to_vec());
@@ -63,20 +69,21 @@ impl Links {
         if let Some(mtu) = mtu {
             change = change.mtu(u32::from(mtu));
         }
-        self.0
+        netlink
             .link()
             .set(change.build())
             .execute()
             .await
             .map_err(system)?;
         let up = LinkUnspec::new_with_index(index).up().build();
-        self.0.link().set(up).execute().await.map_err(system)
+        netlink.link().set(up).execute().await.map_err(system)
     }
 
     /// Sets whether an adapter has a carrier.
     pub(crate) async fn set_carrier(&self, Index(index): Index, there: bool) -> io::Result<()> {
+        let netlink = self.0.lock().await;
         let change = LinkUnspec::new_with_index(index).carrier(there).build();
-        self.0.link().set(change).execute().await.map_err(system)
+        netlink.link().set(change).execute().await.map_err(system)
     }
 
     /// Adds an address to an adapter.
@@ -86,7 +93,8 @@ impl Links {
         address: IpAddr,
         prefix: u8,
     ) -> io::Result<()> {
-        let add = self.0.address().add(index, address, prefix).replace();
+        let netlink = self.0.lock().await;
+        let add = netlink.address().add(index, address, prefix).replace();
         add.execute().await.map_err(system)
     }
 
@@ -97,18 +105,20 @@ impl Links {
         base: Ipv4Addr,
         prefix: u8,
     ) -> io::Result<()> {
+        let netlink = self.0.lock().await;
         let route = RouteMessageBuilder::<Ipv4Addr>::new()
             .destination_prefix(base, prefix)
             .output_interface(index)
             .scope(RouteScope::Link);
-        let add = self.0.route().add(route.build()).replace();
+        let add = netlink.route().add(route.build()).replace();
         add.execute().await.map_err(system)
     }
 
     /// Removes an address from an adapter, if it is there.
     pub(crate) async fn remove(&self, index: Index, address: IpAddr) -> io::Result<()> {
-        for message in self.messages(index, address).await? {
-            self.0
+        let netlink = self.0.lock().await;
+        for message in messages(&netlink, index, address).await? {
+            netlink
                 .address()
                 .del(message)
                 .execute()
@@ -120,7 +130,8 @@ impl Links {
 
     /// Returns the state of an address on an adapter.
     pub(crate) async fn presence(&self, index: Index, address: IpAddr) -> io::Result<Presence> {
-        let Some(message) = self.messages(index, address).await?.pop() else {
+        let netlink = self.0.lock().await;
+        let Some(message) = messages(&netlink, index, address).await?.pop() else {
             return Ok(Presence::Absent);
         };
         let flags = message.attributes.iter().find_map(|it| match it {
@@ -136,16 +147,16 @@ impl Links {
             Presence::Usable
         })
     }
+}
 
-    async fn messages(
-        &self,
-        Index(index): Index,
-        address: IpAddr,
-    ) -> io::Result<Vec<AddressMessage>> {
-        let all = self.0.address().get().set_link_index_filter(index);
-        let all = all.set_address_filter(address).execute();
-        all.try_collect().await.map_err(system)
-    }
+async fn messages(
+    netlink: &Handle,
+    Index(index): Index,
+    address: IpAddr,
+) -> io::Result<Vec<AddressMessage>> {
+    let all = netlink.address().get().set_link_index_filter(index);
+    let all = all.set_address_filter(address).execute();
+    all.try_collect().await.map_err(system)
 }
 
 fn system(error: Error) -> io::Error {

@@ -11,6 +11,7 @@ mod nics;
 mod sabotaged;
 #[path = "../cli/local/software.rs"]
 mod software;
+mod twenty_roles;
 
 use std::process::ExitCode;
 

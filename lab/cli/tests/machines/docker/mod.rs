@@ -9,7 +9,7 @@ mod others;
 
 use libtest_mimic::Trial;
 
-use crate::{Test, driven, trial};
+use crate::{Test, driven, trial, twenty_roles};
 
 pub(crate) fn all() -> Vec<Trial> {
     let is_ignored = !engine::answers();
@@ -17,7 +17,8 @@ pub(crate) fn all() -> Vec<Trial> {
     trials.into()
 }
 
-const TESTS: [Test; 16] = [
+const TESTS: [Test; 17] = [
+    (twenty_roles::NAME, || twenty_roles::run("docker")),
     (
         "machines_get_what_the_file_says_with_an_image_and_without",
         images::machines_get_what_the_file_says_with_an_image_and_without,

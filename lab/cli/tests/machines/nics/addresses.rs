@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::Test;
 use crate::bench::{kill, shown_group, shown_node, wait};
 use crate::nics::machine::{ADDRESS, LAB, Lab, Machine};
+use crate::{Test, twenty_roles};
 
 const ADDRESS_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0x10, 0, 0, 0, 0, 0, 0x101);
 
 pub(crate) const TESTS: &[Test] = &[
+    (twenty_roles::NAME, || twenty_roles::run("local")),
     (
         "an_address_moves_and_the_client_learns_it_without_asking",
         an_address_moves_and_the_client_learns_it_without_asking,
