@@ -107,6 +107,9 @@ impl<W: Backend> Subject for BackendSubject<W> {
         if let Some(session) = &mut self.session {
             session.world_mut().finish_checks();
             session.world_mut().end_lab();
+            if let Some(why) = session.world().malfunction() {
+                return Err(Refusal::Broken(why));
+            }
         }
         Ok(())
     }

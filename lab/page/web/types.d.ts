@@ -248,6 +248,7 @@ export interface Report {
   backend: string;
   verdict: string;
   why?: string;
+  lab_errors?: string[];
   not_tested?: string;
   short_timers?: { what: string }[];
   properties_without_effect?: { what: string }[];

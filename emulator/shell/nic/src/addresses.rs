@@ -91,7 +91,7 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
         };
         tokio::spawn(async move {
             hold.serve(stream).await;
-            hold.release().await;
+            let _reported = hold.release().await;
         });
     }
 }
@@ -126,10 +126,7 @@ impl Hold {
         while let Ok(Some(message)) = stream::read(&mut stream).await {
             let outcome = match message {
                 ToLab::Acquire(parameters) => self.acquire(&parameters).await,
-                ToLab::Release => {
-                    self.release().await;
-                    Ok(())
-                }
+                ToLab::Release => self.release().await,
                 ToLab::Works => self.works().await,
                 // The agent does not need the sender's identity.
                 ToLab::Host { .. } | ToLab::Resource { .. } => continue,
@@ -148,10 +145,13 @@ impl Hold {
         else {
             self.names.clear();
             let machine = &self.machine;
-            self.names = machine.responders.answer_for(parameters, &machine.options);
+            match machine.responders.answer_for(parameters, &machine.options) {
+                Ok(names) => self.names = names,
+                Err(error) => return self.fail(error.to_string()).await,
+            }
             return Ok(());
         };
-        self.release().await;
+        self.release().await?;
         let address: IpAddr = address.parse().map_err(|_| code::INVALID_PARAMETER)?;
         let machine = Arc::clone(&self.machine);
         let tap = machine
@@ -170,7 +170,7 @@ impl Hold {
             IpAddr::V6(v6) => self.put_v6(tap, v6).await,
         };
         if put.is_err() {
-            self.release().await;
+            self.release().await?;
         }
         put
     }
@@ -217,18 +217,26 @@ impl Hold {
     }
 
     async fn put(&self, tap: &Tap, address: IpAddr, prefix: u8) -> Result<(), u32> {
-        let added = self.machine.links.add(tap.index, address, prefix).await;
-        added.map_err(|error| {
-            eprintln!("{address} cannot be put on {}: {error}", tap.adapter.name);
-            code::RESOURCE_FAILED
-        })
+        let Err(error) = self.machine.links.add(tap.index, address, prefix).await else {
+            return Ok(());
+        };
+        let name = &tap.adapter.name;
+        self.fail(format!("cannot add {address} to {name}: {error}"))
+            .await
     }
 
-    async fn release(&mut self) {
+    /// Fails the resource's request, and logs why.
+    async fn fail(&self, why: String) -> Result<(), u32> {
+        self.machine.log(why).await;
+        Err(code::RESOURCE_FAILED)
+    }
+
+    /// Gives up the names and the address. After an error the next call tries again.
+    async fn release(&mut self) -> Result<(), u32> {
         self.names.clear();
         self.announcer.take().inspect(JoinHandle::abort);
-        let Some((network, address)) = self.held.take() else {
-            return;
+        let Some((network, address)) = self.held else {
+            return Ok(());
         };
         if let IpAddr::V4(v4) = address {
             self.machine.claims.end(network, v4);
@@ -236,8 +244,12 @@ impl Hold {
         if let Some(tap) = self.machine.taps.get(&network)
             && let Err(error) = self.machine.links.remove(tap.index, address).await
         {
-            eprintln!("{address} stays on {}: {error}", tap.adapter.name);
+            let text = format!("cannot remove {address} from {}: {error}", tap.adapter.name);
+            self.machine.report_error(text).await;
+            return Err(code::RESOURCE_FAILED);
         }
+        self.held = None;
+        Ok(())
     }
 
     /// Checks that the adapter has a link and still has the address.
@@ -255,7 +267,11 @@ impl Hold {
             .ok_or(code::RESOURCE_FAILED)?;
         match self.machine.links.presence(tap.index, address).await {
             Ok(Presence::Usable) => Ok(()),
-            Ok(_) | Err(_) => Err(code::RESOURCE_FAILED),
+            Ok(_) => Err(code::RESOURCE_FAILED),
+            Err(error) => {
+                self.fail(format!("cannot look for {address}: {error}"))
+                    .await
+            }
         }
     }
 }

@@ -231,7 +231,8 @@ impl Machine {
     async fn plug(&self, network: NetworkId, up: bool) {
         if let Some(tap) = self.taps.get(&network) {
             if let Err(error) = self.links.set_carrier(tap.index, up).await {
-                eprintln!("the cable of {} cannot be shown: {error}", tap.adapter.name);
+                let text = format!("cannot set the carrier of {}: {error}", tap.adapter.name);
+                self.report_error(text).await;
             }
             if up {
                 self.unplugged.lock().remove(&network);
@@ -255,6 +256,16 @@ impl Machine {
     /// Forwards a request of the cluster service to the fabric.
     pub(crate) async fn ask_fabric(&self, message: ToFabric) {
         let _ended = self.fabric.send(message).await;
+    }
+
+    /// Adds a line to the machine's log.
+    pub(crate) async fn log(&self, text: String) {
+        self.ask_fabric(ToFabric::Log(text)).await;
+    }
+
+    /// Reports an error that keeps the run from passing.
+    pub(crate) async fn report_error(&self, text: String) {
+        self.ask_fabric(ToFabric::Error(text)).await;
     }
 
     /// Returns a new channel to the cluster service, which first reports the links that are down.
@@ -285,7 +296,13 @@ impl Machine {
         let index = self.tun_index;
         self.links.switch_on(index, None, Some(TUNNEL_MTU)).await?;
         self.links.add(index, IpAddr::V4(to.v4), 16).await?;
-        self.links.add(index, IpAddr::V6(to.v6), 64).await
+        if has_ipv6(VIRTUAL_ADAPTER) {
+            self.links.add(index, IpAddr::V6(to.v6), 64).await?;
+        } else {
+            self.log("IPv6 is turned off, so the virtual adapter has only IPv4".to_owned())
+                .await;
+        }
+        Ok(())
     }
 }
 
@@ -318,6 +335,12 @@ fn answer_for_own_addresses_only() {
 fn disable_automatic_addresses(name: &str) {
     let setting = format!("/proc/sys/net/ipv6/conf/{name}/addr_gen_mode");
     let _unable = std::fs::write(setting, "1");
+}
+
+/// Returns whether the kernel has IPv6, and has it turned on for an adapter.
+fn has_ipv6(name: &str) -> bool {
+    let setting = format!("/proc/sys/net/ipv6/conf/{name}/disable_ipv6");
+    std::fs::read_to_string(setting).is_ok_and(|it| it.trim() == "0")
 }
 
 /// Listens on a Unix socket, after removing any stale socket file.

@@ -16,6 +16,7 @@ use tokio::net::UdpSocket;
 use tokio::task::AbortHandle;
 use top::rcm::ResourceParameters;
 
+use crate::agent::failed_to;
 use crate::{Adapter, Options};
 
 /// The name suffixes of the workstation and file server services.
@@ -43,29 +44,29 @@ struct Responder {
 
 impl Responders {
     /// Starts answering for a network name at its addresses, if NetBIOS is enabled.
-    pub(crate) fn answer_for(&self, name: &ResourceParameters, of: &Options) -> Vec<Answering> {
+    pub(crate) fn answer_for(
+        &self,
+        name: &ResourceParameters,
+        of: &Options,
+    ) -> io::Result<Vec<Answering>> {
         let ResourceParameters::NetworkName {
             name,
             addresses,
             settings,
         } = name
         else {
-            return Vec::new();
+            return Ok(Vec::new());
         };
         let Some(node_type) = of.netbios.filter(|_| settings.netbios) else {
-            return Vec::new();
+            return Ok(Vec::new());
         };
         let addresses = addresses.iter().chain(&settings.alternatives);
         let answer = |address: Ipv4Addr| {
             let adapter = of.adapters.iter().find(|it| it.is_in_subnet(address))?;
             let responder = self.at(address, adapter, node_type);
-            let report =
-                |error: &_| eprintln!("{name} cannot answer NetBIOS at {address}: {error}");
-            Some(Answering::new(
-                name,
-                address,
-                responder.inspect_err(report).ok()?,
-            ))
+            let answering = responder.map(|it| Answering::new(name, address, it));
+            let what = format!("answer NetBIOS for {name} at {address}");
+            Some(answering.map_err(failed_to(&what)))
         };
         addresses
             .filter_map(|it| answer(it.parse().ok()?))

@@ -72,12 +72,17 @@ async fn carry_out(
             ToFabric::Packet(packet) => machine.receive_packet(&packet),
             ToFabric::Adapter(addresses) => {
                 if let Err(error) = machine.set_virtual_adapter(addresses).await {
-                    eprintln!("the virtual adapter cannot have its addresses: {error}");
+                    let text = format!("cannot set the virtual adapter's addresses: {error}");
+                    machine.report_error(text).await;
                 }
             }
             ToFabric::Share { .. } => machine.ask_fabric(message).await,
             // A cluster service never sends these here.
-            ToFabric::Hello { .. } | ToFabric::Machine { .. } | ToFabric::Ethernet { .. } => {
+            ToFabric::Hello { .. }
+            | ToFabric::Machine { .. }
+            | ToFabric::Ethernet { .. }
+            | ToFabric::Log(_)
+            | ToFabric::Error(_) => {
                 return;
             }
         }

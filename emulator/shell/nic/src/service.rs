@@ -31,7 +31,8 @@ pub(crate) async fn watch(
         machine.datagrams.repeat_heartbeats(node);
         stopped_for += TICK;
         if hang_timeout.borrow().is_some_and(|it| stopped_for >= it) {
-            eprintln!("the cluster service was stopped for ClusSvcHangTimeout, and is killed");
+            let text = "the cluster service was stopped for ClusSvcHangTimeout, and is killed";
+            machine.log(text.to_owned()).await;
             rhs::family::signal(&[process], Signal::KILL);
         }
     }

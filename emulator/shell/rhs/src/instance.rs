@@ -369,6 +369,10 @@ impl Instance {
         if let failed @ EntryResult::Failure { .. } = self.run_script("Offline") {
             return self.shared.returned(call, self.resource, failed);
         }
+        if let Err(code) = self.adapters.release() {
+            let failed = EntryResult::Failure { code };
+            return self.shared.returned(call, self.resource, failed);
+        }
         if self.is_machine() {
             // If this control code fails, the virtual machine is turned off, and the resource still
             // goes offline.
@@ -424,8 +428,8 @@ impl Instance {
 
     fn release(&mut self) {
         self.offered.release();
-        self.adapters.release();
-        self.hold.release();
+        let _reported_by_the_agent = self.adapters.release();
+        let _gone_with_the_lab = self.hold.release();
     }
 
     /// Runs IsAlive if `thorough`, else LooksAlive. The error is a Windows error code.

@@ -152,10 +152,9 @@ impl Hold {
         self.ask(&ToLab::Acquire(parameters.clone()))
     }
 
-    /// Removes the registration.
-    pub(crate) fn release(&mut self) {
-        // If the lab is gone, so is the registration.
-        let _gone = self.ask(&ToLab::Release);
+    /// Removes the registration. The error is a Windows error code.
+    pub(crate) fn release(&mut self) -> Result<(), u32> {
+        self.ask(&ToLab::Release)
     }
 
     /// Checks that the resource works for its clients. The error is a Windows error code.

@@ -70,6 +70,10 @@ pub enum ToFabric {
         /// The frame, as the adapter sent it.
         frame: Vec<u8>,
     },
+    /// A line of a NIC agent for its machine's log, such as the reason why a resource fails.
+    Log(String),
+    /// An error after which a machine's adapters are not as the lab believes. The run cannot pass.
+    Error(String),
 }
 
 /// A message from the fabric to a node.
@@ -158,6 +162,8 @@ wire::codec!(enum ToFabric {
     5 = Machine { station },
     6 = Ethernet { network, frame },
     7 = HangTimeout(timeout),
+    8 = Log(text),
+    9 = Error(text),
 });
 wire::codec!(enum FromFabric {
     0 = Datagram { network, bytes },

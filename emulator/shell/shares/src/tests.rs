@@ -284,7 +284,7 @@ async fn a_file_put_before_a_failover_is_read_after_it_and_the_old_owner_writes_
     assert_eq!(refused, ErrorKind::PermissionDenied);
     put(&second, "after.txt", b"put after it").await;
     assert_eq!(names(&second, "").await, ["after.txt", "before.txt"]);
-    array.stop();
+    array.stop().unwrap();
 }
 
 #[tokio::test]

@@ -188,7 +188,10 @@ impl Server {
     }
 
     /// Closes all connections, stops listening, and makes everything durable.
-    pub fn stop(mut self) {
+    ///
+    /// # Errors
+    /// When a LUN cannot be synced. The other LUNs are still synced.
+    pub fn stop(mut self) -> std::io::Result<()> {
         self.shared.stopping.store(true, Ordering::SeqCst);
         self.control = None;
         self.shared.registry.close_for_good();
@@ -201,11 +204,14 @@ impl Server {
             let _ended = thread.join();
         }
         let mut core = self.shared.core.lock();
+        let mut synced = Ok(());
         for lun in core.target.luns() {
-            if let Some(store) = core.target.store_mut(lun) {
-                let _synced = store.sync();
+            if let Some(Err(error)) = core.target.store_mut(lun).map(|it| it.sync()) {
+                let why = format!("cannot sync LUN {}: {error}", lun.0);
+                synced = Err(std::io::Error::other(why));
             }
         }
+        synced
     }
 }
 

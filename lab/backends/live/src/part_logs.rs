@@ -65,6 +65,12 @@ fn cut(log: &Path, most: u64) -> io::Result<()> {
     moved.map(drop)
 }
 
+/// Appends a line to a log. Errors are ignored, because they must not stop the lab.
+pub(crate) fn append(log: &Path, line: &str) {
+    let file = File::options().append(true).create(true).open(log);
+    let _unwritten = file.and_then(|mut it| it.write_all(format!("{line}\n").as_bytes()));
+}
+
 /// Streams a log to `to`, its rotated part first.
 ///
 /// # Errors

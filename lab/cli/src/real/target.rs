@@ -121,7 +121,7 @@ impl Target {
         };
         ready(format, server.addresses());
         stopped.recv()?;
-        server.stop();
+        server.stop()?;
         Ok(Exit::Good)
     }
 

@@ -77,6 +77,7 @@ fn invariants(run: &RunReport) -> Case {
         .chain(run.findings.iter().map(|it| format!("finding: {it}")))
         .chain(exempted.map(|it| format!("exempted: {it}")))
         .chain(run.not_tested.iter().map(|it| format!("not tested: {it}")))
+        .chain(run.lab_errors.iter().map(|it| format!("lab error: {it}")))
         .chain(run.settings.lines())
         .collect();
     let verdict = match run.violations.is_empty() {

@@ -118,6 +118,7 @@ pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
         .chain(unchecked)
         .chain(not_tested)
         .chain(run.settings.lines().map(|it| it + "\n"))
+        .chain(run.lab_errors.iter().map(|it| format!("lab error: {it}\n")))
         .chain(why)
         .collect()
 }

@@ -408,6 +408,9 @@ pub struct RunReport {
     /// The failures of the resources' programs, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub program_failures: Vec<ProgramFailure>,
+    /// The errors of the lab's own machinery. A run with one does not pass.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lab_errors: Vec<String>,
     /// The first crash state (disk contents after a simulated power loss) that a server did not
     /// recover from.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -52,7 +52,7 @@ impl Array {
     }
 
     fn stop(self) -> TempDir {
-        self.server.stop();
+        self.server.stop().unwrap();
         self.state
     }
 }

@@ -77,8 +77,8 @@ impl<D> Recorded<D> {
         }
     }
 
-    /// Appends an entry. A log with a gap would be wrong, so the first entry that cannot be written
-    /// ends the recording.
+    /// Appends an entry. A log with a gap would be wrong, and one that is cut short would test
+    /// less than it seems to. So a failed write empties the log, which leaves no crash states.
     fn record(&mut self, offset: u64, data: &[u8]) {
         let Some(log) = &mut self.log else {
             return;
@@ -88,7 +88,11 @@ impl<D> Recorded<D> {
         self.buffer.extend_from_slice(head.as_flattened());
         self.buffer.extend_from_slice(data);
         self.written += self.buffer.len() as u64;
-        if self.written > BYTES_MAX || log.write_all(&self.buffer).is_err() {
+        if self.written > BYTES_MAX {
+            self.log = None;
+        } else if let Err(error) = log.write_all(&self.buffer) {
+            let error = log.set_len(0).err().unwrap_or(error);
+            tracing::error!("cannot record a disk's writes for crash states: {error}");
             self.log = None;
         }
     }

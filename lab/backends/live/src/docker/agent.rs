@@ -146,7 +146,10 @@ impl Agent {
                 log,
             } => {
                 if let Err(error) = self.start(incarnation, &arguments, environment, &log) {
-                    tracing::error!("{} cannot be started: {error}", self.options.name);
+                    // The lab sees a process that has ended at once.
+                    let why = format!("{} cannot be started: {error}", self.options.name);
+                    tracing::error!("{why}");
+                    crate::part_logs::append(&log, &why);
                 }
             }
             AgentCommand::Stop => self.programs.signal_part(Signal::TERM),

@@ -48,11 +48,17 @@ enum Job {
 }
 
 impl Container {
-    /// Creates the machine for a container that is already running.
-    pub(crate) fn new(name: String, engine: Engine, line: Arc<Line>) -> Self {
+    /// Creates the machine for a container that is already running. `report` gets the engine's
+    /// errors.
+    pub(crate) fn new(
+        name: String,
+        engine: Engine,
+        line: Arc<Line>,
+        report: impl Fn(String) + Send + 'static,
+    ) -> Self {
         let (jobs, due) = mpsc::channel();
         let (worker, container) = (engine.clone(), name.clone());
-        thread::spawn(move || work(&worker, &container, &due));
+        thread::spawn(move || work(&worker, &container, &due, &report));
         Self {
             name,
             engine,
@@ -69,16 +75,14 @@ impl Container {
     }
 }
 
-fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
+fn work(engine: &Engine, container: &str, due: &Receiver<Job>, report: &dyn Fn(String)) {
     let mut next = due.recv().ok();
     while let Some(job) = next.take() {
         next = match job {
-            Job::Start => start(engine, container, due),
+            Job::Start => start(engine, container, due, report),
             Job::Kill(killed) => {
                 if let Err(error) = engine.kill(container) {
-                    // Only log the error: the lab notices the failed kill because the machine stays
-                    // up.
-                    tracing::error!("{error}");
+                    report(error.to_string());
                 }
                 let _ignored = killed.send(());
                 due.recv().ok()
@@ -89,13 +93,16 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
 
 /// Starts a container, retrying until another job arrives, since the engine itself may be
 /// restarting. Returns the next job.
-fn start(engine: &Engine, container: &str, due: &Receiver<Job>) -> Option<Job> {
+fn start(
+    engine: &Engine,
+    container: &str,
+    due: &Receiver<Job>,
+    report: &dyn Fn(String),
+) -> Option<Job> {
     let until = Instant::now() + START_MAX;
     while let Err(error) = engine.start(container) {
         if Instant::now() >= until {
-            // Only log the error: the lab notices the failed start because the machine never
-            // connects.
-            tracing::error!("{error}");
+            report(error.to_string());
             break;
         }
         match due.recv_timeout(START_AGAIN) {

@@ -28,6 +28,7 @@ use std::fs::File;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::Instant;
 
@@ -35,6 +36,7 @@ use bollard::models::{ContainerCreateBody, ImageConfig};
 use plan::Plan;
 
 use crate::ledger::{Ledger, LedgerEntry};
+use crate::live::input::Input;
 use crate::machine::{Machine, MachineId, Machines, Power, Reach};
 use crate::ports::Published;
 use crate::wanted::Wanted;
@@ -134,6 +136,8 @@ pub(crate) struct Docker {
     engine: Engine,
     docker_options: DockerOptions,
     power: Power,
+    /// Receives the errors of starting and killing containers.
+    inbox: Sender<Input>,
     sockets: PathBuf,
     /// The address at which this computer reaches each array, by the array's index.
     portals: BTreeMap<usize, SocketAddr>,
@@ -145,11 +149,16 @@ impl Docker {
     ///
     /// # Errors
     /// None answers.
-    pub(crate) fn new(docker_options: DockerOptions, power: Power) -> Result<Self, LabError> {
+    pub(crate) fn new(
+        docker_options: DockerOptions,
+        power: Power,
+        inbox: Sender<Input>,
+    ) -> Result<Self, LabError> {
         Ok(Self {
             engine: Engine::connect()?,
             docker_options,
             power,
+            inbox,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
             ports: Vec::new(),
@@ -362,10 +371,13 @@ impl Machines for Docker {
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
             let name = container_name(folder.uid(), &wanted.name);
+            let (inbox, machine) = (self.inbox.clone(), wanted.name.clone());
+            let report = move |why| drop(inbox.send(Input::EngineError(machine.clone(), why)));
             Some(Box::new(Container::new(
                 name,
                 self.engine.clone(),
                 Arc::clone(line),
+                report,
             )))
         };
         Ok(wanted.iter().filter_map(machine).collect())

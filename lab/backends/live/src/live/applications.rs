@@ -9,7 +9,7 @@ use rhs::outside::Failure;
 
 use super::Live;
 use super::input::ConnectionId;
-use crate::{copy_log, every_machine};
+use crate::copy_log;
 
 /// The most distinct failures that are kept; beyond that the oldest is dropped.
 const FAILURES_MAX: usize = 200;
@@ -77,8 +77,7 @@ impl Applications for Live {
             copy_log(&self.folder.log(name), &mut bytes).ok()?;
             (!bytes.is_empty()).then(|| (name.clone(), bytes))
         };
-        let machines = every_machine(&self.state.plan);
-        machines.filter_map(|it| log(&it.name)).collect()
+        self.log_names().filter_map(|it| log(&it)).collect()
     }
 
     fn file_changes(&self, disk: DiskId) -> Vec<Timestamp> {

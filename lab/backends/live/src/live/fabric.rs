@@ -239,6 +239,8 @@ impl Carrier {
                 (ToFabric::Ethernet { network, frame }, _) => {
                     self.switch(station, network, frame);
                 }
+                (ToFabric::Log(text), _) => drop(self.inbox.send(Input::Log(station, text))),
+                (ToFabric::Error(text), _) => drop(self.inbox.send(Input::NicError(station, text))),
                 // Ignore the messages that a cluster service addresses to the process that provides
                 // its machine's NICs, and cluster messages from a station that has no node id.
                 (

@@ -9,6 +9,7 @@ use play::shell::{CommandId, Finished};
 use play::workload::Look;
 use rhs::outside::ToLab;
 use runtime::telemetry::Record;
+use surroundings::net::Station;
 use top::api::AdminReply;
 
 use super::reservations::Reserved;
@@ -66,6 +67,12 @@ pub(crate) enum Input {
     Power(MachineId, bool),
     /// The process that provides a machine's virtual NICs has ended.
     NicEnded { station: usize, incarnation: u32 },
+    /// That process has a line for its machine's log.
+    Log(Station, String),
+    /// That process could not change the machine's adapters.
+    NicError(Station, String),
+    /// The container engine could not start or kill the machine with this name.
+    EngineError(String, String),
     /// A background client has made a probe.
     Looked { name: String, look: Look },
     /// The service that mounts clustered disks has a line for the lab's log.

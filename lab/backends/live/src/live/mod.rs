@@ -13,12 +13,13 @@ mod catch_up;
 mod checkers;
 mod commands;
 mod directory;
+mod errors;
 mod fabric;
 mod faults;
 mod history;
 mod holders;
 mod hosts;
-mod input;
+pub(crate) mod input;
 mod inspect;
 mod machines;
 pub(crate) mod nics;
@@ -447,9 +448,9 @@ fn machines(
             has_data: crate::local::has_data(plan),
         }));
     }
-    let inbox = inbox.clone();
+    let sender = inbox.clone();
     let power = Power::new(move |machine, on| {
-        let _closing = inbox.send(Input::Power(machine, on));
+        let _closing = sender.send(Input::Power(machine, on));
     });
     let docker_options = docker::DockerOptions {
         program,
@@ -460,5 +461,5 @@ fn machines(
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
     };
-    Ok(Box::new(Docker::new(docker_options, power)?))
+    Ok(Box::new(Docker::new(docker_options, power, inbox.clone())?))
 }

@@ -152,7 +152,7 @@ impl Nic {
         folder: &LabFolder,
         inbox: &Sender<Input>,
     ) -> Result<Readiness, LabError> {
-        let log = folder.log(&format!("adapters-{}", self.name));
+        let log = folder.log(&self.name);
         let errors = File::options().create(true).append(true).open(&log);
         let errors = errors.map_err(LabError::path("write to", &log))?;
         let mut command = crate::local::bound_to_this(program);
@@ -185,7 +185,7 @@ impl Nic {
 
     fn wait(&self, readiness: &Readiness, folder: &LabFolder) -> Result<(), LabError> {
         readiness.recv_timeout(START_MAX).map_err(|_| {
-            let log = folder.log(&format!("adapters-{}", self.name));
+            let log = folder.log(&self.name);
             let why = part_logs::last_line(&log);
             let why = why.unwrap_or_else(|| "it gave no reason".to_owned());
             LabError::process(&format!("the agent of {}", self.name), why)

@@ -1,8 +1,5 @@
 //! Handles what nodes, resource hosts, iSCSI targets and clients send to the lab.
 
-use std::fs::File;
-use std::io::Write;
-
 use base::{DiskId, IoId, NodeId, Notice, ResourceState, Timestamp};
 use bottom::share::{ShareOutcome, ShareRequest};
 use play::checkers::Change;
@@ -58,6 +55,9 @@ impl Live {
                 station,
                 incarnation,
             } => self.nic_ended(station, incarnation),
+            Input::Log(station, text) => self.log_on(&self.log_name(station), &text),
+            Input::NicError(station, text) => self.report_error_on(&self.log_name(station), &text),
+            Input::EngineError(machine, text) => self.report_error_on(&machine, &text),
             Input::Looked { name, look } => self.looked(&name, look),
             Input::MountEvent(text) => self.note_step(&text),
             Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
@@ -213,12 +213,7 @@ impl Live {
             return;
         }
         let event = words::event(entry, &self.state.plan.names);
-        let line = format!("{:>12.3}  {}\n", event.at.0, event.text);
-        let file = File::options()
-            .append(true)
-            .create(true)
-            .open(self.folder.log(&server.name));
-        // A log that cannot be written must not stop the lab.
-        let _unwritten = file.and_then(|mut file| file.write_all(line.as_bytes()));
+        let line = format!("{:>12.3}  {}", event.at.0, event.text);
+        crate::part_logs::append(&self.folder.log(&server.name), &line);
     }
 }

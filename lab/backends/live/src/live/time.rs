@@ -6,14 +6,13 @@ use std::time::Duration;
 
 use base::{IoId, NodeId, RequestId, ResourceId, Timestamp};
 use bottom::share::ShareOutcome;
-use play::{Backend, Due, Stop, machines};
+use play::{Due, Stop, machines};
 use runtime::fabric::FromFabric;
 use top::api::AdminReply;
 use top::rcm::NameReport;
 
 use super::Live;
 use super::input::{ConnectionId, Input};
-use crate::LabError;
 
 /// A scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -146,10 +145,5 @@ impl Live {
 
     fn next_due(&self) -> Option<Timestamp> {
         self.later.iter().map(|(at, _)| *at).min()
-    }
-
-    /// Writes an error of a part of the lab to the lab's log.
-    pub(super) fn report_error(&mut self, error: &LabError) {
-        self.note_step(&error.to_string());
     }
 }

@@ -5,6 +5,7 @@
 
 mod addresses;
 mod applications;
+mod errors;
 mod leftovers;
 mod machine;
 mod mounts;
@@ -21,6 +22,7 @@ pub(crate) fn all() -> Vec<Trial> {
         virtual_adapter::TESTS,
         addresses::TESTS,
         applications::TESTS,
+        errors::TESTS,
         routed::TESTS,
         leftovers::TESTS,
         mounts::TESTS,

@@ -68,6 +68,8 @@ pub struct LabState {
     pub tap: Option<Tap>,
     /// The invariant checkers and the violations that they have found.
     pub checkers: Checkers,
+    /// The errors of the lab's own machinery, such as an address that could not be removed.
+    pub errors: Vec<String>,
     /// A counter of observable changes.
     pub changes: u64,
     pub(crate) faults: ActiveFaults,
@@ -94,12 +96,20 @@ impl LabState {
             log,
             tap: None,
             checkers: Checkers::standard(),
+            errors: Vec::new(),
             changes: 0,
             faults: ActiveFaults::default(),
             requests: 0,
             products_wake_at: None,
             plan,
         }
+    }
+
+    /// Returns why nothing can pass on this lab, if its own machinery has had an error.
+    #[must_use]
+    pub fn malfunction(&self) -> Option<String> {
+        let first = self.errors.first()?;
+        Some(format!("the lab itself did not work: {first}"))
     }
 
     /// Returns a node's machine.

@@ -60,7 +60,15 @@ impl Expecting {
         let violations: Vec<String> = violations
             .map(|it| format!("{}: {}", it.checker, it.what))
             .collect();
-        let expectations: Vec<_> = self.all.iter().map(|(it, _)| it.clone()).collect();
+        let mut expectations: Vec<_> = self.all.iter().map(|(it, _)| it.clone()).collect();
+        if let Some(why) = session.world().malfunction() {
+            for result in expectations
+                .iter_mut()
+                .filter(|it| it.verdict == Outcome::Passed)
+            {
+                (result.verdict, result.detail) = (Outcome::Inconclusive, Some(why.clone()));
+            }
+        }
         let any = |verdict| expectations.iter().any(|it| it.verdict == verdict);
         let verdict = match () {
             () if any(Outcome::Failed) || !violations.is_empty() => Outcome::Failed,

@@ -71,7 +71,10 @@ impl Player<'_> {
     fn verdict(&self, lab: &Lab, report: &RunReport) -> (Verdict, Option<String>) {
         let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
         match self
-            .doubt(lab, &report.workloads)
+            .session
+            .world()
+            .malfunction()
+            .or_else(|| self.doubt(lab, &report.workloads))
             .or_else(|| self.unmeasured(lab, report))
             .or_else(|| report.settings.doubt(lab))
         {
@@ -188,6 +191,7 @@ impl Player<'_> {
         });
         RunReport {
             not_tested,
+            lab_errors: world.errors.clone(),
             settings: crate::report::Settings::of(lab, &self.rows),
             program_failures: applications.map(Applications::failures).unwrap_or_default(),
             program_logs: logged.map(Applications::logs).unwrap_or_default(),

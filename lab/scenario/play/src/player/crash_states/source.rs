@@ -75,11 +75,16 @@ impl<'s> Source<'s> {
                 let mut times: Vec<_> = clients.flat_map(|it| it.acknowledgements()).collect();
                 times.sort_unstable();
                 let states = crash::choose(&recording, &times, count, seed);
+                let [from, to] = [recording.time.start, recording.time.end]
+                    .map(|it| it.since(base::Timestamp::ZERO).as_secs_f64());
+                world.note_step(&format!("the recording covers {from:.1} s to {to:.1} s"));
                 none.insert((recording, states))
             }
         };
         if states.is_empty() {
-            return Err("the disks were never flushed while they were recorded".to_owned());
+            let why = "the disks were never flushed while they were recorded, or the recording \
+                       could not be written; the node's log then says why";
+            return Err(why.to_owned());
         }
         let Some(state) = states.get(self.mounted - 1) else {
             return Ok(None);
