@@ -90,6 +90,10 @@ impl Kept {
         Ok((self.case.clone(), generation))
     }
 
+    fn name(&self) -> String {
+        format!("{} {}", self.case, self.generation)
+    }
+
     fn row(&self, case: &Case, generation: Generation) -> Row {
         // Earlier releases of looksalive stored only the result of the slower rerun, so a stored
         // pass at the lower speed means that the first attempt did not pass.
@@ -112,13 +116,42 @@ impl Kept {
     }
 }
 
+/// The results of a report that were taken over from an interrupted run, and not tested again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Resumed {
+    /// The time of their last save, such as `2026-01-31 08:15:00 UTC`.
+    pub saved: String,
+    /// Each as the id of its case and its generation, with a space between them.
+    pub runs: Vec<String>,
+}
+
+impl Resumed {
+    /// Lists stored results.
+    #[must_use]
+    pub fn new(kept: &[Kept], saved: String) -> Self {
+        let mut runs: Vec<String> = kept.iter().map(Kept::name).collect();
+        runs.sort();
+        Self { saved, runs }
+    }
+}
+
+impl fmt::Display for Resumed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (count, saved) = (self.runs.len(), &self.saved);
+        write!(
+            f,
+            "{count} of the results came from an interrupted run (saved {saved})"
+        )
+    }
+}
+
 /// The error for a stored result whose case or generation this suite does not have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnknownRun(String);
 
 impl UnknownRun {
     fn of(kept: &Kept) -> Self {
-        Self(format!("{} {}", kept.case, kept.generation))
+        Self(kept.name())
     }
 }
 

@@ -40,7 +40,7 @@ pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use cases::events::when_logged;
 pub use evidence::{Evidence, Exact};
-pub use kept::{Kept, UnknownRun};
+pub use kept::{Kept, Resumed, UnknownRun};
 pub use lab::{Lab, Witness};
 pub use measurement::{Measurement, NodeMeasurement};
 pub use observation::{

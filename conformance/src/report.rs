@@ -12,6 +12,7 @@ pub use html::Html;
 pub use summary::Summary;
 
 use crate::case::{Case, Mark, Verdict};
+use crate::kept::Resumed;
 use crate::measurement::{Measurement, NodeMeasurement};
 use crate::subject::invariants;
 use crate::timed::Timed;
@@ -146,6 +147,9 @@ pub struct Report {
     /// The profile (a named set of cases, such as `safe`) that selected the cases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub profile: Option<&'static str>,
+    /// The results that are older than this run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resumed: Option<Resumed>,
     /// Verdict of the run as a whole.
     pub verdict: Verdict,
     /// The number of runs, by verdict label.
@@ -174,6 +178,7 @@ impl Report {
             subject: subject.into(),
             cluster: None,
             profile: None,
+            resumed: None,
             differences: cases.iter().map(|row| row.differences.len()).sum(),
             verdict: overall(&cases),
             counts,
@@ -231,6 +236,9 @@ impl Report {
             for why in &row.voided {
                 writeln!(f, "repeated after a void attempt: {}\n    {why}", row.case)?;
             }
+        }
+        if let Some(resumed) = &self.resumed {
+            writeln!(f, "resumed: {resumed}\n    {}", resumed.runs.join("\n    "))?;
         }
         if self.flaky > 0 {
             let flaky = self.flaky;

@@ -84,6 +84,12 @@ impl Html<'_> {
         let counts = report.counts.iter().map(|(of, it)| format!("{it} {of}"));
         facts.push(("Profile", report.profile.unwrap_or("none").to_owned()));
         facts.push(("Cases", counts.collect::<Vec<_>>().join(", ")));
+        facts.extend(
+            report
+                .resumed
+                .as_ref()
+                .map(|it| ("Resumed", it.to_string())),
+        );
         facts
     }
 
@@ -97,6 +103,9 @@ impl Html<'_> {
         self.cases(f, "Notes", |it| !it.notes.is_empty())?;
         self.cases(f, "Passed", |it| it.verdict == Verdict::Passed)?;
         self.cases(f, "Not applicable", |it| it.verdict < Verdict::Passed)?;
+        if let Some(resumed) = &self.0.resumed {
+            f.write_str(&html::list("From the interrupted run", &resumed.runs))?;
+        }
         let unchecked = self.0.unchecked_line();
         unchecked.map_or(Ok(()), |line| {
             write!(f, "<p class=muted>{}</p>", Text(&line))

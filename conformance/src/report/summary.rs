@@ -248,9 +248,9 @@ impl fmt::Display for Summary<'_> {
         sources
             .iter()
             .try_for_each(|(section, link)| writeln!(f, "[{section}] {link}"))?;
-        report
-            .unchecked_line()
-            .map_or(Ok(()), |line| writeln!(f, "{line}"))?;
+        let resumed = report.resumed.as_ref().map(|it| format!("resumed: {it}"));
+        let mut caveats = report.unchecked_line().into_iter().chain(resumed);
+        caveats.try_for_each(|line| writeln!(f, "{line}"))?;
         let all: Vec<&Row> = report.cases.iter().collect();
         write!(
             f,

@@ -8,9 +8,10 @@ use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, bail, ensure};
+use chrono::DateTime;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -37,14 +38,14 @@ const WHOLE: Shard = (1, 1);
 pub(crate) struct Work {
     /// The command's arguments, without those for shards, folders and formats.
     pub(crate) command: Vec<String>,
-    /// Hash of the lab, if there is one.
+    /// Hash of the lab or of the real cluster, if there is one.
     pub(crate) lab: Option<String>,
     /// Hash of the program: another build may find something else.
     pub(crate) program: String,
 }
 
 impl Work {
-    /// Identifies a run by its arguments, the lab file's text and this executable.
+    /// Identifies a run by its arguments, the text that describes its subject, and this executable.
     pub(crate) fn of(command: Vec<String>, lab: Option<&str>) -> anyhow::Result<Self> {
         let own = std::env::current_exe().and_then(fs::read);
         let own = own.context("cannot read the looksalive executable")?;
@@ -69,6 +70,14 @@ struct Record<F> {
     found: F,
 }
 
+/// The results of an interrupted run.
+#[derive(Debug)]
+pub(crate) struct Earlier<F> {
+    pub(crate) found: F,
+    /// The time of their last save, as text.
+    pub(crate) saved: String,
+}
+
 /// The writer of a shard's file.
 #[derive(Debug)]
 pub(crate) struct Journal {
@@ -79,7 +88,8 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// Opens a shard's file. Also returns the results that an earlier attempt saved in it.
+    /// Opens a shard's file. Also returns the results of an interrupted attempt at the same run.
+    /// Those of a finished run are removed, because its subject may have changed since.
     ///
     /// # Errors
     /// When the folder cannot be used, or has results of another run.
@@ -87,18 +97,36 @@ impl Journal {
         folder: &Path,
         work: Work,
         shard: Option<Shard>,
-    ) -> anyhow::Result<(Self, Option<F>)> {
+    ) -> anyhow::Result<(Self, Option<Earlier<F>>)> {
         let shard = shard.unwrap_or(WHOLE);
         fs::create_dir_all(folder)
             .with_context(|| format!("cannot make the folder {}", folder.display()))?;
         let path = folder.join(name(shard));
-        let before = path.exists().then(|| read(&path)).transpose()?;
-        if let Some(before) = &before {
+        let mut earlier = None;
+        if path.exists() {
+            let (before, saved): (Record<F>, _) = (read(&path)?, written_at(&path)?);
+            let shown = path.display();
             ensure!(
-                before.work == work && before.shard == shard,
-                "{} is of another run or of another build of looksalive; take another folder",
-                path.display()
+                (&before.work.command, &before.work.program, before.shard)
+                    == (&work.command, &work.program, shard),
+                "{shown} is of another run or of another build of looksalive; take another folder"
             );
+            if before.complete {
+                output::error(&format!(
+                    "testing again; this replaces the results of {saved}"
+                ));
+                remove_outdated(&path)?;
+            } else {
+                ensure!(
+                    before.work == work,
+                    "{shown} is of another run, which was interrupted: its cluster, lab or \
+                     settings differ; take another folder, or delete that file"
+                );
+                earlier = Some(Earlier {
+                    found: before.found,
+                    saved,
+                });
+            }
         }
         let journal = Self {
             path,
@@ -106,7 +134,7 @@ impl Journal {
             shard,
             saved: Instant::now(),
         };
-        Ok((journal, before.map(|it| it.found)))
+        Ok((journal, earlier))
     }
 
     /// Saves the results so far, unless the last save was less than [`PAUSE`] ago.
@@ -158,6 +186,25 @@ pub(crate) fn read_one(
     let path = folder.join(name(shard.unwrap_or(WHOLE)));
     let record = path.exists().then(|| read(&path)).transpose()?;
     Ok(record.map(|it| (it.work, it.found)))
+}
+
+/// Returns the time at which a file was last written, such as `2026-01-31 08:15:00 UTC`.
+fn written_at(path: &Path) -> anyhow::Result<String> {
+    let time = fs::metadata(path).and_then(|it| it.modified());
+    let time = time.with_context(|| format!("cannot read {}", path.display()))?;
+    let seconds = time.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_secs());
+    let time = DateTime::from_timestamp(seconds.cast_signed(), 0);
+    Ok(time.unwrap_or_default().to_string())
+}
+
+/// Removes a result of an earlier run, if it is there, so that it is not taken for this run's.
+pub(crate) fn remove_outdated(path: &Path) -> anyhow::Result<()> {
+    let removed = match fs::symlink_metadata(path) {
+        Err(_) => return Ok(()),
+        Ok(found) if found.is_dir() => fs::remove_dir_all(path),
+        Ok(_) => fs::remove_file(path),
+    };
+    removed.with_context(|| format!("cannot remove the outdated {}", path.display()))
 }
 
 /// Returns a hash that distinguishes labs and builds. It need not be stable across builds.

@@ -21,7 +21,7 @@ use crate::backend::{self, Backend};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::left_out::LeftOut;
-use crate::results::{Journal, Work};
+use crate::results::{Earlier, Journal, Work};
 use crate::schedule::Schedule;
 use crate::shard::{self, Shard};
 use crate::variables::{self, Variables};
@@ -48,8 +48,8 @@ pub(crate) struct Swarm {
     /// array or a GitLab parallel job
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
-    /// Save results in this folder, for `merge`; an interrupted run resumes from it. On `local`
-    /// and `docker` it also gets the report of each seed that did not pass
+    /// Save results in this folder, for `merge`; an interrupted run resumes from it, a finished one
+    /// is replaced. On `local` and `docker` it also gets the report of each seed that did not pass
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Instead of faults at random times, try every fault at every step of one update, regroup or
@@ -207,13 +207,22 @@ impl Swarm {
         let argv = self.attack.argv(self.attack.file.as_deref());
         let work = Work::of(argv, lab.map(|it| it.text.as_str()))?;
         let (journal, found) = Journal::open::<Tally>(folder, work, shard)?;
-        let Some(tally) = found else {
+        let Some(Earlier {
+            found: mut tally,
+            saved,
+        }) = found
+        else {
             return Ok((nothing, Some(journal)));
         };
         let (next, seeds) = (tally.next, tally.seeds);
         output::error(&format!(
             "going on at seed {next}, with {seeds} seeds done before"
         ));
+        tally.resumed = Some(tally::Resumed {
+            before_seed: next,
+            seeds,
+            saved,
+        });
         Ok((tally, Some(journal)))
     }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use serde_json::Value;
 
-use super::{Record, Work, name, read};
+use super::{Record, Work, name, read, written_at};
 
 /// The maximum number of result files, equal to the shard limit of a Kubernetes Indexed Job.
 const FILES_MAX: usize = 100_000;
@@ -19,6 +19,8 @@ pub(crate) struct Census {
     pub(crate) work: Work,
     /// The total number of shards.
     pub(crate) of: u64,
+    /// The times at which the files were written. A reused folder can have old ones.
+    pub(crate) written: BTreeSet<String>,
     done: BTreeSet<u64>,
     unfinished: BTreeSet<u64>,
 }
@@ -38,6 +40,7 @@ pub(crate) fn read_all(
         let mut census = all.unwrap_or_else(|| Census::new(&record));
         let why = || path.display().to_string();
         census.count(&record, &name).with_context(why)?;
+        census.written.insert(written_at(&path)?);
         take(&record.work, record.found).with_context(why)?;
         all = Some(census);
     }
@@ -71,6 +74,7 @@ impl Census {
         Self {
             work: record.work.clone(),
             of: record.shard.1,
+            written: BTreeSet::new(),
             done: BTreeSet::new(),
             unfinished: BTreeSet::new(),
         }
@@ -158,6 +162,7 @@ mod tests {
                 program: String::new(),
             },
             of,
+            written: BTreeSet::new(),
             done: done.iter().copied().collect(),
             unfinished: unfinished.iter().copied().collect(),
         };

@@ -72,8 +72,8 @@ pub(crate) struct Run {
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     pub(crate) shard: Option<Shard>,
     /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
-    /// from it. For one cluster only. For a disk array or a resource DLL it gets the report, and
-    /// for an array all commands with their replies
+    /// from it, a finished one is replaced. For one cluster only. For a disk array or a resource
+    /// DLL it gets the report, and for an array all commands with their replies
     #[arg(long, value_name = "DIR")]
     pub(crate) report: Option<PathBuf>,
     /// Output format
@@ -373,7 +373,11 @@ impl Run {
             let nobody: Heard = Arc::new(|_| {});
             return print(self.style(), &self.play(&selection, factory, &nobody));
         };
-        let kept = KeptRuns::open(folder, self.suite.argv(), selection.shard)?;
+        let work = kept::work(&self.suite, factory.as_ref())?;
+        let kept = KeptRuns::open(folder, work, selection.shard)?;
+        if selection.shard.is_none() {
+            printing::remove_page(folder)?;
+        }
         let selection = Selection {
             done: kept.done()?,
             ..selection

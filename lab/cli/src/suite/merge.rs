@@ -195,7 +195,9 @@ fn shards_text(census: &Census) -> String {
             text += &format!("; {what}: {shards}");
         }
     }
-    text + "\n"
+    let written = census.written.first().zip(census.written.last());
+    let written = written.map(|(from, to)| format!("results were written from {from} to {to}\n"));
+    written.unwrap_or_default() + &text + "\n"
 }
 
 fn shards_json(census: &Census) -> Value {
@@ -204,6 +206,8 @@ fn shards_json(census: &Census) -> Value {
         "done": census.done(),
         "unfinished": census.unfinished(),
         "missing": census.missing(),
+        "oldest": census.written.first(),
+        "newest": census.written.last(),
     })
 }
 

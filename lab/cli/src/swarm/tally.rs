@@ -51,6 +51,20 @@ pub(crate) struct Tally {
     /// The parts of the lab that the simulator did not run.
     #[serde(default)]
     pub(super) left_out: Option<LeftOut>,
+    /// The seeds that this process did not run itself.
+    #[serde(skip)]
+    pub(super) resumed: Option<Resumed>,
+}
+
+/// The results that were taken over from an interrupted run.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub(super) struct Resumed {
+    /// The first seed that is not among them.
+    pub(super) before_seed: u64,
+    /// How many they are.
+    pub(super) seeds: u64,
+    /// The time of their last save.
+    pub(super) saved: String,
 }
 
 /// A seed that failed.
@@ -83,6 +97,7 @@ impl Tally {
             doubts: Vec::new(),
             failovers: None,
             left_out: None,
+            resumed: None,
         }
     }
 
@@ -154,6 +169,7 @@ impl Tally {
         json!({
             "backend": attack.live().map_or("sim", Backend::label),
             "left_out": self.left_out,
+            "resumed": self.resumed,
             "failovers": self.failovers,
             "inconclusive": self.inconclusive,
             "inconclusive_seeds": self.doubts.iter().map(doubt).collect::<Vec<_>>(),
@@ -180,6 +196,12 @@ impl Tally {
         text.extend(self.failovers.map(|count| match count {
             0 => "no fault has led to a failover, so no write could be lost\n".to_owned(),
             _ => format!("failovers and restarts with verified writes: {count}\n"),
+        }));
+        text.extend(self.resumed.as_ref().map(|it| {
+            format!(
+                "resumed: the {} seeds before seed {} are from an interrupted run (saved {})\n",
+                it.seeds, it.before_seed, it.saved
+            )
         }));
         let (seeds, failed, minutes) = (self.seeds, self.failed, self.virtual_ms.0 / 60_000.0);
         let rest = match attack.live().map(Backend::label) {

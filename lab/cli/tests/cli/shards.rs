@@ -102,10 +102,63 @@ fn a_shard_that_was_killed_goes_on_where_it_was() {
         "{printed}"
     );
 
+    assert_eq!(document["resumed"]["before_seed"], next);
+
     let other = [&arguments[..], &["--first-seed", "2"]].concat();
     let output = looksalive(&other);
     assert_eq!(output.status.code(), Some(3));
     assert!(text(&output.stderr).contains("is of another run"));
+}
+
+#[test]
+fn finished_swarm_runs_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let report = [
+        "--format",
+        "json",
+        "--report",
+        folder.path().to_str().unwrap(),
+    ];
+    let [first, second] = [(); 2].map(|()| json(&looksalive(&[&SWARM[..], &report].concat())));
+    assert_eq!(seeds(&second).len(), 7);
+    assert_eq!(first, second);
+}
+
+#[test]
+fn finished_suite_runs_again_and_resumed_one_names_older_results() {
+    let folder = tempfile::tempdir().unwrap();
+    let case = "looks-alive/asked-every-five-seconds";
+    let path = folder.path().to_str().unwrap();
+    let run = || {
+        json(&looksalive(&[
+            "conformance",
+            "run",
+            case,
+            "--format=json",
+            "--report",
+            path,
+        ]))
+    };
+    let store_failure = |complete: bool| {
+        let file = folder.path().join("shard-1-of-1.json");
+        let mut kept: Json = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+        kept["complete"] = complete.into();
+        kept["found"] =
+            serde_json::json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
+        fs::write(file, kept.to_string()).unwrap();
+    };
+    let first = run();
+    store_failure(true);
+    assert_eq!(run(), first);
+    store_failure(false);
+    let resumed = run();
+    assert_eq!(resumed["verdict"], "failed");
+    assert_eq!(
+        resumed["resumed"]["runs"],
+        Json::from([format!("{case} 2022")])
+    );
+    let page = fs::read_to_string(folder.path().join("report.html")).unwrap();
+    assert!(page.contains("1 of the results came from an interrupted run"));
 }
 
 /// Runs one of four shards, and writes a failure into its result if it shall have one.

@@ -14,7 +14,7 @@ use resdll::{Tools, Width};
 use crate::exit::Exit;
 use crate::output;
 use crate::real::dlls;
-use crate::suite::conformance::printing::{Style, print, write_page};
+use crate::suite::conformance::printing::{Style, print, remove_page, write_page};
 use crate::suite::conformance::{Run, nothing};
 use crate::suite::subject::Kind;
 
@@ -64,6 +64,7 @@ impl Run {
         if let Some(folder) = &self.report {
             let because = || format!("cannot write the report to {}", folder.display());
             fs::create_dir_all(folder).with_context(because)?;
+            remove_page(folder)?;
         }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
         // The summary style only applies to clusters, so a DLL gets text instead.

@@ -6,40 +6,44 @@ use std::path::Path;
 use std::sync::Arc;
 
 use base::Generation;
-use conformance::{Heard, Kept, Report, Row, Verdict};
+use conformance::{Factory, Heard, Kept, Report, Resumed, Row, Verdict};
 use parking_lot::Mutex;
 
+use super::{Chosen, Suite};
+use crate::cluster_name::ClusterName;
 use crate::output;
-use crate::results::{Journal, Work};
+use crate::results::{Earlier, Journal, Work};
 use crate::shard::Shard;
 
 /// All runs of a shard, including those from before a restart.
-pub(super) struct KeptRuns(Arc<Mutex<(Journal, Vec<Kept>)>>);
+pub(super) struct KeptRuns {
+    shared: Arc<Mutex<(Journal, Vec<Kept>)>>,
+    resumed: Option<Resumed>,
+}
 
 impl KeptRuns {
-    /// Opens the shard's file and loads the runs that it already has.
-    pub(super) fn open(
-        folder: &Path,
-        command: Vec<String>,
-        shard: Option<Shard>,
-    ) -> anyhow::Result<Self> {
-        let (journal, runs) = Journal::open(folder, Work::of(command, None)?, shard)?;
-        let runs: Vec<Kept> = runs.unwrap_or_default();
-        if !runs.is_empty() {
-            output::error(&format!("going on, with {} runs done before", runs.len()));
+    /// Opens the shard's file and loads the runs of an interrupted attempt.
+    pub(super) fn open(folder: &Path, work: Work, shard: Option<Shard>) -> anyhow::Result<Self> {
+        let (journal, earlier) = Journal::open::<Vec<Kept>>(folder, work, shard)?;
+        let (mut runs, mut resumed) = (Vec::new(), None);
+        if let Some(Earlier { found, saved }) = earlier {
+            output::error(&format!("going on, with {} runs done before", found.len()));
+            resumed = Some(Resumed::new(&found, saved));
+            runs = found;
         }
-        Ok(Self(Arc::new(Mutex::new((journal, runs)))))
+        let shared = Arc::new(Mutex::new((journal, runs)));
+        Ok(Self { shared, resumed })
     }
 
     /// Returns the pairs of case and release that need not be run again.
     pub(super) fn done(&self) -> anyhow::Result<BTreeSet<(String, Generation)>> {
-        let kept = self.0.lock();
+        let kept = self.shared.lock();
         Ok(kept.1.iter().map(Kept::run).collect::<Result<_, _>>()?)
     }
 
     /// Returns a callback that saves each run as it ends.
     pub(super) fn saver(&self) -> Heard {
-        let kept = Arc::clone(&self.0);
+        let kept = Arc::clone(&self.shared);
         Arc::new(move |row: &Row| {
             let mut kept = kept.lock();
             let (journal, runs) = &mut *kept;
@@ -54,11 +58,25 @@ impl KeptRuns {
 
     /// Marks the shard as complete and returns the report of all its runs.
     pub(super) fn end(&self, subject: &str) -> anyhow::Result<Report> {
-        let kept = self.0.lock();
+        let kept = self.shared.lock();
         let (journal, runs) = &*kept;
         journal.finish(runs)?;
-        Ok(Report::of_kept(subject, runs)?)
+        Ok(Report {
+            resumed: self.resumed.clone(),
+            ..Report::of_kept(subject, runs)?
+        })
     }
+}
+
+/// Identifies a run. The arguments only name a real cluster or its file, so the identity also has
+/// what the cluster says of itself, and the file's destinations and permissions.
+pub(super) fn work(suite: &Suite, factory: &dyn Factory) -> anyhow::Result<Work> {
+    let mut subject = factory.cluster().map(|it| format!("{it:?}"));
+    if let [Chosen::Real(name @ ClusterName::File(_))] = suite.chosen().as_slice() {
+        let access = name.find()?.map(|it| (it.nodes, it.may));
+        subject = subject.map(|it| format!("{it} {access:?}"));
+    }
+    Work::of(suite.argv(), subject.as_deref())
 }
 
 #[cfg(test)]
@@ -68,9 +86,38 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_an_unfinished_run_of_the_same_cluster_is_resumed() {
+        let folder = tempfile::tempdir().unwrap();
+        let open = |cluster: &str| {
+            let work = Work {
+                command: Vec::new(),
+                lab: Some(cluster.to_owned()),
+                program: String::new(),
+            };
+            KeptRuns::open(folder.path(), work, None)
+        };
+        let case = "looks-alive/asked-every-five-seconds";
+        let found = json!([{ "case": case, "generation": "2022", "verdict": "passed" }]);
+        open("CLU1").unwrap().shared.lock().0.keep_now(&found);
+        assert!(open("CLU2").is_err_and(|it| it.to_string().contains("its cluster")));
+        assert_eq!(open("CLU1").unwrap().done().unwrap().len(), 1);
+        for cluster in ["CLU1", "CLU2"] {
+            open("CLU1")
+                .unwrap()
+                .shared
+                .lock()
+                .0
+                .finish(&found)
+                .unwrap();
+            assert!(open(cluster).unwrap().done().unwrap().is_empty());
+        }
+    }
+
+    #[test]
     fn a_failure_is_on_the_disk_before_the_shard_can_be_killed() {
         let folder = tempfile::tempdir().unwrap();
-        let runs = KeptRuns::open(folder.path(), Vec::new(), None).unwrap();
+        let runs =
+            KeptRuns::open(folder.path(), Work::of(Vec::new(), None).unwrap(), None).unwrap();
         let case = "looks-alive/asked-every-five-seconds";
         let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
         let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();

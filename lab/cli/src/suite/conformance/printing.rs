@@ -16,7 +16,9 @@ use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
-use crate::results::replace;
+use crate::results::{remove_outdated, replace};
+
+const PAGE: &str = "report.html";
 
 /// The output format of a conformance run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -98,9 +100,14 @@ pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
 
 /// Writes a report as `report.html` into its folder.
 pub(crate) fn write_page(folder: &Path, page: &dyn Display) -> anyhow::Result<()> {
-    let path = folder.join("report.html");
+    let path = folder.join(PAGE);
     replace(&path, page.to_string().as_bytes())
         .with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// Removes the page of an earlier run, which would otherwise stay if this run is interrupted.
+pub(crate) fn remove_page(folder: &Path) -> anyhow::Result<()> {
+    remove_outdated(&folder.join(PAGE))
 }
 
 /// Reports the cases that did not pass as GitHub Actions annotations.
