@@ -1,9 +1,10 @@
 //! Bytes to text: size limit, encoding, control characters.
 
-use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
+
+use encoding::Malformed;
 
 use crate::diagnostic::Diagnostic;
 use crate::rule::Rule;
@@ -29,71 +30,33 @@ pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
     if bytes.len() > FILE_BYTES_MAX {
         return (Source::new(name, ""), Some(too_large()));
     }
-    let (text, mut problem) = match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        // UTF-16 without a byte order mark shows by its zero bytes, since YAML begins with an ASCII
-        // character (YAML 1.2.2, section 5.2).
-        [first, 0, second, 0, ..] if *first != 0 && *second != 0 => {
-            utf16(bytes, u16::from_le_bytes)
-        }
-        [0, first, 0, second, ..] if *first != 0 && *second != 0 => {
-            utf16(bytes, u16::from_be_bytes)
-        }
-        _ => match std::str::from_utf8(bytes) {
-            Ok(text) => (text.into(), None),
-            Err(error) => decode_prefix(bytes, error.valid_up_to()),
-        },
-    };
-    let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
+    let (text, malformed) = encoding::decode_unicode(bytes);
+    let text = text.trim_start_matches('\u{feff}');
+    let mut problem = malformed.map(|it| no_text(text.len(), it));
     if let Some((offset, character)) = text.char_indices().find(|&(_, c)| is_forbidden(c)) {
         problem = Some(control_character(offset, character));
     }
     (Source::new(name, text), problem)
 }
 
-/// Returns the text before the first invalid UTF-8 byte, with an error for that byte.
-fn decode_prefix(bytes: &[u8], valid: usize) -> (Cow<'_, str>, Option<Diagnostic>) {
-    let text = bytes
-        .get(..valid)
-        .and_then(|prefix| std::str::from_utf8(prefix).ok());
-    let byte = bytes.get(valid).copied().unwrap_or_default();
-    let what = format!("the file is not UTF-8 text: byte {byte:#04X} cannot be read");
-    let problem = no_text(valid, what).hint(
-        "save the file as UTF-8; older Windows programs save as ANSI unless they are told \
-         otherwise",
-    );
-    (text.unwrap_or_default().into(), Some(problem))
-}
-
-/// Decodes UTF-16 up to the first unpaired surrogate or odd trailing byte.
-fn utf16<'a>(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (Cow<'a, str>, Option<Diagnostic>) {
-    let (pairs, odd) = bytes.as_chunks();
-    let mut text = String::with_capacity(pairs.len());
-    for character in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        match character {
-            Ok(character) => text.push(character),
-            Err(half) => {
-                let code = half.unpaired_surrogate();
-                let what = format!("the file is broken UTF-16: half a character, {code:#06X}");
-                let problem = no_text(text.len(), what);
-                return (text.into(), Some(problem.hint("save the file as UTF-8")));
-            }
+fn no_text(offset: usize, malformed: Malformed) -> Diagnostic {
+    let what = match malformed {
+        Malformed::Byte(byte) => format!("not UTF-8 text: byte {byte:#04X} cannot be read"),
+        Malformed::Surrogate(code) => format!("broken UTF-16: half a character, {code:#06X}"),
+        Malformed::Truncated => "broken UTF-16: it ends in half a character".to_owned(),
+    };
+    let hint = match malformed {
+        Malformed::Byte(_) => {
+            "save the file as UTF-8; older Windows programs save as ANSI unless they are told \
+             otherwise"
         }
-    }
-    let problem = (!odd.is_empty()).then(|| {
-        let what = "the file is broken UTF-16: it ends in half a character";
-        no_text(text.len(), what.to_owned()).hint("save the file as UTF-8")
-    });
-    (text.into(), problem)
-}
-
-fn no_text(offset: usize, what: String) -> Diagnostic {
+        Malformed::Surrogate(_) | Malformed::Truncated => "save the file as UTF-8",
+    };
     let span = Span {
         start: offset,
         end: offset,
     };
-    Diagnostic::error(Rule::Encoding, span, what)
+    Diagnostic::error(Rule::Encoding, span, format!("the file is {what}")).hint(hint)
 }
 
 fn is_forbidden(character: char) -> bool {

@@ -96,7 +96,7 @@ pub(crate) fn listings(input: &Input, notes: &mut Notes) -> Result<Vec<Listing>,
     }
     let ((text, is_ansi), first) = (decode(&input.bytes), start(input));
     if is_ansi {
-        notes.assume("not Unicode, so read as Latin-1", &input.name);
+        notes.assume("not Unicode, so read as Windows-1252", &input.name);
     }
     let head = text.trim_start();
     match () {
@@ -117,18 +117,9 @@ fn start(input: &Input) -> Place {
     Place { file, line: 1 }
 }
 
-/// Decodes a file. Returns its text with `\n` as line end, and whether it was read as Latin-1.
+/// Decodes a file. Returns its text with `\n` as line end, and whether it was read as ANSI.
 fn decode(bytes: &[u8]) -> (String, bool) {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-        (String::from_utf16_lossy(&units), false)
-    };
-    let (text, is_ansi) = match (bytes, std::str::from_utf8(bytes)) {
-        ([0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..], _) => utf16(bytes, u16::from_le_bytes),
-        ([0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..], _) => utf16(bytes, u16::from_be_bytes),
-        (_, Ok(text)) => (text.to_owned(), false),
-        (_, Err(_)) => (bytes.iter().copied().map(char::from).collect(), true),
-    };
+    let (text, is_ansi) = encoding::decode(bytes);
     // Concatenated files have a byte order mark each.
     let text = text
         .replace('\u{feff}', "")
