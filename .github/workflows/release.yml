@@ -45,8 +45,6 @@ jobs:
     needs: build
     runs-on: windows-2022
     steps:
-      - name: Keep the line ends of the fixtures
-        run: git config --global core.autocrlf false
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:

@@ -9,6 +9,7 @@ mod dead;
 mod manifests;
 mod markdown;
 mod names;
+mod paths;
 mod portable;
 mod purity;
 mod releases;
@@ -96,6 +97,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     found.extend(tiers::check(&sources, config));
     found.extend(wiring::check(tree, &sources, config));
     found.extend(manifests::check(tree, config));
+    found.extend(paths::check(tree.iter().map(|(path, _)| path)));
     found.extend(portable::check(tree));
     found.extend(markdown::check(tree));
     found
