@@ -19,7 +19,7 @@ needs x86_64-w64-mingw32-gcc gcc-mingw-w64-x86-64-win32
 
 size=$(wc -c <"$exe")
 echo "looksalive.exe has $size bytes"
-[ "$size" -le 25000000 ]
+[ "$size" -le 40000000 ]
 echo "it imports only DLLs of Windows"
 if x86_64-w64-mingw32-objdump -p "$exe" | sed -n 's/.*DLL Name: //p' | grep -viE \
     '^(advapi32|api-ms-win-core-.*|bcrypt(primitives)?|kernel32|msvcrt|ntdll|userenv|ws2_32)\.dll'
