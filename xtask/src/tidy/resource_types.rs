@@ -15,9 +15,12 @@ const UNDERSTOOD: [&str; 4] = ["Disk,", "Witness,", "Network,", "Server,"];
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let table = tree.ending(".rs").find(|(path, _)| *path == TABLE);
     let types = table.map(|(_, text)| plain_types(text)).unwrap_or_default();
+    let sources: Vec<_> = sources(tree).collect();
     let problems = types.into_iter().filter_map(|(line, variant, name)| {
-        let others = sources(tree).filter(|(_, text)| names(text, variant, name));
-        let others: Vec<&str> = others.map(|(path, _)| path).collect();
+        let others = sources
+            .iter()
+            .filter(|(_, text)| names(text, variant, name));
+        let others: Vec<&str> = others.map(|(path, _)| *path).collect();
         let text = format!(
             "`{name}` is named in more than {FILES_MAX} source files; ask its descriptor in {}",
             others.join(", ")
@@ -64,5 +67,7 @@ fn names(text: &str, variant: &str, name: &str) -> bool {
         format!("type: {keyword}"),
     ];
     let mut code = text.lines().filter(|it| !it.trim().starts_with("//"));
-    code.any(|line| spellings.iter().any(|it| line.contains(it)))
+    let has_name = |text: &str| spellings.iter().any(|it| text.contains(it));
+    // Searching the whole file first is much faster, and most have no name.
+    has_name(text) && code.any(has_name)
 }

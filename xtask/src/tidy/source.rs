@@ -32,12 +32,12 @@ impl<'a> Sources<'a> {
             .ending(".rs")
             .filter(|(path, _)| !path.contains("/generated/"));
         for (path, text) in ours {
-            match (syn::parse_file(text), TokenStream::from_str(text)) {
-                (Ok(file), Ok(tokens)) => {
+            let tokens = TokenStream::from_str(text).map_err(syn::Error::from);
+            match tokens.and_then(|it| Ok((syn::parse2(it.clone())?, it))) {
+                Ok((file, tokens)) => {
                     sources.files.insert(path, Source { text, file, tokens });
                 }
-                (Err(error), _) => sources.refused.push((path, error.to_string())),
-                (_, Err(error)) => sources.refused.push((path, error.to_string())),
+                Err(error) => sources.refused.push((path, error.to_string())),
             }
         }
         sources
