@@ -290,3 +290,15 @@ fn a_program_is_seen_where_it_runs_though_the_cluster_knows_one_owner_or_none() 
         (None, 2)
     );
 }
+
+#[test]
+fn ledger_of_format_1_opens_whole() {
+    let text = include_str!("../../../fixtures/released/cluster-ledger-1.ndjson");
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("ledger.ndjson"), text).unwrap();
+    let owed = Journal::at(folder.path()).unwrap().owed().unwrap();
+    assert_eq!(
+        serde_json::to_string(&owed).unwrap(),
+        text.trim().replace("]\n[", ",")
+    );
+}

@@ -4,7 +4,8 @@
 # Usage: drill.sh LOOKSALIVE BACKEND PART...
 #   states    crash states find a flaw, and the kept state fails again
 #   rounds    rounds find a flaw, and a run that risked nothing is inconclusive
-#   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY
+#   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY; with
+#             SHARD=I/N for every Nth of them
 #   slow      rounds find a mishandled sync error also when each write takes 600 ms
 #   stop      nothing is left of a drill after Ctrl-C, or after kill -9 and gc
 # shellcheck disable=SC2317 # Parts are called by name.
@@ -48,6 +49,10 @@ part_states() {
     check "the kept state fails again" \
         ends 1 'on crash state 1, it lacks' replay short rename no-directory-sync \
         --crash-state "$kept"
+    tar -xzf "$checkout/fixtures/released/crash-state-1.tar.gz" -C "$folder"
+    check "and so does one of format 1" \
+        ends 1 'on crash state 1, it lacks' replay short rename no-directory-sync \
+        --crash-state "$folder/crash-state"
 }
 
 part_rounds() {
@@ -60,7 +65,10 @@ part_rounds() {
 }
 
 part_flaws() {
-    grep -v '^#' "$labs/flaws.tsv" | grep -E "${ONLY:-.}" >"$folder/rows"
+    grep -v '^#' "$labs/flaws.tsv" | grep -E "${ONLY:-.}" |
+        awk -v shard="${SHARD:-1/1}" 'split(shard, it, "/") && NR % it[2] == it[1] - 1' \
+            >"$folder/rows"
+    check "there are flaws to test" test -s "$folder/rows"
     while read -r design flaw code <&3; do
         check "$design with $flaw ends with $code" \
             ends "$code" '^verdict' run flaws "$design" "$flaw"

@@ -126,13 +126,23 @@ scenario:
         check((page.count(".card"), page.count(".witness")) == (3, 0), "they are drawn too early")
 
 
+def link(**place):
+    text = json.dumps({"seed": "1", "trace": "old", **place})
+    packed = zlib.compress(text.encode(), wbits=-9)
+    return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
+
+
+def a_link_of_the_second_version_opens(suite):
+    """As a6d804d0 wrote them, with the index of a question."""
+    with suite.served() as address:
+        task = [1, "{ do: start, node: n5, force-quorum: true }"]
+        page = suite.open(address + link(version=2, name="split-brain-and-forced-quorum", time=9e6,
+                                         at=40, stop=12, acts=[], deed=task, until=0, build=False))
+        page.sees("[data-node=n5]", "forced quorum")
+
+
 def a_link_of_the_first_version_opens(suite):
     """As cb1af707 wrote them, with lines at which the lessons have other things today."""
-    def link(**place):
-        text = json.dumps({"seed": "1", "trace": "old", **place})
-        packed = zlib.compress(text.encode(), wbits=-9)
-        return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
-
     what_if = ("#NY3BCoMwEET_Zc6haOK2Mb9SetgmK1iwKXEvIv57V0pvj5nHzA6dF0EKQzfe_IUoOLAi9VeDVesHyUcHbZ"
                "zNQixjDMycY3kSSw-TRIo1J3LWFem-o06TNCMaXPf4DXr6HxyWvPk8xcKv2mbdcHwB")
     with suite.served() as address:
@@ -223,6 +233,7 @@ def a_listing_is_audited(suite):
 Suite(*sys.argv[1:5]).run([
     breaks_undoes_and_shares, every_menu_entry_can_be_done, one_node_is_powered_on_again,
     the_mechanism_is_shown, what_a_scenario_adds_is_drawn, a_link_of_the_first_version_opens,
+    a_link_of_the_second_version_opens,
     a_running_lab_is_watched_and_broken, a_file_alone_is_enough,
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
     the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,

@@ -222,8 +222,18 @@ fn names_that_cannot_be_and_those_of_another_domain_are_refused_with_what_to_do(
 /// anna, her group team, and the computer VS1.
 #[test]
 fn a_folder_of_an_earlier_release_opens_whole() {
+    opens_whole("tests/format-1");
+}
+
+/// `format-2` is that folder after release 8316eec6 has opened it.
+#[test]
+fn folder_of_format_2_opens_whole() {
+    opens_whole("tests/format-2");
+}
+
+fn opens_whole(fixture: &str) {
     let folder = tempfile::tempdir().unwrap();
-    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/format-1");
+    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join(fixture);
     for file in ["accounts.der", "zones.jsonl"] {
         fs::copy(kept.join(file), folder.path().join(file)).unwrap();
     }

@@ -4,5 +4,6 @@ mod commands;
 mod import;
 mod local;
 mod manual;
+mod released;
 mod shards;
 mod target;

@@ -15,7 +15,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value as Json;
 
-fn root() -> PathBuf {
+pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
@@ -27,7 +27,7 @@ fn command(arguments: &[&str]) -> Command {
     command
 }
 
-fn looksalive(arguments: &[&str]) -> Output {
+pub(crate) fn looksalive(arguments: &[&str]) -> Output {
     let output = command(arguments).output();
     output.expect("the program starts")
 }
@@ -44,7 +44,7 @@ fn typed(arguments: &[&str], lines: &str) -> String {
     text(&output.stdout)
 }
 
-fn text(bytes: &[u8]) -> String {
+pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).expect("output is UTF-8")
 }
 

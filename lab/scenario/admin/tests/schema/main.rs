@@ -1,6 +1,7 @@
 //! The committed schema and C# types are those of the Rust types; `UPDATE_GOLDEN=1` writes them.
 
 mod csharp;
+mod released;
 
 use std::path::Path;
 
