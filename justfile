@@ -10,7 +10,7 @@ check *ARGS:
 
 # Unit and property tests of everything
 test:
-    cargo test --workspace
+    ./scripts/test virtual-time-tests wall-clock-tests
 
 # House rules that rustfmt and clippy do not know
 tidy:

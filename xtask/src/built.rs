@@ -8,12 +8,18 @@ use crate::{program, tree};
 use anyhow::{Result, bail};
 use std::path::PathBuf;
 
-/// Builds all tests, and with them the programs and examples of the workspace. Returns cargo's
-/// build messages, one line of JSON each.
-pub(crate) fn build() -> Result<String> {
-    let line = ["test", "--workspace", "--locked", "--no-run", "--quiet"];
-    let format = ["--message-format", "json-render-diagnostics"];
-    program::output("cargo", &[&line[..], &format].concat())
+/// Builds the programs and examples of the workspace. With examples, dependencies get the features
+/// that they have in tests, and so are compiled once.
+pub(crate) fn build() -> Result<()> {
+    let line = [
+        "build",
+        "--quiet",
+        "--workspace",
+        "--locked",
+        "--bins",
+        "--examples",
+    ];
+    program::run("cargo", &line, &[])
 }
 
 /// Returns the path of a built program, or of an example given as `examples/NAME`.

@@ -36,7 +36,6 @@ mod repository;
 mod sabotage;
 mod sim;
 mod site;
-mod test_groups;
 mod tidy;
 mod tree;
 mod verdict;
@@ -57,7 +56,6 @@ cargo xtask TASK
   dist [--tested|--rust FOLDER]     packages for Linux and Windows, the static page and the manual,
                                     in target/dist; or only Linux's, of the tests' program
   lint                              parsers, linters and type checkers for all but Rust
-  tests GROUP                       the tests of a group: virtual-time, wall-clock, slow, docker
   ci [ARGS]                         what scripts/test runs; its head describes the arguments
   suites [ARGS]                     the same, but only the suites around third-party tools
 ";
@@ -73,7 +71,6 @@ fn main() -> ExitCode {
         "clauses" => clauses::command(rest),
         "licences" => licences::command(rest),
         "lint" => lint::command(rest),
-        "tests" => test_groups::command(rest),
         "sim" => sim::command(rest),
         "book" => book::command(rest),
         "site" => site::command(rest),

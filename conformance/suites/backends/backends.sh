@@ -1,7 +1,7 @@
 #!/bin/sh
 # Plays every shipped lab and lesson on `local` and on `docker`, and compares each verdict with the
 # simulator's, which has to be "passed". A lab that a backend refuses to build is named with the
-# reason. Labs mostly sleep, so JOBS of them (default 4) run at a time on each backend, the longest
+# reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend, the longest
 # first; that one takes more than an hour.
 #
 # Usage: backends.sh LOOKSALIVE [BACKEND [LAB-FILE...]]
@@ -101,7 +101,7 @@ sort -rn "$folder/lengths" >"$folder/queue"
 
 workers=
 trap stop INT TERM
-for _ in $(seq "${JOBS:-4}"); do
+for _ in $(seq "${JOBS:-6}"); do
     work &
     workers="$workers $!"
 done

@@ -2,14 +2,16 @@
 
 use anyhow::{Context, Result, bail};
 
-const USAGE: &str =
-    "scripts/test [--all] [--list] [--no-install] [--allow-skip STAGE=REASON]... [STAGE]...";
+const USAGE: &str = "scripts/test [--all] [--shard I/N] [--list] [--no-install] \
+                     [--allow-skip STAGE=REASON]... [STAGE]...";
 
 /// The selection of stages, and the handling of skips.
 #[derive(Debug, Default)]
 pub(super) struct Options {
     /// Whether to also run the stages that the default run leaves out (the full tier).
     pub all: bool,
+    /// The shard to run, counted from 1, and the number of shards.
+    pub shard: Option<(usize, usize)>,
     /// Prints the stages and runs none.
     pub list: bool,
     /// Does not install missing tools.
@@ -33,6 +35,7 @@ impl Options {
         while let Some(arg) = args.next() {
             match arg.as_str() {
                 "--all" => options.all = true,
+                "--shard" => options.shard = Some(shard(args.next())?),
                 "--list" => options.list = true,
                 "--no-install" => options.no_install = true,
                 "--allow-skip" => options.allowed_skips.push(allowed_skip(args.next())?),
@@ -48,6 +51,13 @@ impl Options {
         let covers = |(name, text): &(String, String)| name == stage && reason.contains(text);
         !self.strict || self.allowed_skips.iter().any(covers)
     }
+}
+
+fn shard(value: Option<&String>) -> Result<(usize, usize)> {
+    let parts = value.and_then(|it| it.split_once('/'));
+    let numbers = parts.and_then(|(own, count)| own.parse().ok().zip(count.parse().ok()));
+    let numbers = numbers.filter(|(own, count)| (1..=*count).contains(own));
+    numbers.context("--shard takes I/N with I from 1 to N, such as 2/4")
 }
 
 fn allowed_skip(value: Option<&String>) -> Result<(String, String)> {

@@ -11,6 +11,8 @@ pub(super) struct Report {
     /// A line for each reason of each skip, tolerated or not.
     skips: Vec<String>,
     took: Duration,
+    /// The stages that did not run, because they have passed on this commit before.
+    pub earlier: Vec<String>,
 }
 
 impl Report {
@@ -30,6 +32,7 @@ impl Report {
             outcomes,
             skips,
             took,
+            earlier: Vec::new(),
         }
     }
 
@@ -53,12 +56,25 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<19}seconds  verdict", "stage")?;
+        writeln!(f, "{:<32}seconds      CPU  verdict", "stage")?;
         for it in &self.outcomes {
-            let seconds = it.took.as_secs_f64();
-            writeln!(f, "{:<19}{seconds:>7.1}  {}", it.name, it.verdict)?;
+            let (seconds, cpu) = (it.took.as_secs_f64(), it.cpu_seconds);
+            writeln!(f, "{:<32}{seconds:>7.1}{cpu:>9.1}  {}", it.name, it.verdict)?;
         }
-        writeln!(f, "{:<19}{:>7.1}\n", "total", self.took.as_secs_f64())?;
+        let cpu: f64 = self.outcomes.iter().map(|it| it.cpu_seconds).sum();
+        writeln!(
+            f,
+            "{:<32}{:>7.1}{cpu:>9.1}\n",
+            "total",
+            self.took.as_secs_f64()
+        )?;
+        if !self.earlier.is_empty() {
+            writeln!(
+                f,
+                "passed earlier on this commit: {}",
+                self.earlier.join(", ")
+            )?;
+        }
         for skip in &self.skips {
             writeln!(f, "skipped in {skip}")?;
         }

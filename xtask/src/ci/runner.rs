@@ -1,22 +1,39 @@
-//! Runs the stages of a test run, each with a log file of its own. A run has phases, which follow
-//! each other. Each phase has lanes, which run concurrently, and the stages of one lane run in
-//! sequence.
+//! Runs the stages of a test run, each with a log file, ports and a time limit of its own.
 
 use super::Options;
-use super::stages::{BUILD, Lane, PHASES, Stage};
+use super::schedule::Schedule;
+use super::stages::Stage;
 use crate::verdict::{self, Verdict};
 use crate::{built, tree};
 use anyhow::Result;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
+
+/// The first port of the first stage, below the range of ephemeral ports.
+const FIRST_PORT: usize = 14_000;
+/// The number of ports of each stage.
+const PORTS: usize = 40;
+
+/// Runs the command in `$@`, and writes its CPU time to the file `$0`. `timeout` makes a process
+/// group, which Ctrl-C would not reach without the trap.
+const SUPERVISOR: &str = r#"
+    trap 'kill $!' INT TERM HUP
+    env --default-signal "$@" &
+    wait $!
+    code=$?
+    times >"$0"
+    exit $code"#;
 
 /// The result of a stage.
 #[derive(Debug)]
 pub(super) struct Outcome {
     pub name: String,
     pub took: Duration,
+    /// The CPU time of its processes, without those that detach, such as the daemon of a lab.
+    pub cpu_seconds: f64,
     pub verdict: Verdict,
 }
 
@@ -42,77 +59,99 @@ impl Runner {
         Ok(Self { logs, environment })
     }
 
-    pub(super) fn run(&self, stages: &[Stage]) -> Vec<Outcome> {
+    /// Runs stages, and calls `ended` as each ends. Returns their results in the same order.
+    pub(super) fn run(&self, stages: &[Stage], ended: impl Fn(&Outcome)) -> Vec<Outcome> {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let mut schedule = Schedule::new(stages, cores);
+        let place = |name: &str| stages.iter().take_while(|it| it.name != name).count();
+        let (sender, results) = std::sync::mpsc::channel();
         let mut outcomes: Vec<Outcome> = Vec::new();
-        for lanes in PHASES {
-            let is_build = |it: &&Outcome| it.name == BUILD;
-            let build = outcomes.iter().find(is_build);
-            let is_built = build.is_some_and(|it| it.verdict == Verdict::Passed);
-            outcomes.extend(self.run_phase(lanes, stages, is_built));
-        }
+        std::thread::scope(|scope| {
+            while outcomes.len() < stages.len() {
+                while let Some(stage) = schedule.start() {
+                    let failed = outcomes.iter().find(|it| {
+                        stage.needs.contains(&it.name) && matches!(it.verdict, Verdict::Failed(_))
+                    });
+                    let (failed, sender) = (failed.map(|it| it.name.clone()), sender.clone());
+                    let port = FIRST_PORT + PORTS * place(&stage.name);
+                    scope.spawn(move || sender.send(self.run_stage(stage, port, failed)));
+                }
+                let (outcome, output) = results.recv().expect("this thread has a sender");
+                let Outcome {
+                    name,
+                    verdict,
+                    took,
+                    ..
+                } = &outcome;
+                let count = format!("{} of {}", outcomes.len() + 1, stages.len());
+                println!("\n== {name}\n{output}== {name}: {verdict}, {took:.1?} ({count})\n");
+                schedule.end(name);
+                ended(&outcome);
+                outcomes.push(outcome);
+            }
+        });
+        outcomes.sort_by_key(|it| place(&it.name));
         outcomes
     }
 
-    fn run_phase(&self, lanes: &[Lane], stages: &[Stage], is_built: bool) -> Vec<Outcome> {
-        let run_lane = |lane: Lane| -> Vec<Outcome> {
-            let stages = stages.iter().filter(|it| it.lane == lane);
-            stages.map(|it| self.run_stage(it, is_built)).collect()
-        };
-        std::thread::scope(|scope| {
-            let start = |lane: &Lane| {
-                let lane = *lane;
-                scope.spawn(move || run_lane(lane))
-            };
-            let threads: Vec<_> = lanes.iter().map(start).collect();
-            let ended = threads.into_iter().map(|it| it.join());
-            ended.flat_map(|it| it.expect("no lane panics")).collect()
-        })
-    }
-
-    fn run_stage(&self, stage: &Stage, is_built: bool) -> Outcome {
-        let name = stage.name.clone();
+    /// Runs a stage unless one that it needs has `failed`, and returns its result and output.
+    fn run_stage(&self, stage: &Stage, port: usize, failed: Option<String>) -> (Outcome, String) {
+        let (name, start) = (stage.name.clone(), Instant::now());
         println!("== {name}: started");
-        let start = Instant::now();
-        let (verdict, output) = if stage.needs_build() && !is_built {
-            let why = "not run, because the build failed";
-            (Verdict::Failed(why.to_owned()), String::new())
+        let file = name.replace(':', "-");
+        let [log, times] = ["log", "times"].map(|it| self.logs.join(format!("{file}.{it}")));
+        let (verdict, output) = match failed {
+            Some(need) => (
+                Verdict::Failed(format!("not run, because {need} failed")),
+                String::new(),
+            ),
+            None => verdict::run(self.command(stage, port, &times), &log),
+        };
+        let cpu_seconds = cpu_seconds(&fs::read_to_string(&times).unwrap_or_default());
+        let _absent = fs::remove_file(times);
+        (
+            Outcome {
+                name,
+                took: start.elapsed(),
+                cpu_seconds,
+                verdict,
+            },
+            output,
+        )
+    }
+
+    fn command(&self, stage: &Stage, port: usize, times: &Path) -> Command {
+        // A stage that passes while one of its tools is missing counts as skipped.
+        let script = format!(
+            "(\n{}\n)\nINSTALL=no scripts/install-tools $TOOLS",
+            stage.run
+        );
+        // At low priority the elapsed time depends on the other stages.
+        let (niceness, margin) = if stage.load.is_some() {
+            ("0", 15)
         } else {
-            self.verdict(stage)
+            ("19", 45)
         };
-        let took = start.elapsed();
-        println!("\n== {name}\n{output}== {name}: {verdict}, {took:.1?}\n");
-        Outcome {
-            name,
-            took,
-            verdict,
-        }
-    }
-
-    /// Runs a stage and returns its verdict and output. A stage that passes while one of its tools
-    /// is missing counts as skipped, even if it reports no skip.
-    fn verdict(&self, stage: &Stage) -> (Verdict, String) {
-        let (verdict, output) = self.shell(stage, &stage.run, "log");
-        if verdict != Verdict::Passed || stage.tools.is_empty() {
-            return (verdict, output);
-        }
-        let check = "INSTALL=no scripts/install-tools $TOOLS";
-        let (verdict, missing) = self.shell(stage, check, "tools.log");
-        (verdict, output + &missing)
-    }
-
-    fn shell(&self, stage: &Stage, script: &str, extension: &str) -> (Verdict, String) {
-        // CPU-bound stages run at low priority, because the concurrent suites have timeouts.
-        let niceness = match stage.lane {
-            Lane::Computing => "19",
-            _ => "0",
-        };
+        let limit = format!("{}m", 3 * stage.minutes + margin);
         let tools: Vec<&str> = stage.tools.iter().map(String::as_str).collect();
-        let mut command = Command::new("nice");
-        command.args(["-n", niceness, "sh", "-euc", script]);
+        let mut command = Command::new("sh");
+        command.args(["-c", SUPERVISOR]).arg(times);
+        command.args(["timeout", "--verbose", "--kill-after=2m", &limit]);
+        command.args(["nice", "-n", niceness, "sh", "-euc", &script]);
         command.envs(self.environment.clone());
         command.env("TOOLS", tools.join(" "));
+        command.env("PORT", port.to_string());
         command.current_dir(tree::root());
-        let log = self.logs.join(format!("{}.{extension}", stage.name));
-        verdict::run(command, &log)
+        command
     }
+}
+
+/// Adds up the output of the shell's `times`, which has durations such as `1m2.50s`.
+pub(super) fn cpu_seconds(times: &str) -> f64 {
+    let seconds = |word: &str| {
+        let (minutes, seconds) = word.strip_suffix('s')?.split_once('m')?;
+        Some(minutes.parse::<f64>().ok()? * 60.0 + seconds.parse::<f64>().ok()?)
+    };
+    let all = times.split_whitespace().filter_map(seconds);
+    all.fold(0.0, |sum, it| sum + it)
 }

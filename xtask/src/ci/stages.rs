@@ -1,66 +1,68 @@
 //! Reads the table of stages, and selects those of a run.
 
 use super::Options;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The stage that installs the tools that the other stages list.
-pub(super) const TOOLS: &str = "tools";
-/// The stage that builds `$PROGRAM` and the tests.
-pub(super) const BUILD: &str = "build";
+const TOOLS: &str = "tools";
+/// The stage that builds `$PROGRAM`.
+const BUILD: &str = "build";
 
 /// One entry of `xtask/stages.toml`, whose head explains the keys.
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Stage {
     pub name: String,
     about: String,
-    pub lane: Lane,
     #[serde(default)]
     full: bool,
+    #[serde(default = "one")]
+    pub minutes: u32,
+    pub load: Option<usize>,
+    pub lock: Option<String>,
+    #[serde(default)]
+    pub needs: BTreeSet<String>,
+    #[serde(default)]
+    parts: Vec<String>,
     #[serde(default)]
     pub tools: BTreeSet<String>,
     pub run: String,
 }
 
-/// A sequence of stages, which run in the order of the table.
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Lane {
-    /// Downloads, and checks that need no build.
-    Setup,
-    Build,
-    /// CPU-bound stages, whose results do not depend on the clock.
-    Computing,
-    /// A suite that mostly sleeps, and takes as long as the whole [`Self::Waiting`] lane.
-    Sleeping,
-    /// Suites that mostly wait, with timeouts that a busy machine does not reach.
-    Waiting,
-    /// Timing-sensitive stages, which could fail on a busy machine.
-    Alone,
+fn one() -> u32 {
+    1
 }
-
-/// The lanes of each phase. Phases run in sequence; the lanes of one phase run concurrently.
-pub(super) const PHASES: [&[Lane]; 3] = [
-    &[Lane::Setup, Lane::Build],
-    &[Lane::Computing, Lane::Sleeping, Lane::Waiting],
-    &[Lane::Alone],
-];
 
 impl Stage {
     pub(super) fn is_suite(&self) -> bool {
         self.run.contains("conformance/suites/")
     }
 
-    pub(super) fn is_preparation(&self) -> bool {
-        [TOOLS, BUILD].contains(&self.name.as_str())
+    /// Returns whether a name is that of this stage, or of the entry that it is a part of.
+    fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.name.split(':').next() == Some(name)
     }
 
-    /// Returns whether the stage runs `$PROGRAM`, which is stale or missing unless [`BUILD`] has
-    /// passed.
-    pub(super) fn needs_build(&self) -> bool {
-        self.lane != Lane::Build && self.run.contains("$PROGRAM")
+    /// Returns a stage for each part, with the needs that follow from its tools and commands.
+    fn expand(mut self) -> Vec<Self> {
+        if !self.tools.is_empty() {
+            self.needs.insert(TOOLS.to_owned());
+        }
+        if self.run.contains("$PROGRAM") {
+            self.needs.insert(BUILD.to_owned());
+        }
+        let stage = |part: &String| Self {
+            name: format!("{}:{}", self.name, part.replace([' ', '/'], "-")),
+            run: self.run.replace("{part}", part),
+            ..self.clone()
+        };
+        match self.parts.is_empty() {
+            true => vec![self],
+            false => self.parts.iter().map(stage).collect(),
+        }
     }
 }
 
@@ -75,37 +77,57 @@ pub(super) fn parse(text: &str) -> Result<Vec<Stage>> {
         stage: Vec<Stage>,
     }
     let table: Table = toml::from_str(text).context("read xtask/stages.toml")?;
-    Ok(table.stage)
-}
-
-/// Returns the named stages, or else all default stages (with `--all`, every stage), plus the tool
-/// and build stages that they need.
-pub(super) fn select(mut stages: Vec<Stage>, options: &Options) -> Result<Vec<Stage>> {
-    let is_unknown = |name: &&String| stages.iter().all(|it| it.name != **name);
-    if let Some(name) = options.names.iter().find(is_unknown) {
-        bail!("there is no stage {name}; `scripts/test --list` shows them");
-    }
-    let is_wanted = |stage: &Stage| {
-        let in_tier = options.all || options.names.is_empty() && !stage.full;
-        in_tier || options.names.contains(&stage.name)
-    };
-    let wanted = || stages.iter().filter(|it| is_wanted(it));
-    let tools: BTreeSet<String> = wanted().flat_map(|it| it.tools.clone()).collect();
-    let builds = wanted().any(Stage::needs_build);
-    stages.retain(|it| {
-        is_wanted(it) || it.name == TOOLS && !tools.is_empty() || it.name == BUILD && builds
-    });
-    if let Some(installer) = stages.iter_mut().find(|it| it.name == TOOLS) {
-        installer.tools = tools;
+    let stages: Vec<Stage> = table.stage.into_iter().flat_map(Stage::expand).collect();
+    let mut above = BTreeSet::new();
+    for Stage { name, needs, .. } in &stages {
+        ensure!(needs.is_subset(&above), "{name} must stand below {needs:?}");
+        ensure!(above.insert(name.clone()), "two stages are named {name}");
     }
     Ok(stages)
 }
 
-/// Returns the text of `--list`, one line for each stage.
-pub(super) fn listing(stages: &[Stage]) -> String {
-    let line = |stage: &Stage| {
-        let tier = if stage.full { "--all" } else { "default" };
-        format!("{:<19}{tier:<9}{}\n", stage.name, stage.about)
+/// Returns the names of the stages that the options ask for.
+pub(super) fn wanted(stages: &[Stage], options: &Options) -> Result<BTreeSet<String>> {
+    let is_unknown = |name: &&String| !stages.iter().any(|it| it.is_named(name));
+    if let Some(name) = options.names.iter().find(is_unknown) {
+        bail!("there is no stage {name}; `scripts/test --list` shows them");
+    }
+    let is_wanted = |stage: &&Stage| {
+        let in_tier = options.all || options.names.is_empty() && !stage.full;
+        in_tier || options.names.iter().any(|it| stage.is_named(it))
     };
-    stages.iter().map(line).collect()
+    let mut wanted: Vec<&Stage> = stages.iter().filter(is_wanted).collect();
+    if let Some((own, count)) = options.shard {
+        ensure!(count <= wanted.len(), "there are more shards than stages");
+        // Longest first, each to the shard that has the least work so far.
+        wanted.sort_by_key(|it| Reverse(it.minutes));
+        let mut work = vec![0; count];
+        wanted.retain(|stage| {
+            let least = (0..count).min_by_key(|it| work[*it]).unwrap_or_default();
+            work[least] += stage.minutes;
+            least + 1 == own
+        });
+    }
+    Ok(wanted.iter().map(|it| it.name.clone()).collect())
+}
+
+/// Returns the named stages with all that they need, in the order of the table.
+pub(super) fn with_needs(mut stages: Vec<Stage>, mut names: BTreeSet<String>) -> Vec<Stage> {
+    for stage in stages.iter().rev() {
+        if names.contains(&stage.name) {
+            names.extend(stage.needs.clone());
+        }
+    }
+    stages.retain(|it| names.contains(&it.name));
+    let tools = stages.iter().flat_map(|it| it.tools.clone()).collect();
+    if let Some(installer) = stages.iter_mut().find(|it| it.name == TOOLS) {
+        installer.tools = tools;
+    }
+    stages
+}
+
+/// Returns the line of `--list` for a stage.
+pub(super) fn listing(stage: &Stage) -> String {
+    let tier = if stage.full { "--all" } else { "default" };
+    format!("{:<32}{tier:<9}{}", stage.name, stage.about)
 }

@@ -4,10 +4,10 @@ use super::report::Report;
 use super::*;
 use std::time::Duration;
 
-/// Builds stages from `(name, lane, other keys, run)`.
-fn table(rows: &[(&str, &str, &str, &str)]) -> Vec<Stage> {
-    let entry = |(name, lane, more, run): &(&str, &str, &str, &str)| {
-        format!("[[stage]]\nname='{name}'\nabout=''\nlane='{lane}'\nrun='{run}'\n{more}\n")
+/// Builds stages from `(name, other keys, run)`.
+fn table(rows: &[(&str, &str, &str)]) -> Vec<Stage> {
+    let entry = |(name, more, run): &(&str, &str, &str)| {
+        format!("[[stage]]\nname='{name}'\nabout=''\nrun='{run}'\n{more}\n")
     };
     stages::parse(&rows.iter().map(entry).collect::<String>()).unwrap()
 }
@@ -25,20 +25,19 @@ fn played(stages: &[Stage], line: &str, ci: Option<&str>) -> String {
         environment: vec![("PROGRAM", "true".into())],
     };
     let options = options(line, ci).unwrap();
-    Report::new(runner.run(stages), &options, Duration::ZERO).to_string()
+    Report::new(runner.run(stages, |_| {}), &options, Duration::ZERO).to_string()
 }
 
 fn selected(line: &str) -> Result<Vec<String>> {
-    let stages = stages::select(stages::read()?, &options(line, None)?)?;
+    let table = stages::read()?;
+    let wanted = stages::wanted(&table, &options(line, None)?)?;
+    let stages = stages::with_needs(table, wanted);
     Ok(stages.into_iter().map(|it| it.name).collect())
 }
 
 #[test]
 fn a_skip_is_named_and_fails_in_ci_unless_its_stage_and_reason_are_allowed() {
-    let stages = table(&[
-        ("a", "computing", "", "true"),
-        ("b", "waiting", "", "echo SKIP: no tgt; exit 77"),
-    ]);
+    let stages = table(&[("a", "", "true"), ("b", "", "echo SKIP: no tgt; exit 77")]);
     let skipped = "\nskipped in b: no tgt\n1 passed, 0 failed, 1 skipped\n";
     let failed = "\nskipped in b: no tgt\n1 passed, 1 failed\n";
     let runs = [
@@ -59,17 +58,14 @@ fn a_skip_is_named_and_fails_in_ci_unless_its_stage_and_reason_are_allowed() {
 
 #[test]
 fn a_syntax_error_fails_its_stage_and_the_others_still_run() {
-    let stages = table(&[("a", "alone", "", "if then"), ("b", "alone", "", "true")]);
+    let stages = table(&[("a", "", "if then"), ("b", "", "true")]);
     assert!(played(&stages, "", None).ends_with("\n1 passed, 1 failed\n"));
 }
 
 #[test]
 fn the_program_of_an_earlier_build_passes_nothing() {
     let report = |build| {
-        let rows = [
-            ("build", "build", "", build),
-            ("a", "alone", "", "$PROGRAM"),
-        ];
+        let rows = [("build", "", build), ("a", "", "$PROGRAM")];
         played(&table(&rows), "", None)
     };
     assert!(report("true").ends_with("\n2 passed, 0 failed\n"));
@@ -78,7 +74,7 @@ fn the_program_of_an_earlier_build_passes_nothing() {
 
 #[test]
 fn a_stage_that_passes_without_one_of_its_tools_is_skipped() {
-    let stages = table(&[("a", "alone", "tools=['cni']", "true")]);
+    let stages = table(&[("tools", "", "true"), ("a", "tools=['cni']", "true")]);
     let folder = tempfile::tempdir().unwrap();
     let runner = Runner {
         logs: folder.path().into(),
@@ -86,7 +82,7 @@ fn a_stage_that_passes_without_one_of_its_tools_is_skipped() {
     };
     let advice = "cni is not installed (Debian: apt install containernetworking-plugins)";
     let skipped = crate::verdict::Verdict::Skipped(vec![advice.to_owned()]);
-    assert_eq!(runner.run(&stages)[0].verdict, skipped);
+    assert_eq!(runner.run(&stages, |_| {})[1].verdict, skipped);
 }
 
 #[test]
@@ -119,4 +115,65 @@ fn the_installer_knows_every_tool_of_every_stage() {
         stages.into_iter().flat_map(|it| it.tools).collect()
     ));
     assert!(!succeeds(vec!["no-such-tool".to_owned()]));
+}
+
+#[test]
+fn shards_have_every_stage_once() {
+    let table = stages::read().unwrap();
+    let wanted = |line: &str| stages::wanted(&table, &options(line, None).unwrap()).unwrap();
+    let shards = (1..=4).flat_map(|it| wanted(&format!("--all --shard {it}/4")));
+    let mut names: Vec<String> = shards.collect();
+    names.sort();
+    assert_eq!(names, Vec::from_iter(wanted("--all")));
+    for wrong in ["0/4", "5/4", "1", "a/b", ""] {
+        assert!(options(&format!("--shard {wrong}"), None).is_err());
+    }
+}
+
+#[test]
+fn stages_wait_for_needs_locks_and_room() {
+    let stages = table(&[
+        ("compile", "lock='cargo'", ""),
+        ("lint", "lock='cargo'", ""),
+        ("test", "needs=['compile']", ""),
+        ("short", "load=90\nparts=['a', 'b']", ""),
+        ("long", "load=90\nminutes=9", ""),
+        ("huge", "load=900", ""),
+    ]);
+    let mut schedule = schedule::Schedule::new(&stages, 2);
+    for (ended, started) in [
+        ("", "long short:a compile"),
+        ("compile", "lint test"),
+        ("short:a", "short:b"),
+        ("long", ""),
+        ("short:b", "huge"),
+    ] {
+        schedule.end(ended);
+        let names = std::iter::from_fn(|| schedule.start().map(|it| it.name.as_str()));
+        assert_eq!(Vec::from_iter(names).join(" "), started);
+    }
+}
+
+#[test]
+fn only_a_stage_whose_last_run_passed_is_resumed() {
+    let folder = tempfile::tempdir().unwrap();
+    let passed = Passed(folder.path().join("commit"));
+    let runner = Runner {
+        logs: folder.path().into(),
+        environment: Vec::new(),
+    };
+    for script in ["true", "false; true", "true", "echo SKIP: no tool"] {
+        runner.run(&table(&[("a", "", script)]), |it| {
+            passed.record(it).unwrap()
+        });
+        assert_eq!(passed.has("a"), script == "true", "{script}");
+    }
+}
+
+#[test]
+fn cpu_time_is_the_sum_of_the_shells_times() {
+    assert_eq!(
+        runner::cpu_seconds("0m0.25s 0m0.000000s\n2m1.5s 0m3s\n"),
+        124.75
+    );
 }

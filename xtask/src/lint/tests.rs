@@ -31,7 +31,10 @@ fn old_files_are_only_parsed_and_tests_have_no_type_checker() {
 fn a_syntax_error_planted_at_the_end_of_any_suite_is_found() {
     let tree = Tree::of_workspace().unwrap();
     let files = SHELL_SYNTAX.files(&tree, &exempt::read(&tree).unwrap());
-    for full_tier in ["conformance/suites/kubernetes/kubernetes.sh", "scripts/fuzz"] {
+    for full_tier in [
+        "conformance/suites/kubernetes/kubernetes.sh",
+        "scripts/fuzz",
+    ] {
         assert!(files.contains(&full_tier));
     }
     let scratch = tempfile::tempdir().unwrap();
