@@ -41,9 +41,32 @@ pub(super) fn check(tree: &Tree, config: &Config) -> Vec<Problem> {
     let map = tree.text(MAP).unwrap_or_default();
     for (path, manifest) in &packages {
         found.extend(manifest_problems(path, manifest, &ours, config));
+        found.extend(unchecked_assertions(tree, path, manifest));
         found.extend(missing_on_map(path, map));
     }
     found
+}
+
+/// Finds a package that has debug assertions or unsafe code, and is built without their checks.
+fn unchecked_assertions(tree: &Tree, path: &str, manifest: &Manifest) -> Option<Problem> {
+    // This package only has the words in its rules.
+    let folder = path
+        .strip_suffix("Cargo.toml")
+        .filter(|it| *it != "xtask/")?;
+    let setting = format!(
+        "{}.debug-assertions = true",
+        manifest.package.as_ref()?.name
+    );
+    if tree.text("Cargo.toml")?.lines().any(|it| it == setting) {
+        return None;
+    }
+    let own = ["src/", "tests/"].map(|it| format!("{folder}{it}"));
+    let (file, _) = tree.ending(".rs").find(|(file, text)| {
+        own.iter().any(|it| file.starts_with(it))
+            && (text.contains("debug_assert") || text.contains("unsafe {"))
+    })?;
+    let text = format!("needs `{setting}` under [profile.dev.package] in Cargo.toml");
+    Some(Problem::new(file, 1, "debug-assertions", text))
 }
 
 fn missing_on_map(path: &str, map: &str) -> Option<Problem> {

@@ -416,3 +416,19 @@ fn a_page_that_the_contents_lack_is_found() {
     let tree = Tree::from([contents, ("docs/a.md", "# A\n"), ("docs/b.md", "# B\n")]);
     assert_eq!(lines(&markdown::check(&tree)), [("contents", 1)]);
 }
+
+#[test]
+fn debug_assertions_must_be_compiled() {
+    let is_found = |profile, source| {
+        let tree = Tree::from([
+            ("Cargo.toml", profile),
+            ("a/Cargo.toml", "package.name = 'a'"),
+            ("a/src/lib.rs", source),
+        ]);
+        let problems = manifests::check(&tree, &config());
+        problems.iter().any(|it| it.rule == "debug-assertions")
+    };
+    assert!(is_found("", "debug_assert!(a)") && is_found("", "unsafe { a() }"));
+    assert!(!is_found("", "assert!(a)"));
+    assert!(!is_found("a.debug-assertions = true", "debug_assert!(a)"));
+}
