@@ -48,8 +48,9 @@ fn running_lab() {
 }
 
 fn netbios() {
+    let of_address = "          properties: { EnableNetBIOS: 1 }\n";
     let name = "        name: { type: network-name, name: APP, depends: ip }\n";
-    let lab = Lab::of(&format!("{LAB}{name}"));
+    let lab = Lab::of(&format!("{LAB}{of_address}{name}"));
     let owners = [lab.bench.online("app"), lab.bench.online("Cluster Group")];
     let is_idle = |node: &&str| owners.iter().all(|it| it != node);
     let idle = ["n1", "n2", "n3"].into_iter().find(is_idle).unwrap();
