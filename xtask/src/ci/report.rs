@@ -47,7 +47,9 @@ impl Report {
 
     fn closing_line(&self) -> String {
         let (passed, failed) = (self.count(|it| *it == Verdict::Passed), self.failed());
-        match self.outcomes.len() - passed - failed {
+        let skipped = self.outcomes.len() - passed - failed;
+        let passed = passed + self.earlier.len();
+        match skipped {
             0 => format!("{passed} passed, {failed} failed"),
             skipped => format!("{passed} passed, {failed} failed, {skipped} skipped"),
         }
@@ -61,7 +63,10 @@ impl fmt::Display for Report {
             let (seconds, cpu) = (it.took.as_secs_f64(), it.cpu_seconds);
             writeln!(f, "{:<32}{seconds:>7.1}{cpu:>9.1}  {}", it.name, it.verdict)?;
         }
-        let cpu: f64 = self.outcomes.iter().map(|it| it.cpu_seconds).sum();
+        let cpu = self
+            .outcomes
+            .iter()
+            .fold(0.0, |sum, it| sum + it.cpu_seconds);
         writeln!(
             f,
             "{:<32}{:>7.1}{cpu:>9.1}\n",
