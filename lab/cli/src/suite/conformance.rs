@@ -196,8 +196,9 @@ impl Suite {
     }
 
     /// Returns the clusters to test, or the exit code if a file is invalid or the user declines.
-    fn clusters(&self, has_consent: bool) -> anyhow::Result<Result<Vec<Arc<dyn Factory>>, Exit>> {
+    fn clusters(&self, has_consent: bool) -> anyhow::Result<Result<Clusters, Exit>> {
         let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
+        let mut access = None;
         for chosen in self.chosen() {
             factories.push(match chosen {
                 Chosen::Labs(Backend::Sim) => Arc::new(Simulator),
@@ -213,12 +214,22 @@ impl Suite {
                     {
                         return Ok(Err(exit));
                     }
+                    if matches!(name, ClusterName::File(_)) {
+                        access = Some(format!("{:?}", (&cluster.nodes, &cluster.may)));
+                    }
                     Arc::new(self.open(cluster)?)
                 }
             });
         }
-        Ok(Ok(factories))
+        Ok(Ok(Clusters { factories, access }))
     }
+}
+
+/// The opened clusters of a run.
+struct Clusters {
+    factories: Vec<Arc<dyn Factory>>,
+    /// The destinations and permissions of a subject file, as part of the run's identity.
+    access: Option<String>,
 }
 
 /// A cluster to test.
@@ -319,8 +330,8 @@ impl Run {
                 .map(subject::keep_transcript)
                 .transpose()?;
         }
-        let clusters = match self.suite.clusters(self.yes)? {
-            Ok(clusters) => clusters,
+        let (clusters, access) = match self.suite.clusters(self.yes)? {
+            Ok(opened) => (opened.factories, opened.access),
             Err(exit) => return Ok(exit),
         };
         if self.report.is_some() && clusters.len() != 1 {
@@ -344,7 +355,7 @@ impl Run {
             return Ok(Exit::Usage);
         }
         match clusters.as_slice() {
-            [one] => self.on_one(selection, one),
+            [one] => self.on_one(selection, one, access.as_deref()),
             several => self.on_all(&selection, several),
         }
     }
@@ -368,12 +379,17 @@ impl Run {
         }
     }
 
-    fn on_one(&self, selection: Selection, factory: &Arc<dyn Factory>) -> anyhow::Result<Exit> {
+    fn on_one(
+        &self,
+        selection: Selection,
+        factory: &Arc<dyn Factory>,
+        access: Option<&str>,
+    ) -> anyhow::Result<Exit> {
         let Some(folder) = &self.report else {
             let nobody: Heard = Arc::new(|_| {});
             return print(self.style(), &self.play(&selection, factory, &nobody));
         };
-        let work = kept::work(&self.suite, factory.as_ref())?;
+        let work = kept::work(&self.suite, factory.as_ref(), access)?;
         let kept = KeptRuns::open(folder, work, selection.shard)?;
         if selection.shard.is_none() {
             printing::remove_page(folder)?;

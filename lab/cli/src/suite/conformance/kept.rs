@@ -9,8 +9,7 @@ use base::Generation;
 use conformance::{Factory, Heard, Kept, Report, Resumed, Row, Verdict};
 use parking_lot::Mutex;
 
-use super::{Chosen, Suite};
-use crate::cluster_name::ClusterName;
+use super::Suite;
 use crate::output;
 use crate::results::{Earlier, Journal, Work};
 use crate::shard::Shard;
@@ -69,13 +68,13 @@ impl KeptRuns {
 }
 
 /// Identifies a run. The arguments only name a real cluster or its file, so the identity also has
-/// what the cluster says of itself, and the file's destinations and permissions.
-pub(super) fn work(suite: &Suite, factory: &dyn Factory) -> anyhow::Result<Work> {
-    let mut subject = factory.cluster().map(|it| format!("{it:?}"));
-    if let [Chosen::Real(name @ ClusterName::File(_))] = suite.chosen().as_slice() {
-        let access = name.find()?.map(|it| (it.nodes, it.may));
-        subject = subject.map(|it| format!("{it} {access:?}"));
-    }
+/// what the cluster says of itself, and `access`: the file's destinations and permissions.
+pub(super) fn work(
+    suite: &Suite,
+    factory: &dyn Factory,
+    access: Option<&str>,
+) -> anyhow::Result<Work> {
+    let subject = factory.cluster().map(|it| format!("{it:?} {access:?}"));
     Work::of(suite.argv(), subject.as_deref())
 }
 
