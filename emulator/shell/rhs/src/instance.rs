@@ -369,10 +369,6 @@ impl Instance {
         if let failed @ EntryResult::Failure { .. } = self.run_script("Offline") {
             return self.shared.returned(call, self.resource, failed);
         }
-        if let Err(code) = self.adapters.release() {
-            let failed = EntryResult::Failure { code };
-            return self.shared.returned(call, self.resource, failed);
-        }
         if self.is_machine() {
             // If this control code fails, the virtual machine is turned off, and the resource still
             // goes offline.
@@ -387,14 +383,13 @@ impl Instance {
             if let Some(program) = &self.program {
                 program.wait(TIMEOUT);
             }
-            self.terminate();
+            let result = self.terminate();
             self.shared.save(self.resource);
-            self.shared.finished(self.resource, EntryResult::Success);
+            self.shared.finished(self.resource, result);
         } else {
-            self.terminate();
+            let result = self.terminate();
             self.shared.save(self.resource);
-            let done = EntryResult::Success;
-            self.shared.returned(call, self.resource, done);
+            self.shared.returned(call, self.resource, result);
         }
     }
 
@@ -407,7 +402,8 @@ impl Instance {
         self.break_plug_in();
     }
 
-    fn terminate(&mut self) {
+    /// Ends the resource at once. Fails if its address or name stays on an adapter.
+    fn terminate(&mut self) -> EntryResult {
         (self.awaited, self.is_starting) = (None, false);
         for program in self
             .program
@@ -417,8 +413,9 @@ impl Instance {
         {
             program.kill();
         }
-        if std::mem::take(&mut self.online) {
-            self.release();
+        match std::mem::take(&mut self.online) {
+            true => self.release(),
+            false => EntryResult::Success,
         }
     }
 
@@ -426,10 +423,14 @@ impl Instance {
         self.spec.parameters.kind().is_machine()
     }
 
-    fn release(&mut self) {
+    fn release(&mut self) -> EntryResult {
         self.offered.release();
-        let _reported_by_the_agent = self.adapters.release();
+        let released = self.adapters.release();
         let _gone_with_the_lab = self.hold.release();
+        released.map_or_else(
+            |code| EntryResult::Failure { code },
+            |()| EntryResult::Success,
+        )
     }
 
     /// Runs IsAlive if `thorough`, else LooksAlive. The error is a Windows error code.

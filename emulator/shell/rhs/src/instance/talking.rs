@@ -185,7 +185,9 @@ impl Instance {
             return;
         }
         match self.leftovers(Duration::ZERO).is_empty() {
-            true => self.release(),
+            true => {
+                let _reported_by_the_agent = self.release();
+            }
             false => self.later(LEFTOVERS_EVERY, Work::LookAtLeftovers),
         }
     }
