@@ -30,23 +30,37 @@ pub(crate) enum MachineId {
     Other(usize),
 }
 
-/// The callback for machines that lose or regain power without the lab causing it.
-#[derive(Clone)]
-pub(crate) struct Power(Arc<dyn Fn(MachineId, bool) + Send + Sync>);
+/// Returns the name of an array's machine, which is also that of its log.
+pub(crate) fn array_machine(array: impl std::fmt::Display) -> String {
+    format!("array-{array}")
+}
 
-impl Power {
-    pub(crate) fn new(heard: impl Fn(MachineId, bool) + Send + Sync + 'static) -> Self {
-        Self(Arc::new(heard))
+/// What happens to a machine without the lab causing it.
+#[derive(Debug)]
+pub(crate) enum MachineEvent {
+    /// The machine has regained (`true`) or lost its power.
+    Power(MachineId, bool),
+    /// The engine could not start or kill the named machine's container, for the given reason.
+    EngineError(String, String),
+}
+
+/// The callback that receives each [`MachineEvent`].
+#[derive(Clone)]
+pub(crate) struct MachineEvents(Arc<dyn Fn(MachineEvent) + Send + Sync>);
+
+impl MachineEvents {
+    pub(crate) fn new(receive: impl Fn(MachineEvent) + Send + Sync + 'static) -> Self {
+        Self(Arc::new(receive))
     }
 
-    pub(crate) fn tell(&self, machine: MachineId, on: bool) {
-        (self.0)(machine, on);
+    pub(crate) fn send(&self, event: MachineEvent) {
+        (self.0)(event);
     }
 }
 
-impl Debug for Power {
+impl Debug for MachineEvents {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Power")
+        f.write_str("MachineEvents")
     }
 }
 

@@ -13,6 +13,8 @@ use nic::router::{Routers, Segment};
 use nic::{Adapter, Options, PORTAL_PORT, STORAGE_ADAPTER, STORAGE_NETWORK, adapter_name};
 use plan::{Machine, Plan};
 
+use crate::machine::array_machine;
+
 /// The agent's settings that do not come from the lab file.
 #[derive(Clone, Debug)]
 pub struct NicStart {
@@ -53,7 +55,7 @@ pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
 /// extra storage network, and then so does every cluster member.
 pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     let array = |array: &plan::Array| Machine {
-        name: format!("array-{}", array.name),
+        name: array_machine(&array.name),
         adapters: std::iter::zip(array.portals.clone(), array.addresses.clone()).collect(),
         ..Machine::default()
     };

@@ -10,6 +10,8 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
+use play::report::Millis;
+
 /// The size above which a log is rotated.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The interval at which the sizes of logs are checked.
@@ -65,6 +67,11 @@ fn cut(log: &Path, most: u64) -> io::Result<()> {
     moved.map(drop)
 }
 
+/// Appends a line with the lab's time to a log.
+pub(crate) fn append_at(log: &Path, at: Millis, text: &str) {
+    append(log, &format!("{:>12.3}  {text}", at.0));
+}
+
 /// Appends a line to a log. Errors are ignored, because they must not stop the lab.
 pub(crate) fn append(log: &Path, line: &str) {
     let file = File::options().append(true).create(true).open(log);
@@ -84,12 +91,12 @@ pub fn copy_log(log: &Path, to: &mut impl Write) -> io::Result<()> {
     to.flush()
 }
 
-/// Returns the last non-blank line of a log, from its last few kilobytes.
-pub(crate) fn last_line(log: &Path) -> Option<String> {
+/// Returns the last non-blank line after byte `from` of a log, from its last few kilobytes.
+pub(crate) fn last_line(log: &Path, from: u64) -> Option<String> {
     const TAIL: u64 = 16 * 1024;
     let mut file = File::open(log).ok()?;
     let length = file.metadata().ok()?.len();
-    file.seek(SeekFrom::Start(length.saturating_sub(TAIL)))
+    file.seek(SeekFrom::Start(length.saturating_sub(TAIL).max(from)))
         .ok()?;
     let mut bytes = Vec::new();
     file.take(TAIL).read_to_end(&mut bytes).ok()?;
@@ -129,7 +136,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let log = folder.path().join("san.log");
         fs::write(&log, b"\xff\xfe\nwhy\n\n").unwrap();
-        assert_eq!(last_line(&log).as_deref(), Some("why"));
-        assert_eq!(last_line(&folder.path().join("none.log")), None);
+        assert_eq!(last_line(&log, 0).as_deref(), Some("why"));
+        assert_eq!(last_line(&log, 7), None);
+        assert_eq!(last_line(&folder.path().join("none.log"), 0), None);
     }
 }

@@ -11,7 +11,7 @@ use rhs::family;
 use rhs::launch::Launch;
 
 use crate::binds::{self, Bind};
-use crate::machine::MachineId;
+use crate::machine::{MachineId, array_machine};
 use crate::{Backend, LabError, LabFolder, LiveOptions};
 
 /// The description of a machine to create.
@@ -108,7 +108,7 @@ impl Wanted {
     fn array(place: usize, name: &str, folder: &LabFolder) -> Self {
         Self {
             id: MachineId::Array(place),
-            name: format!("array-{name}"),
+            name: array_machine(name),
             folder: folder.array(name),
             processors: None,
             software: Software::default(),

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::protocol::{self, AgentCommand};
-use crate::machine::{MachineId, Power};
+use crate::machine::{MachineEvent, MachineEvents, MachineId};
 
 /// The lab's connections to one machine.
 #[derive(Debug, Default)]
@@ -161,24 +161,24 @@ impl State {
 pub(crate) type Lines = BTreeMap<String, (MachineId, Arc<Line>)>;
 
 /// Listens for the connections of machines.
-pub(crate) fn listen(path: &Path, lines: Lines, power: Power) -> io::Result<()> {
+pub(crate) fn listen(path: &Path, lines: Lines, events: MachineEvents) -> io::Result<()> {
     let listener = UnixListener::bind(path)?;
     let lines = Arc::new(lines);
     thread::Builder::new()
         .name("machines".to_owned())
         .spawn(move || {
             for stream in listener.incoming().filter_map(control::accepted) {
-                let (lines, power) = (Arc::clone(&lines), power.clone());
+                let (lines, events) = (Arc::clone(&lines), events.clone());
                 thread::spawn(move || {
                     // A connection with an invalid first line is dropped.
-                    let _nonsense = serve(stream, &lines, &power);
+                    let _nonsense = serve(stream, &lines, &events);
                 });
             }
         })?;
     Ok(())
 }
 
-fn serve(mut stream: UnixStream, lines: &Lines, power: &Power) -> io::Result<()> {
+fn serve(mut stream: UnixStream, lines: &Lines, events: &MachineEvents) -> io::Result<()> {
     let hello = protocol::hello(&mut stream)?;
     let Some((id, line)) = lines.get(&hello.machine) else {
         return Ok(());
@@ -189,7 +189,7 @@ fn serve(mut stream: UnixStream, lines: &Lines, power: &Power) -> io::Result<()>
                 state.voices.insert(incarnation, stream);
             }
         }),
-        None => line.serve(stream, |on| power.tell(*id, on))?,
+        None => line.serve(stream, |on| events.send(MachineEvent::Power(*id, on)))?,
     }
     Ok(())
 }
@@ -226,10 +226,12 @@ mod tests {
             let id = MachineId::Array(0);
             let lines = Lines::from([("san".to_owned(), (id, Arc::clone(&line)))]);
             let (told, heard) = mpsc::channel();
-            let power = Power::new(move |id, on| {
-                let _closing = told.send((id, on));
+            let events = MachineEvents::new(move |event| {
+                if let MachineEvent::Power(id, on) = event {
+                    let _closing = told.send((id, on));
+                }
             });
-            listen(&folder.path().join("machines"), lines, power).unwrap();
+            listen(&folder.path().join("machines"), lines, events).unwrap();
             Self {
                 folder,
                 line,

@@ -28,7 +28,6 @@ use std::fs::File;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::Instant;
 
@@ -36,8 +35,7 @@ use bollard::models::{ContainerCreateBody, ImageConfig};
 use plan::Plan;
 
 use crate::ledger::{Ledger, LedgerEntry};
-use crate::live::input::Input;
-use crate::machine::{Machine, MachineId, Machines, Power, Reach};
+use crate::machine::{Machine, MachineEvent, MachineEvents, MachineId, Machines, Reach};
 use crate::ports::Published;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, Uid, every_machine};
@@ -135,9 +133,7 @@ pub(crate) struct DockerOptions {
 pub(crate) struct Docker {
     engine: Engine,
     docker_options: DockerOptions,
-    power: Power,
-    /// Receives the errors of starting and killing containers.
-    inbox: Sender<Input>,
+    events: MachineEvents,
     sockets: PathBuf,
     /// The address at which this computer reaches each array, by the array's index.
     portals: BTreeMap<usize, SocketAddr>,
@@ -151,14 +147,12 @@ impl Docker {
     /// None answers.
     pub(crate) fn new(
         docker_options: DockerOptions,
-        power: Power,
-        inbox: Sender<Input>,
+        events: MachineEvents,
     ) -> Result<Self, LabError> {
         Ok(Self {
             engine: Engine::connect()?,
             docker_options,
-            power,
-            inbox,
+            events,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
             ports: Vec::new(),
@@ -364,15 +358,15 @@ impl Machines for Docker {
         let line = |it: &Wanted| (it.name.clone(), (it.id, Arc::new(Line::default())));
         let lines: Lines = wanted.iter().map(line).collect();
         let socket = folder.part_socket(MACHINES)?;
-        line::listen(&socket, lines.clone(), self.power.clone())
+        line::listen(&socket, lines.clone(), self.events.clone())
             .map_err(LabError::path("listen at", &socket))?;
         self.start_all(bodies, ledger)?;
         self.check_users(folder, wanted, &lines)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
             let name = container_name(folder.uid(), &wanted.name);
-            let (inbox, machine) = (self.inbox.clone(), wanted.name.clone());
-            let report = move |why| drop(inbox.send(Input::EngineError(machine.clone(), why)));
+            let (events, machine) = (self.events.clone(), wanted.name.clone());
+            let report = move |why| events.send(MachineEvent::EngineError(machine.clone(), why));
             Some(Box::new(Container::new(
                 name,
                 self.engine.clone(),

@@ -6,6 +6,7 @@ use play::report::Millis;
 use surroundings::net::Station;
 
 use super::Live;
+use crate::machine::array_machine;
 use crate::{LabError, every_machine, part_logs};
 
 /// The most distinct errors that a report lists; the timeline has all.
@@ -28,14 +29,13 @@ impl Live {
 
     /// Adds a line to a machine's log.
     pub(super) fn log_on(&self, machine: &str, text: &str) {
-        let line = format!("{:>12.3}  {text}", Millis::from(self.now()).0);
-        part_logs::append(&self.folder.log(machine), &line);
+        part_logs::append_at(&self.folder.log(machine), Millis::from(self.now()), text);
     }
 
     /// Returns the names of the logs of all machines and arrays, in the order of their stations.
     pub(super) fn log_names(&self) -> impl Iterator<Item = String> {
         let plan = &self.state.plan;
-        let arrays = plan.arrays.iter().map(|it| format!("array-{}", it.name));
+        let arrays = plan.arrays.iter().map(|it| array_machine(&it.name));
         every_machine(plan).map(|it| it.name.clone()).chain(arrays)
     }
 

@@ -19,7 +19,7 @@ mod faults;
 mod history;
 mod holders;
 mod hosts;
-pub(crate) mod input;
+mod input;
 mod inspect;
 mod machines;
 pub(crate) mod nics;
@@ -68,7 +68,7 @@ use crate::docker::{self, Docker};
 use crate::gate::{self, Gate};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::local::Local;
-use crate::machine::{Machine, Machines, Power};
+use crate::machine::{Machine, MachineEvent, MachineEvents, Machines};
 use crate::part_logs::Cutter;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, external, requirements};
@@ -449,8 +449,11 @@ fn machines(
         }));
     }
     let sender = inbox.clone();
-    let power = Power::new(move |machine, on| {
-        let _closing = sender.send(Input::Power(machine, on));
+    let events = MachineEvents::new(move |event| {
+        let _closing = sender.send(match event {
+            MachineEvent::Power(machine, on) => Input::Power(machine, on),
+            MachineEvent::EngineError(machine, why) => Input::EngineError(machine, why),
+        });
     });
     let docker_options = docker::DockerOptions {
         program,
@@ -461,5 +464,5 @@ fn machines(
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
     };
-    Ok(Box::new(Docker::new(docker_options, power, inbox.clone())?))
+    Ok(Box::new(Docker::new(docker_options, events)?))
 }

@@ -25,6 +25,7 @@ use super::fabric::STATIONS_MAX;
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::LedgerEntry;
+use crate::machine::array_machine;
 use crate::{LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to create its adapters.
@@ -125,8 +126,13 @@ impl Sockets {
     }
 }
 
-/// The channel that signals that an agent has printed its first line, and so is ready.
-type Readiness = Receiver<()>;
+/// An agent that is starting.
+struct Readiness {
+    /// Signals that the agent has printed its first line, and so is ready.
+    signal: Receiver<()>,
+    /// The length in bytes of its machine's log before the agent started.
+    log_length: u64,
+}
 
 impl Nic {
     fn new(name: &str, station: usize, folder: &LabFolder) -> Result<Self, LabError> {
@@ -155,6 +161,7 @@ impl Nic {
         let log = folder.log(&self.name);
         let errors = File::options().create(true).append(true).open(&log);
         let errors = errors.map_err(LabError::path("write to", &log))?;
+        let log_length = errors.metadata().map_or(0, |it| it.len());
         let mut command = crate::local::bound_to_this(program);
         command
             .args(&self.arguments)
@@ -168,7 +175,7 @@ impl Nic {
             .spawn()
             .map_err(|why| LabError::process(&what, why))?;
         self.incarnation = self.incarnation.wrapping_add(1);
-        let (ready, readiness) = mpsc::channel();
+        let (ready, signal) = mpsc::channel();
         if let Some(stdout) = child.stdout.take() {
             watch(
                 (self.station, self.incarnation),
@@ -180,13 +187,13 @@ impl Nic {
         let namespace = format!("/proc/{}/ns/net", child.id());
         self.child = Some(child);
         link(Path::new(&namespace), &self.namespace)?;
-        Ok(readiness)
+        Ok(Readiness { signal, log_length })
     }
 
     fn wait(&self, readiness: &Readiness, folder: &LabFolder) -> Result<(), LabError> {
-        readiness.recv_timeout(START_MAX).map_err(|_| {
+        readiness.signal.recv_timeout(START_MAX).map_err(|_| {
             let log = folder.log(&self.name);
-            let why = part_logs::last_line(&log);
+            let why = part_logs::last_line(&log, readiness.log_length);
             let why = why.unwrap_or_else(|| "it gave no reason".to_owned());
             LabError::process(&format!("the agent of {}", self.name), why)
         })
@@ -284,7 +291,7 @@ impl Live {
     pub(super) fn start_portals(&mut self) -> Result<(), LabError> {
         let first = self.nics.len();
         for (station, target) in (first..).zip(&self.targets).filter(|_| first > 0) {
-            let name = format!("array-{}", target.name());
+            let name = array_machine(target.name());
             let mut nic = Nic::new(&name, station, &self.folder)?;
             nic.arguments = array_arguments(&self.folder, &name, target.reach().from_nodes)?;
             self.nics.push(nic);

@@ -213,7 +213,6 @@ impl Live {
             return;
         }
         let event = words::event(entry, &self.state.plan.names);
-        let line = format!("{:>12.3}  {}", event.at.0, event.text);
-        crate::part_logs::append(&self.folder.log(&server.name), &line);
+        crate::part_logs::append_at(&self.folder.log(&server.name), event.at, &event.text);
     }
 }

@@ -27,7 +27,7 @@ use super::holders::{self, LOOK_MAX};
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::LedgerEntry;
-use crate::machine::{Machine, Machines, Part, Reach};
+use crate::machine::{Machine, Machines, Part, Reach, array_machine};
 use crate::{LabError, LabFolder, external, part_logs};
 
 /// How long a target may take to answer and, in the next constant, for how long a target that timed
@@ -107,7 +107,7 @@ impl Lab<'_> {
     }
 
     fn log(&self, place: usize) -> PathBuf {
-        self.folder.log(&format!("array-{}", self.array(place)))
+        self.folder.log(&array_machine(self.array(place)))
     }
 
     fn arguments(&self, place: usize, control: &Path, listen: SocketAddr) -> Vec<OsString> {
@@ -287,7 +287,7 @@ impl Live {
         match ends {
             1 => self.note_step(&format!("array {name} has lost power")),
             2 => {
-                let why = reason(&self.folder.log(&format!("array-{name}")));
+                let why = reason(&self.folder.log(&array_machine(&name)));
                 self.note_step(&format!(
                     "array {name} does not start, and is retried: {why}"
                 ));
@@ -419,5 +419,5 @@ fn watch(
 
 /// Returns the last log line of a process that did not start.
 fn reason(log: &Path) -> String {
-    part_logs::last_line(log).unwrap_or_else(|| "its log is empty".to_owned())
+    part_logs::last_line(log, 0).unwrap_or_else(|| "its log is empty".to_owned())
 }
