@@ -298,8 +298,10 @@ fn environment(pid: Pid) -> Option<Vec<u8>> {
 }
 
 fn find<'a>(environment: &'a [u8], variable: &str) -> Option<&'a str> {
-    let value = |entry: &'a [u8]| entry.strip_prefix(variable.as_bytes())?.strip_prefix(b"=");
-    std::str::from_utf8(environment.split(|byte| *byte == 0).find_map(value)?).ok()
+    let starts = memchr::memmem::find_iter(environment, variable);
+    let mut starts = starts.filter(|at| *at == 0 || environment[at - 1] == 0);
+    let rest = starts.find_map(|at| environment[at + variable.len()..].strip_prefix(b"="))?;
+    std::str::from_utf8(rest.split(|byte| *byte == 0).next()?).ok()
 }
 
 #[cfg(test)]
