@@ -3,13 +3,13 @@
 
 use std::fmt;
 
-use file::model::Lab;
+use file::model::{Lab, Workload};
 use serde::{Deserialize, Serialize};
 
 use crate::backend::Backend;
 use crate::exit::Exit;
 
-/// Programs and workloads that a simulation did not run, and limits that it did not check.
+/// Programs and workloads that a simulation did not run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LeftOut {
@@ -22,20 +22,19 @@ pub(crate) struct LeftOut {
 
 impl LeftOut {
     /// Returns what the simulator omits of a lab's scenario, or, with `is_swarm`, of a run of
-    /// `looksalive swarm`, which runs no workloads at all and checks no limit.
+    /// `looksalive swarm`, which runs no workload that nothing checks.
     pub(crate) fn of(lab: &Lab, is_swarm: bool) -> Option<Self> {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
         let programs = session.world().plan.program_names();
         let workloads = lab.workloads.iter();
-        let workloads = workloads.filter(|it| is_swarm || it.commands.is_some());
+        let lasting = file::edit::lasting_expectations(&lab.text).unwrap_or_default();
+        let is_checked = |it: &Workload| {
+            !it.verify.is_empty() || lasting.contains(&format!("workload: {}\n", it.name))
+        };
+        let workloads =
+            workloads.filter(|it| it.commands.is_some() || (is_swarm && !is_checked(it)));
         let workloads: Vec<&str> = workloads.map(|it| it.name.as_str()).collect();
-        let has_limit = is_swarm && lab.invariants.failover_max.is_some();
-        let limits = if has_limit { "failover-p99" } else { "" };
-        let parts = [
-            ("programs", programs),
-            ("workloads", workloads.join(", ")),
-            ("limits", limits.to_owned()),
-        ];
+        let parts = [("programs", programs), ("workloads", workloads.join(", "))];
         let parts = parts.into_iter().filter(|(_, names)| !names.is_empty());
         let parts: Vec<String> = parts
             .map(|(kind, it)| format!("the {kind} ({it})"))

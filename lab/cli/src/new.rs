@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use anyhow::Context;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use file::edit::{Document, quote};
 
 use crate::built_in::ENDING;
@@ -21,17 +21,51 @@ pub(crate) struct New {
     /// The lab to copy: a file, or a built-in lab (`looksalive run` lists them)
     #[arg(long, value_name = "LAB", default_value = "two-node-disk-witness")]
     from: PathBuf,
+    /// Start from a short lab of an everyday design
+    #[arg(long, value_enum, conflicts_with = "from")]
+    template: Option<Template>,
     #[command(flatten)]
     variables: Variables,
 }
 
+/// A lab in `topologies/templates`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Template {
+    /// A file server with a client
+    FileServer,
+    /// An availability group on two sites
+    AvailabilityGroup,
+    /// A SQL Server failover cluster instance
+    SqlInstance,
+    /// A patching round of Hyper-V hosts
+    HyperVPatching,
+}
+
+impl Template {
+    fn text(self) -> &'static str {
+        match self {
+            Self::FileServer => include_str!("../../../topologies/templates/file-server.lab.yaml"),
+            Self::AvailabilityGroup => {
+                include_str!("../../../topologies/templates/availability-group.lab.yaml")
+            }
+            Self::SqlInstance => {
+                include_str!("../../../topologies/templates/sql-instance.lab.yaml")
+            }
+            Self::HyperVPatching => {
+                include_str!("../../../topologies/templates/hyper-v-patching.lab.yaml")
+            }
+        }
+    }
+}
+
 impl New {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let Some(model) = check::load_with(&self.from, &self.variables) else {
+        let copied = || check::load_with(&self.from, &self.variables).map(|it| it.text);
+        let Some(model) = self.template.map(|it| it.text().to_owned()).or_else(copied) else {
             return Ok(Exit::Usage);
         };
         let name = self.name.strip_suffix(ENDING).unwrap_or(&self.name);
-        let text = renamed(&model.text, name).map_err(anyhow::Error::msg)?;
+        let text = renamed(&model, name).map_err(anyhow::Error::msg)?;
         let checked = file::check(name, text.as_bytes());
         if !checked.is_good() {
             let shown = file::render::render(&checked, output::colour_on_error());

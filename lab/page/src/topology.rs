@@ -281,7 +281,7 @@ fn witness(lab: &Lab) -> Option<WitnessPlace> {
     let (machine, network) = match lab.endpoint(&name).map(|it| &it.host) {
         Some(EndpointHost::Node(node)) => (Some(node.clone()), None),
         Some(EndpointHost::Address { network, .. }) => (None, Some(network.clone())),
-        None => (None, None),
+        None | Some(EndpointHost::Internet) => (None, None),
     };
     Some(WitnessPlace {
         kind,

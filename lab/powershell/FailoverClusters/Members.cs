@@ -204,7 +204,7 @@ public class RemoveClusterNodeCommand : MembershipCommand
     }
 }
 
-/// An eviction leaves nothing on a node of a lab, so this only checks that it is not a member.
+/// Removes what an eviction has left on a node that was down.
 [Cmdlet("Clear", "ClusterNode", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 public class ClearClusterNodeCommand : NodesCommand
 {
@@ -229,6 +229,7 @@ public class ClearClusterNodeCommand : NodesCommand
             throw Absent.Because(
                 $"way to clear '{name}' before its eviction; use Remove-ClusterNode");
         }
+        seen.Lab.Run(Operation.ClearNodes([computer.Name]));
     });
 }
 

@@ -205,6 +205,12 @@ events! {
         LiveMigrationStarted = 0, "live migration starts";
         /// The guest runs on this node now, without an interruption.
         LiveMigrationCompleted = 0, "live migration has completed";
+        /// The guest has finished booting.
+        GuestReady = 0, "the guest has booted, and answers";
+        /// SQL Server has finished the recovery of its databases.
+        DatabasesRecovered = 0, "the databases have recovered";
+        /// A database of an availability group with DB_FAILOVER is not online.
+        DatabaseOffline = 0, "a database is not online, and DB_FAILOVER is on";
         /// All copies of the virtual disk are current.
         SpaceHealthy = 0, "the virtual disk is Healthy";
         /// Copies of the virtual disk are missing.

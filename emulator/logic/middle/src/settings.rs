@@ -30,6 +30,10 @@ pub use witness::Witness;
 
 use crate::database::{Hive, Value};
 
+/// The value of a node's key that is 1 while the node is paused. A pause is persistent (MS-CMRP,
+/// ApiPauseNode).
+pub const PAUSED: &str = "Paused";
+
 /// How often heartbeats go out and how many may be missed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
@@ -70,6 +74,8 @@ pub struct Settings {
     pub nodes: BTreeMap<NodeId, NodeSettings>,
     /// The nodes that were added and have not been members yet; they have no vote.
     pub newcomers: NodeSet,
+    /// The nodes that an administrator has paused.
+    pub paused: NodeSet,
     /// Networks by number.
     pub networks: BTreeMap<NetworkId, NetworkSettings>,
     /// PlumbAllCrossSubnetRoutes.
@@ -115,6 +121,8 @@ pub struct Settings {
     pub disk_arbitration_interval: Duration,
     /// Unsourced: how long a challenger waits before it preempts.
     pub disk_challenge_wait: Duration,
+    /// QuorumArbitrationTimeMax.
+    pub quorum_arbitration_time_max: Duration,
     /// Isolation and quarantine.
     pub resiliency: Resiliency,
 }
@@ -136,6 +144,7 @@ impl Settings {
             generation,
             nodes: BTreeMap::new(),
             newcomers: NodeSet::EMPTY,
+            paused: NodeSet::EMPTY,
             networks: BTreeMap::new(),
             cross_subnet_routes: CrossSubnetRoutes::default(),
             same_subnet: beat(defaults.same_subnet_delay, defaults.same_subnet_threshold),
@@ -158,6 +167,7 @@ impl Settings {
             regroup: Regroup::of(&defaults),
             disk_arbitration_interval: defaults.disk_arbitration_interval,
             disk_challenge_wait: defaults.disk_challenge_wait,
+            quorum_arbitration_time_max: defaults.quorum_arbitration_time_max,
             resiliency: Resiliency::of(&defaults),
         }
     }
@@ -252,6 +262,9 @@ impl Settings {
                 if NodeSettings::is_newcomer(hive, node) {
                     settings.newcomers.insert(node);
                 }
+                if hive.dword(&NodeSettings::key(node), PAUSED) == Some(1) {
+                    settings.paused.insert(node);
+                }
             }
         }
         for key in hive.subkeys("Networks") {
@@ -279,6 +292,9 @@ impl Settings {
             }
         }
         self.regroup.read(hive);
+        if let Some(seconds) = hive.dword("", "QuorumArbitrationTimeMax") {
+            self.quorum_arbitration_time_max = Duration::from_secs(seconds.into());
+        }
         if let Some(seconds) = hive.dword("", "DiskArbInterval") {
             self.disk_arbitration_interval = Duration::from_secs(seconds.into());
         }

@@ -292,7 +292,7 @@ impl Node {
     fn state(&self) -> NodeState {
         if !self.membership.manager.is_active() {
             NodeState::Joining
-        } else if self.middle.objects.paused.contains(self.middle.me) {
+        } else if self.middle.settings.paused.contains(self.middle.me) {
             NodeState::Paused
         } else {
             NodeState::Up

@@ -41,6 +41,7 @@ codec!(enum ProductEvent {
     16 = GuestSaved, 17 = GuestTurnedOff, 18 = LiveMigrationStarted, 19 = LiveMigrationCompleted,
     20 = SpaceHealthy, 21 = SpaceDegraded, 22 = SpaceInService, 23 = SpaceDetached,
     24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed, 27 = NoLogonToken,
+    28 = GuestReady, 29 = DatabasesRecovered, 30 = DatabaseOffline,
 });
 codec!(enum Migration { 0 = Live, 1 = Quick, 2 = Restart });
 codec!(enum ResourceEvent {

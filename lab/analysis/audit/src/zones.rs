@@ -144,6 +144,6 @@ fn site_of_witness(lab: &Lab) -> Option<&String> {
             .find(|it| it.name == *network)?
             .site
             .as_ref(),
-        EndpointHost::Address { .. } => None,
+        EndpointHost::Address { .. } | EndpointHost::Internet => None,
     }
 }

@@ -167,7 +167,13 @@ fn workload(seen: &WorkloadSeen) -> String {
     let mut text = format!("  {name}: {from} -> {target} ({kind})");
     if seen.answered {
         let (count, longest) = (seen.outages.len(), seen.longest_outage_s);
-        let _ = writeln!(text, ", outages {count}, longest {longest:.3}");
+        let _ = write!(text, ", outages {count}, longest {longest:.3}");
+        let longest = seen.outages.iter().max_by_key(|it| it.took.duration());
+        let assumed = longest
+            .and_then(|it| it.assumed)
+            .map(|it| it.duration().as_secs_f64());
+        text.extend(assumed.map(|it| format!(", of which {it:.3} assumed by `times`")));
+        text.push('\n');
     } else {
         text.push_str(", never answered\n");
     }
@@ -214,6 +220,7 @@ fn phases(failover: &Failover) -> String {
         phases,
         total,
         predicted,
+        assumed,
     } = failover;
     let mut text = format!(
         "  {group}: {from} -> {to} ({cause}), begun at {:.3}\n",
@@ -227,12 +234,15 @@ fn phases(failover: &Failover) -> String {
         ("arbitration", phases.arbitration),
         ("emulator-wait", phases.emulator_wait),
         ("online", phases.online),
+        ("ready", phases.ready),
         ("total", *total),
+        ("assumed", *assumed),
         ("predicted", *predicted),
     ];
     for (name, span) in rows {
         let note = match name {
             "emulator-wait" => "  for the lost owner to stop; not in Windows",
+            "assumed" => "  of the total, by the key `times`; the rest is the cluster's",
             "predicted" => "  for Windows: the total without that wait",
             _ => "",
         };

@@ -56,6 +56,7 @@ pub(super) fn run_seed(
         nodes: lab.cluster.members.len(),
         elapsed: report.elapsed,
         exempted: overlaps.chain(findings).collect(),
+        unverified: false,
         reached: sim::swarm::Reached::default(),
         failure: failures(&report).into_iter().next(),
         trace: report.trace,

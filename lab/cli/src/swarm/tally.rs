@@ -38,7 +38,7 @@ pub(crate) struct Tally {
     reached: Reached,
     /// The first failures, up to [`FAILURES_MAX`].
     failures: Vec<Failed>,
-    /// How many seeds were inconclusive, which happens only on real processes.
+    /// How many seeds were inconclusive.
     #[serde(default)]
     inconclusive: u64,
     /// The first inconclusive seeds, each with its reason.
@@ -103,6 +103,8 @@ impl Tally {
 
     /// Adds the next seed.
     pub(super) fn add(&mut self, outcome: &Outcome, Evidence { doubt, failovers }: Evidence) {
+        let unread = || "a client with `verify` could not read its data back".to_owned();
+        let doubt = doubt.or((outcome.unverified && outcome.failure.is_none()).then(unread));
         self.count_failovers(failovers);
         self.next = outcome.seed.saturating_add(1);
         self.seeds += 1;

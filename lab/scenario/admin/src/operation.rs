@@ -145,6 +145,8 @@ api! {
         StopNodes { nodes: Vec<String> },
         /// Evicts nodes (Remove-ClusterNode).
         EvictNodes { nodes: Vec<String> },
+        /// Removes the cluster configuration from evicted nodes (Clear-ClusterNode).
+        ClearNodes { nodes: Vec<String> },
         /// Adds nodes to the cluster (Add-ClusterNode).
         AddNodes { nodes: Vec<String> },
         /// Restarts nodes with another release of Windows Server, such as `2022`.
@@ -276,6 +278,7 @@ impl Operation {
             Self::SetPossibleOwners { nodes, .. }
             | Self::StartNodes { nodes, .. }
             | Self::StopNodes { nodes }
+            | Self::ClearNodes { nodes }
             | Self::EvictNodes { nodes }
             | Self::AddNodes { nodes }
             | Self::UpgradeNodes { nodes, .. } => *nodes = names.to_vec(),

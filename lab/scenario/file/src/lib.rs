@@ -271,7 +271,7 @@ fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> O
     decoder.drops_zeros = drops_zeros;
     decoder.validates_settings = resolve::version::validates_settings(&root);
     spelling::use_keys(&mut root, spelling::Reader::of(decoder));
-    spelling::declare_share(&mut root, decoder);
+    spelling::declare_witnesses(&mut root, decoder);
     spelling::declare_agent(&mut root);
     let mut file = LabFile::decode(&root, decoder)?;
     resolve::leave_out(&mut file, decoder);

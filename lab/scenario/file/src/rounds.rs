@@ -10,8 +10,8 @@ use base::{GroupState, NodeState};
 
 use crate::model::{
     Action, Backends, Claim, CrashStates, DrillStep, Ending, Expectation, Fault, FaultKind, Group,
-    GroupClaim, Lab, LunFault, LunRef, NodeClaim, NodeFault, Operation, Partition, ResourceFault,
-    ResourceKind, Round, Selector, Sides, Step, StepKind, Timing,
+    GroupClaim, Lab, Leftover, LunFault, LunRef, Mode, NodeClaim, NodeFault, Operation, Partition,
+    ResourceFault, ResourceKind, Round, Selector, Sides, Step, StepKind, Timing,
 };
 use crate::position::Position;
 use crate::span_text;
@@ -333,6 +333,8 @@ impl<'a> Rounds<'a> {
                 within: Some(self.within),
                 always: false,
                 held_for,
+                // A recovery ends the round's faults, so a drill need not wait beyond it.
+                mode: Mode::SettledIf(Leftover::HeldAtFirstOrUndetected),
             },
             follows_action: false,
             claim,

@@ -106,7 +106,7 @@ impl Context {
         let resolve = |lab: &Resolved, list: &OneOrMany<ExpectationSpec>, it: &mut Decoder<'_>| {
             let all = list.items.iter();
             Some(
-                all.filter_map(|one| lab.expectation(known, one, it))
+                all.flat_map(|one| lab.expectation(known, one, it))
                     .collect(),
             )
         };

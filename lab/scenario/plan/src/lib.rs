@@ -25,7 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceId};
-use file::model::{AccessPoint, Directory, Lab, NodeKind};
+use file::model::{AccessPoint, AssumedTimes, Directory, Lab, NodeKind};
 use middle::database::{Checkpoint, Hive, Value};
 use middle::settings::{NodeSettings, Settings};
 use top::api::AdminCommand;
@@ -151,6 +151,10 @@ pub struct Plan {
     /// Whether a second primary replica of an availability group is only reported, and does not
     /// count as a violation, while the old primary's lease has not expired.
     pub tolerates_leases: bool,
+    /// The times that machines, services, databases and guests take to start.
+    pub times: AssumedTimes,
+    /// See [`Lab::has_whole_client_path`].
+    pub has_whole_client_path: bool,
     /// The services in which the cluster's name is registered.
     pub access_point: AccessPoint,
     /// The domain controllers, as indices into `others`.
@@ -220,6 +224,8 @@ impl Plan {
             directory: lab.directory.clone(),
             waits_for_sql_server: lab.cluster.waits_for_sql_server,
             tolerates_leases: lab.cluster.tolerates_leases,
+            times: lab.times,
+            has_whole_client_path: lab.has_whole_client_path,
             has_computer_objects: lab.cluster.access_point != AccessPoint::Dns,
             access_point: lab.cluster.access_point,
             controllers: cluster::controllers(lab, &names, directory(|it| &it.controllers))?,
@@ -331,6 +337,7 @@ impl Plan {
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
         (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
+        self.defaults.quorum_arbitration_time_max = now.quorum_arbitration_time_max;
         self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
         for (id, network) in &mut settings.networks {
             network.role = now.networks.get(id).map_or(network.role, |it| it.role);

@@ -48,6 +48,8 @@ pub struct SqlServer {
     pub instances: BTreeMap<NodeId, ResourceId>,
     /// The number of synchronized secondaries that the primary needs to serve.
     pub required_secondaries: usize,
+    /// DB_FAILOVER.
+    pub db_failover: bool,
     /// LeaseTimeout.
     pub lease_timeout: Duration,
     /// The time that a primary waits for a secondary.
@@ -135,6 +137,7 @@ impl SqlServer {
                 .value(Hosted::REQUIRED_SECONDARIES)
                 .parse()
                 .unwrap_or_default(),
+            db_failover: hosted.value(Hosted::DB_FAILOVER) == "1",
             lease_timeout: time(Hosted::LEASE_TIMEOUT, Duration::ZERO),
             session_timeout: time(Hosted::SESSION_TIMEOUT, SESSION_TIMEOUT),
             catch_up: time(Hosted::CATCH_UP, CATCH_UP),

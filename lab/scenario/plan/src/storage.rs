@@ -185,7 +185,7 @@ pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShar
     // A share on a member cannot be the witness.
     let is_outside = |it: &model::Endpoint| match &it.host {
         EndpointHost::Node(node) => names.node(node).is_none(),
-        EndpointHost::Address { .. } => true,
+        EndpointHost::Address { .. } | EndpointHost::Internet => true,
     };
     let others = lab.endpoints.iter();
     let others = others.filter(|it| Some(*it) != first && is_outside(it));
@@ -221,6 +221,16 @@ fn witness_share(
             .network(network)
             .map(|it| (own_station(), vec![it]))
             .ok_or_else(|| PlanError::unknown("network", network))?,
+        EndpointHost::Internet => {
+            let public = lab
+                .networks
+                .iter()
+                .filter(|it| it.role == model::NetworkRole::ClusterAndClient);
+            (
+                own_station(),
+                public.filter_map(|it| names.network(&it.name)).collect(),
+            )
+        }
         EndpointHost::Node(node) => {
             let place = cluster::outsider(lab, names, node)?;
             (names.nodes.len() + place, Vec::new())

@@ -5,6 +5,7 @@
 //! [`play_in`] for a whole run.
 
 mod applications;
+mod assumed;
 pub mod backend;
 pub mod checkers;
 pub mod cluster_log;
@@ -36,6 +37,7 @@ pub mod words;
 pub mod workload;
 
 pub use applications::Applications;
+pub use assumed::assumed_part;
 pub use backend::{Asked, Backend, LabState, MachineSeen, Stop, Unable};
 pub use machine_state::MachineState;
 pub use machines::Due;
@@ -47,6 +49,7 @@ pub use player::{
 };
 pub use products::update_products;
 pub use session::Session;
+pub use settling::Rest;
 pub use top::api::AdminCommand;
 pub use top::eventlog::EventRecord;
 pub use top::rcm::is_elsewhere;

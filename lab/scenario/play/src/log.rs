@@ -87,6 +87,8 @@ const RECENT_MAX: usize = 4_096;
 pub struct Log {
     keep: bool,
     entries: Vec<Entry>,
+    /// How many of the oldest entries a bounded log has removed.
+    dropped: usize,
 }
 
 impl Log {
@@ -96,6 +98,7 @@ impl Log {
         Self {
             keep,
             entries: Vec::new(),
+            dropped: 0,
         }
     }
 
@@ -140,6 +143,14 @@ impl Log {
             })
     }
 
+    /// Returns the entries after the first `read` that were ever added, and counts them as read.
+    pub(crate) fn unread(&self, read: &mut usize) -> &[Entry] {
+        let first = std::mem::replace(read, self.dropped + self.entries.len());
+        self.entries
+            .get(first.saturating_sub(self.dropped)..)
+            .unwrap_or_default()
+    }
+
     /// Removes all entries but the first `count`.
     pub(crate) fn truncate(&mut self, count: usize) {
         self.entries.truncate(count);
@@ -148,6 +159,7 @@ impl Log {
     fn add(&mut self, at: Timestamp, what: What) {
         if !self.keep && self.entries.len() >= 2 * RECENT_MAX {
             self.entries.drain(..RECENT_MAX);
+            self.dropped += RECENT_MAX;
         }
         self.entries.push(Entry { at, what });
     }

@@ -102,7 +102,7 @@ pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
     let starts = !machine.evicted;
     control(lab, node, MachineCommand::PowerOn);
     if starts {
-        let boot_time = lab.info.boot_time;
+        let boot_time = lab.plan.times.boot;
         start_after(lab, node, boot_time);
     }
     lab.record(WorldEvent::PowerOn(node));
@@ -268,7 +268,7 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
         bug_check(lab, node);
         // Add the service's restart delay to the boot time. The delay stands in for the time that
         // Windows takes to write a crash dump.
-        let after = lab.info.boot_time + restart;
+        let after = lab.plan.times.boot + restart;
         return start_after(lab, node, after);
     }
     machine.end_incarnation();

@@ -77,6 +77,11 @@ impl Millis {
         std::time::Duration::try_from_secs_f64(self.seconds()).unwrap_or_default()
     }
 
+    /// Converts a duration, unless it is zero.
+    pub(crate) fn nonzero(span: std::time::Duration) -> Option<Self> {
+        (!span.is_zero()).then(|| span.into())
+    }
+
     /// Converts it to seconds.
     pub(crate) fn seconds(self) -> f64 {
         self.0 / 1_000.0
@@ -205,6 +210,9 @@ pub struct Phases {
     /// The time until every resource of the group was online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub online: Option<Millis>,
+    /// The time until its guest had booted, or its databases had recovered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready: Option<Millis>,
 }
 
 /// A move of a group to another node, for any cause.
@@ -229,6 +237,9 @@ pub struct Failover {
     /// there was no such wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub predicted: Option<Millis>,
+    /// The part of `total` that rests on assumed start times; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assumed: Option<Millis>,
 }
 
 /// A period in which a client got no answer.
@@ -238,6 +249,9 @@ pub struct Outage {
     pub at: Millis,
     /// The time until the next answered probe, or until the end of the run.
     pub took: Millis,
+    /// The part of `took` that rests on assumed start times; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assumed: Option<Millis>,
 }
 
 /// The results of a background client.

@@ -8,7 +8,7 @@
 use std::fmt;
 
 use base::ResourceState::{Failed, Online};
-use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId, VolumeState};
+use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, VolumeState};
 use file::model::GuestState;
 use plan::Plan;
 use top::rcm::model::ResourceSettings;
@@ -90,6 +90,15 @@ pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Resu
     })
 }
 
+/// Returns the node that serves a role while one of its guests migrates live, although the cluster
+/// does not show the role as online then.
+pub(crate) fn migrating(world: &dyn Backend, role: GroupId) -> Option<NodeId> {
+    let model = &world.plan.model;
+    let has_guest = model.of_group(role).any(|(_, it)| it.kind().is_machine());
+    let is_wanted = has_guest && model.of_group(role).all(|(id, _)| model.is_kept_online(id));
+    is_wanted.then(|| group(world, role).ok())?
+}
+
 /// Returns the node on which the guest of a virtual machine runs and answers.
 ///
 /// # Errors
@@ -140,6 +149,16 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
                 name(),
                 on()
             )
+        }
+        _ if products.is_warming_up(resource) => match products.guest(resource) {
+            Some(_) => format!(
+                "the guest of {} is still booting (times.guest-boot)",
+                name()
+            ),
+            None => format!("{} still recovers (times.database-recovery)", name()),
+        },
+        _ if lacks_network(world, node, resource) => {
+            format!("the guest of {} has no network on {}", name(), on())
         }
         _ if lacks_share(world, node, resource) => {
             format!("the share of {} is gone on {}", name(), on())
@@ -210,7 +229,7 @@ fn is_gone(world: &dyn Backend, node: NodeId, disk: DiskId) -> bool {
 }
 
 /// Returns the disks that a resource depends on, and the volume of a virtual machine.
-fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId> {
+pub(crate) fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId> {
     let providers = plan.model.providers_of(resource, |_| true).into_iter();
     let volume = plan
         .products
@@ -218,6 +237,23 @@ fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId>
         .get(&resource)
         .and_then(|it| it.volume);
     providers.filter_map(|it| disk_of(plan, it)).chain(volume)
+}
+
+/// Returns the network that the guest of a virtual machine is on, if the lab names it.
+pub(crate) fn guest_network(plan: &Plan, resource: ResourceId) -> Option<NetworkId> {
+    plan.products.machines.get(&resource)?;
+    plan.model
+        .resources
+        .get(&resource)?
+        .parameters
+        .hosted()?
+        .network()
+}
+
+fn lacks_network(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
+    world.plan.has_whole_client_path
+        && guest_network(&world.plan, resource)
+            .is_some_and(|it| !world.networks.is_linked(node.into(), it))
 }
 
 fn lacks_share(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {

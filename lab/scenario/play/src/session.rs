@@ -12,6 +12,7 @@ mod fault;
 mod injection;
 mod lookup;
 mod operation;
+mod preconditions;
 mod products;
 mod property;
 mod random;
@@ -39,7 +40,7 @@ use crate::backend::{Backend, Unable};
 use crate::faults;
 use crate::log::Log;
 use crate::observation::{Observation, Observer};
-use crate::settling::{Reaction, Settling};
+use crate::settling::{Reaction, Rest, Settling};
 use surroundings::Fault;
 use surroundings::FaultId;
 use surroundings::script::{Behaviour, Scope};
@@ -118,6 +119,8 @@ pub struct Session<W: ?Sized = dyn Backend> {
     own_disks: BTreeMap<NodeId, FaultId>,
     settling: Settling,
     tried: Vec<Tried>,
+    /// The nodes that could not be cleaned up at their eviction.
+    uncleared: NodeSet,
     world: W,
 }
 
@@ -140,6 +143,7 @@ impl<W: Backend> Session<W> {
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
+            settling: Settling::new(lab.judges_when_settled),
             lab,
             context: OnceCell::new(),
             world,
@@ -150,8 +154,9 @@ impl<W: Backend> Session<W> {
             is_mark_current: false,
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
-            settling: Settling::default(),
+
             tried: Vec::new(),
+            uncleared: NodeSet::EMPTY,
         };
         session.apply_permanent_impairments();
         session
@@ -207,6 +212,31 @@ impl Session {
         self.settling.reaction(&self.world)
     }
 
+    /// Returns when to ask again whether the cluster has reached `rest`; `None` if it has.
+    pub fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
+        let heals_at = self.open.iter().filter_map(|it| it.heals_at).max();
+        heals_at
+            .filter(|_| rest == Rest::Final)
+            .or_else(|| self.settling.until(rest, &self.world))
+    }
+
+    /// Counts the start of the lab as something that the cluster has to settle after.
+    pub(crate) fn note_start(&mut self) {
+        self.settling.note_repair(&self.world);
+    }
+
+    /// Records the owners that `changed` and `unchanged` compare with until the first fault.
+    pub(crate) fn mark_start(&mut self) {
+        self.mark.owners = self.owners();
+    }
+
+    fn owners(&self) -> BTreeMap<GroupId, NodeId> {
+        let (seen, groups) = (self.observer(), self.world.plan.model.groups.keys());
+        groups
+            .filter_map(|group| Some((*group, seen.group(*group).owner()?)))
+            .collect()
+    }
+
     /// Returns a copy of this session that runs on `world`, which is a copy of this session's
     /// backend.
     #[must_use]
@@ -223,6 +253,7 @@ impl Session {
             own_disks: self.own_disks.clone(),
             settling: self.settling.clone(),
             tried: self.tried.clone(),
+            uncleared: self.uncleared,
             world,
         }
     }
@@ -375,13 +406,10 @@ impl Session {
         if std::mem::replace(&mut self.is_mark_current, true) {
             return self.mark.moved_from.clear();
         }
-        let seen = self.observer();
-        let groups = self.world.plan.model.groups.keys();
-        let owners = groups.filter_map(|group| Some((*group, seen.group(*group).owner()?)));
         self.mark = Mark {
             at: self.world.now(),
             entry: self.world.log.entries().len(),
-            owners: owners.collect(),
+            owners: self.owners(),
             moved_from: BTreeMap::new(),
         };
     }

@@ -1,9 +1,13 @@
 //! The background clients of a lab, with their outages and the verification of their replies.
 //!
-//! On backends with virtual NICs a client sends real probes. Elsewhere an address counts as
-//! answering while a responsive machine serves it and the two machines reach each other.
+//! On backends with virtual NICs a client sends real probes. Elsewhere its requests take the
+//! modelled [`path`].
 
-mod by_name;
+mod outages;
+mod path;
+mod prober;
+mod route;
+
 mod calls;
 mod cause;
 mod command;
@@ -22,8 +26,7 @@ mod tests;
 
 use std::time::Duration;
 
-use base::{NetworkId, NodeId, ResourceId, ResourceState, Timestamp};
-use by_name::Connector;
+use base::{NetworkId, ResourceId, ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
 use evidence::Stakes;
@@ -33,18 +36,19 @@ use files::Writer;
 use findings::Findings;
 pub(crate) use lost::Disruption;
 use lost::Suspects;
+use path::Path;
 use plan::Plan;
+use prober::Prober;
 use sql::SqlClient;
 use surroundings::net::Station;
-use surroundings::outside::Thing;
+
 use top::rcm::ResourceParameters;
 
 use crate::backend::Backend;
 use crate::log::{What, WorldEvent};
 use crate::observation::Observer;
 use crate::report::writes::Writes;
-use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
-use crate::serving;
+use crate::report::{Broken, Unchecked};
 
 /// One probe of a client: its time, and whether it was answered.
 pub type Look = (Timestamp, bool);
@@ -76,52 +80,12 @@ impl Client {
             target: (*network, address.clone()),
         })
     }
-
-    /// Returns whether the target would answer now, according to the lab's model.
-    pub fn is_answered(&self, backend: &dyn Backend) -> bool {
-        answering(backend, self.station, self.resource).is_some()
-    }
-}
-
-/// Returns the node that answers `station` at the address of a resource, by the lab's model.
-fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
-    let (network, address) = address_of(&backend.plan.model.resources.get(&resource)?.parameters)?;
-    let thing = Thing::Address(network, address.to_owned());
-    let works = |node: &NodeId| serving::resource(backend, *node, resource).is_ok();
-    let networks = &backend.networks;
-    let answers = |node: &NodeId| {
-        let there = Station::from(*node);
-        if networks.attached(network).contains(station) {
-            networks.reaches(network, station, there) && networks.reaches(network, there, station)
-        } else {
-            networks.exchange(station, there)
-        }
-    };
-    let served = backend.outside.served(&thing);
-    served.iter().filter(works).find(answers)
-}
-
-/// Returns the node that answers `station` at the address `wanted`, on any network.
-fn server_at(backend: &dyn Backend, station: Station, wanted: &str) -> Option<NodeId> {
-    let mut resources = backend.plan.model.resources.iter();
-    let (resource, _) = resources
-        .find(|(_, it)| address_of(&it.parameters).is_some_and(|(_, address)| address == wanted))?;
-    answering(backend, station, *resource)
-}
-
-fn address_of(parameters: &ResourceParameters) -> Option<(NetworkId, &str)> {
-    match parameters {
-        ResourceParameters::IpAddress { network, address }
-        | ResourceParameters::Ipv6Address { network, address } => Some((*network, address)),
-        _ => None,
-    }
 }
 
 /// The implementation of a client, by the kind of its workload.
 #[derive(Clone, Debug)]
 enum Worker {
-    Looking(Box<Client>),
-    Connecting(Box<Connector>),
+    Probing(Box<Prober>),
     Writing(Box<Writer>),
     Calling(Box<Caller>),
     Commands(Box<CommandClient>),
@@ -146,6 +110,8 @@ pub(crate) struct Record {
     online_from: Option<usize>,
     /// The time of the latest answer.
     answered_at: Timestamp,
+    /// The time of the latest result, answered or not.
+    tried_at: Timestamp,
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
@@ -158,26 +124,28 @@ pub(crate) struct Record {
 
 impl Record {
     /// Creates a client; `None` if the plan lacks its machine or its target.
-    pub(crate) fn of(workload: &Workload, lab: &Lab, plan: &Plan) -> Option<Self> {
+    pub(crate) fn of(workload: &Workload, lab: &Lab, plan: &Plan, seed: u64) -> Option<Self> {
         let others = plan.others.iter().map(|it| it.name.as_str());
         let members = plan.members.iter().map(|it| it.machine.name.as_str());
         let mut machines = (0..).map(Station).zip(members.chain(others));
         let (station, _) = machines.find(|(_, name)| *name == workload.from)?;
         let target = workload.target.as_ref();
         let target = target.and_then(|(group, name)| plan.names.resource(group, name));
+        let path = || Path::new(workload, station, target?, plan, seed);
         let worker = match workload.kind {
-            WorkloadKind::Ping | WorkloadKind::Connect => {
-                Worker::Looking(Box::new(Client::of(workload, station, target?, plan)?))
-            }
-            WorkloadKind::ConnectByName => {
-                Worker::Connecting(Box::new(Connector::new(workload, station, target?, plan)?))
+            WorkloadKind::Ping | WorkloadKind::Connect | WorkloadKind::ConnectByName => {
+                let of_address = Client::of(workload, station, target?, plan);
+                let is_continuous = of_address.is_some() && !plan.has_whole_client_path;
+                Worker::Probing(Box::new(Prober {
+                    path: path()?,
+                    of_address,
+                    is_continuous,
+                }))
             }
             WorkloadKind::SmbIo => {
-                Worker::Writing(Box::new(Writer::new(workload, station, target?, plan)?))
+                Worker::Writing(Box::new(Writer::new(workload, path()?, target?)))
             }
-            WorkloadKind::SqlWrites => {
-                Worker::Sql(Box::new(SqlClient::new(station, target?, workload.every)))
-            }
+            WorkloadKind::SqlWrites => Worker::Sql(Box::new(SqlClient::new(path()?, target?))),
             WorkloadKind::ManagementCalls => {
                 Worker::Calling(Box::new(Caller::new(workload, station, plan)))
             }
@@ -201,6 +169,7 @@ impl Record {
             answered: false,
             online_from: None,
             answered_at: Timestamp::ZERO,
+            tried_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
             last: Timestamp::ZERO,
@@ -221,10 +190,7 @@ impl Record {
             self.note_early_fault(backend);
         }
         let looks = match &mut self.worker {
-            Worker::Looking(client) => backend
-                .probes(client)
-                .unwrap_or_else(|| vec![(backend.now(), client.is_answered(backend))]),
-            Worker::Connecting(client) => client.work(backend),
+            Worker::Probing(client) => client.work(backend),
             Worker::Writing(writer) => writer.work(backend),
             Worker::Sql(client) => client.work(backend),
             Worker::Calling(caller) => caller.work(backend),
@@ -356,11 +322,11 @@ impl Record {
     /// Returns when the client has to run even if nothing changes.
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
-            Worker::Looking(_) | Worker::Unable => None,
+            Worker::Unable => None,
             Worker::Commands(client) => client.next(self.last),
-            Worker::Connecting(client) => Some(client.next),
-            Worker::Sql(client) => Some(client.next),
-            Worker::Writing(writer) => Some(writer.next),
+            Worker::Probing(client) => client.next(),
+            Worker::Sql(client) => Some(client.path.next),
+            Worker::Writing(writer) => Some(writer.path.next),
             Worker::Calling(caller) => Some(caller.next),
         }
     }
@@ -368,7 +334,7 @@ impl Record {
     /// Returns the `verify` rules that the replies have violated.
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
-            Worker::Looking(_) | Worker::Connecting(_) | Worker::Unable => Vec::new(),
+            Worker::Probing(_) | Worker::Unable => Vec::new(),
             Worker::Commands(_) | Worker::Sql(_) => {
                 let writes = self.writes.iter();
                 writes
@@ -393,69 +359,5 @@ impl Record {
             invariant: rule.label(),
             why: format!("workload {} {why}", self.name()),
         })
-    }
-
-    fn see(&mut self, (at, answers): Look) {
-        self.last = self.last.max(at);
-        match (answers, self.silent_since) {
-            (true, Some(since)) => {
-                self.outages.push((since, at.since(since)));
-                self.silent_since = None;
-            }
-            (false, None) if self.answered => self.silent_since = Some(at),
-            _ => {}
-        }
-        self.answered |= answers;
-        if answers {
-            self.answered_at = at;
-        }
-    }
-
-    /// Returns whether the client's latest attempt was answered, and the answer came after `time`.
-    pub(crate) fn is_answered_after(&self, time: Timestamp) -> bool {
-        self.silent_since.is_none() && self.answered_at > time
-    }
-
-    /// Returns the longest outage, including an ongoing one; `None` before the first answer.
-    pub(crate) fn longest(&self) -> Option<Duration> {
-        let over = self.outages.iter().map(|(_, took)| *took);
-        let now = self.silent_since.map(|since| self.last.since(since));
-        let wait = self.command_client().map(|it| it.longest_wait(self.last));
-        self.answered
-            .then(|| over.chain(now).chain(wait).max().unwrap_or_default())
-    }
-
-    pub(crate) fn seen(&self) -> WorkloadSeen {
-        let Workload {
-            name,
-            from,
-            kind,
-            target,
-            ..
-        } = &self.workload;
-        let going_on = self
-            .silent_since
-            .map(|since| (since, self.last.since(since)));
-        let outages = self.outages.iter().copied().chain(going_on);
-        let target = match (target, &self.workload.commands) {
-            (Some((group, resource)), _) => format!("{group}/{resource}"),
-            (None, Some(commands)) => commands.write.split_whitespace().take(1).collect(),
-            (None, None) => "the cluster".to_owned(),
-        };
-        WorkloadSeen {
-            name: name.clone(),
-            from: from.clone(),
-            kind: kind.label(),
-            target,
-            writes: self.writes.clone(),
-            answered: self.answered,
-            longest_outage_s: Millis::from(self.longest().unwrap_or_default()).seconds(),
-            outages: outages
-                .map(|(at, took)| Outage {
-                    at: at.into(),
-                    took: took.into(),
-                })
-                .collect(),
-        }
     }
 }

@@ -153,6 +153,7 @@ const CLUSTER: &[Property] = &[
         .read_only(),
     Property::shown("QuorumTypeValue").since(Generation::V2012),
     Property::dword("ShutdownTimeoutInMinutes", 0, NONE, 20).since(Generation::V2008R2),
+    Property::dword("QuorumArbitrationTimeMax", 0, NONE, 20).since(Generation::V2008),
     Property::dword("AddEvictDelay", 0, NONE, 60).since(Generation::V2008R2),
     Property::table(HANG_TIMEOUT_BEFORE_2012, 6, NONE, |d| {
         seconds(d.hang_timeout)

@@ -29,7 +29,6 @@ const CLUSTER: &[Property] = &[
     // is known.
     Property::table("ClusterLogSize", 8, NONE, |d| d.cluster_log_size).since(V2022),
     Property::dword("LogResourceControls", 0, 1, 0).since(V2008),
-    Property::dword("QuorumArbitrationTimeMax", 0, NONE, 20).since(V2008),
     Property::dword("RequestReplyTimeout", 0, NONE, 60).since(V2008),
     Property::dword("BackupInProgress", 0, 1, 0)
         .since(V2008)

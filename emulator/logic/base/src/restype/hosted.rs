@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::{ResourceKind, Runner};
+use crate::migration::Migration;
 use crate::property::Unset;
 use crate::{DiskId, NetworkId};
 
@@ -62,6 +63,10 @@ impl Hosted {
     pub const NETWORK: &'static str = "LabNetwork";
     /// How long a live migration copies memory.
     pub const MIGRATION_TIME: &'static str = "LabMigrationTime";
+    /// How a drain or a failback moves a virtual machine.
+    pub const DEFAULT_MOVE_TYPE: &'static str = "DefaultMoveType";
+    /// DB_FAILOVER of an availability group.
+    pub const DB_FAILOVER: &'static str = "LabDbFailover";
     /// How long a virtual machine stays Paused-Critical.
     pub const PAUSE_TIMEOUT: &'static str = "LabPauseTimeout";
 
@@ -134,6 +139,18 @@ impl Hosted {
     #[must_use]
     pub fn network(&self) -> Option<NetworkId> {
         self.value(Self::NETWORK).parse().ok().map(NetworkId)
+    }
+
+    /// Returns the migration that a virtual machine's DefaultMoveType selects, if it selects one.
+    /// Only 1 is sourced; the others are taken from the order of the cmdlet's MigrationType.
+    #[must_use]
+    pub fn default_move(&self) -> Option<Migration> {
+        match self.value(Self::DEFAULT_MOVE_TYPE) {
+            "0" | "2" | "3" => Some(Migration::Restart),
+            "1" => Some(Migration::Quick),
+            "4" => Some(Migration::Live),
+            _ => None,
+        }
     }
 
     /// Returns the command line of the resource's program, script or plug-in.

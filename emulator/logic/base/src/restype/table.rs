@@ -326,6 +326,7 @@ types! {
         properties: &[
             P::text("VmID").read_only().starts(),
             P::unmodelled("CheckHeartbeat"),
+            P::dword(Hosted::DEFAULT_MOVE_TYPE, 0, NONE, NONE).since(V2012).starts().applied(),
             P::text(Hosted::VOLUME).unlisted().starts(),
             P::text(Hosted::NETWORK).unlisted().starts(),
             P::text(Hosted::MIGRATION_TIME).unlisted().starts(),
@@ -348,7 +349,9 @@ types! {
         since: V2008,
         listed_since: None,
         runner: Runner::SqlServer { replicated: true },
-        keys: &["replicas", "session-timeout", "catch-up", "lag", "required-secondaries"],
+        keys: &[
+            "replicas", "session-timeout", "catch-up", "lag", "required-secondaries", "db-failover",
+        ],
         looks_alive: &[Check::OwnAnswer],
         one_per_group: true,
         properties: &[
@@ -360,6 +363,7 @@ types! {
             P::text(Hosted::SESSION_TIMEOUT).unlisted().starts(),
             P::text(Hosted::CATCH_UP).unlisted().starts(),
             P::text(Hosted::LAG).unlisted().starts(),
+            P::text(Hosted::DB_FAILOVER).unlisted().starts(),
             P::text(Hosted::REQUIRED_SECONDARIES).unlisted().starts(),
         ],
     }

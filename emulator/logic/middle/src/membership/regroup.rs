@@ -51,9 +51,8 @@ impl Membership {
     pub(super) fn allow_arbitration(&mut self, cx: &Context<'_>) {
         if self.timers.is_set(Timer::Undecided) {
             let settings = &cx.facts.settings;
-            let defaults = settings.generation.defaults();
             let regroup = settings.regroup.undecided_max();
-            let until = self.undecided_since + regroup + defaults.quorum_arbitration_time_max;
+            let until = self.undecided_since + regroup + settings.quorum_arbitration_time_max;
             self.timers.set(Timer::Undecided, until);
         }
     }
@@ -481,7 +480,7 @@ impl Membership {
         let silence = |node: NodeId| now.since(facts.last_seen[node.index()].max(self.started));
         // An evicted node that has not learned of its eviction runs until it finds that it has no
         // quorum, so it is listed for that long.
-        let arbitration = settings.generation.defaults().quorum_arbitration_time_max;
+        let arbitration = settings.quorum_arbitration_time_max;
         let stop = settings.detection_max() + settings.regroup.undecided_max() + arbitration;
         let may_run =
             |node: NodeId| facts.last_seen[node.index()] > self.started && silence(node) < stop;

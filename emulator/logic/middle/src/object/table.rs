@@ -31,8 +31,7 @@ pub enum StateChange {
         group: GroupId,
         state: ResourceState,
     },
-    /// The node was paused or resumed.
-    NodePaused { node: NodeId, paused: bool },
+
     /// This incarnation of the node is stopping gracefully, and hands over its quorum vote first.
     NodeLeaving {
         node: NodeId,
@@ -124,8 +123,6 @@ pub struct ObjectTable {
     pub groups: SharedMap<GroupId, GroupRow>,
     /// Resources that ever reported a state since the cluster formed.
     pub resources: ResourceRows,
-    /// Nodes that take no new groups.
-    pub paused: NodeSet,
     /// Incarnations of members that are stopping gracefully.
     pub leaving: BTreeMap<NodeId, Incarnation>,
     /// The groups whose move waits for a target node, with that node if one was named.
@@ -218,11 +215,6 @@ impl ObjectTable {
             StateChange::NodeLeaving { node, incarnation } => {
                 self.leaving.insert(*node, *incarnation);
             }
-            StateChange::NodePaused { node, paused: true } => self.paused.insert(*node),
-            StateChange::NodePaused {
-                node,
-                paused: false,
-            } => self.paused.remove(*node),
         }
     }
 
@@ -268,7 +260,6 @@ impl ObjectTable {
 wire::codec!(enum StateChange {
     0 = GroupOwner { group, owner, cause },
     1 = Resource { resource, group, state },
-    2 = NodePaused { node, paused },
     3 = GroupFailovers { group, count },
     4 = Interface { node, network, row },
     20 = NodeLeaving { node, incarnation },
@@ -286,5 +277,5 @@ wire::codec!(struct FailoverCount { count, age });
 wire::codec!(struct GroupRow { owner, cause });
 wire::codec!(struct InterfaceRow { linked, unreached, cut_off });
 wire::codec!(struct ObjectTable {
-    groups, resources, paused, leaving, standings, queued, full, failovers, interfaces, requests,
+    groups, resources, leaving, standings, queued, full, failovers, interfaces, requests,
 });

@@ -29,8 +29,7 @@ pub(super) enum Arbitration {
 
 /// Returns the deadline of an arbitration that starts now (QuorumArbitrationTimeMax).
 pub(super) fn deadline(cx: &Context<'_>) -> Timestamp {
-    let defaults = cx.facts.settings.generation.defaults();
-    cx.now.mono + defaults.quorum_arbitration_time_max
+    cx.now.mono + cx.facts.settings.quorum_arbitration_time_max
 }
 
 /// Claims the witness for the current view.

@@ -151,7 +151,7 @@ impl Pending {
             return Some(response(refused));
         }
         let is_over = replies().count() == requests.len() && !(self.awaits_stop && stopping);
-        is_over.then(|| replies().next().map_or(Response::Done, response))
+        is_over.then(|| response(replies().next().unwrap_or(&self.underway.own_reply())))
     }
 }
 

@@ -238,7 +238,6 @@ cluster: { name: C1, address: 10.0.0.100 }
             name: "test",
             is_simulated: false,
             has_virtual_nics: false,
-            boot_time: Duration::ZERO,
             lateness: Duration::ZERO,
         };
         let mut lab = LabState::new(info, plan, networks, Default::default(), Log::new(false));

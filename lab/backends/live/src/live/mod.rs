@@ -394,9 +394,6 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
         name: options.backend.label(),
         is_simulated: false,
         has_virtual_nics: options.expose_tun,
-        // A process starts at once; `boot_time` stands for the boot of firmware and operating
-        // system.
-        boot_time: Duration::from_secs(2),
         lateness: Duration::from_millis(50) * clock.speed(),
     };
     // The state of the Active Directory starts empty, and is set up later.

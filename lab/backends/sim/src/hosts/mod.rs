@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{CallId, DiskId, EntryName, HeldCalls, HostId, NodeId, NodeSet, ResourceId, Rng, code};
+use file::model::AssumedTimes;
 use plan::Machine;
 use stall::Stalled;
 use surroundings::names::Clocks;
@@ -51,6 +52,7 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) outside: &'a mut Outside,
     pub(crate) networks: &'a Networks,
     pub(crate) scripts: &'a Scripts,
+    pub(crate) times: AssumedTimes,
     /// The node's machine.
     pub(crate) machine: &'a Machine,
     /// The machines that respond on the network.
@@ -360,8 +362,9 @@ impl Hosts {
         instance.broken = false;
         instance.lost.clear();
         instance.attempt = attempt;
-        let (low, high) = instance.spec.parameters.kind().descriptor().online_ms;
-        let duration = millis(around.rng.between(low, high)) + slowness;
+        let kind = instance.spec.parameters.kind();
+        let (low, high) = kind.descriptor().online_ms;
+        let duration = millis(around.rng.between(low, high)) + slowness + around.times.online(kind);
         let pending = duration >= PENDING_FROM;
         let finish = Later::Finish {
             resource,

@@ -75,6 +75,7 @@ impl Bench {
             scripts: &self.scripts,
             awake: [node(1), node(2)].into_iter().collect(),
             clocks: Clocks::right(Timestamp::ZERO),
+            times: file::model::AssumedTimes::default(),
             first_file_opens: &|_, _| true,
             rng: &mut self.rng,
         };

@@ -8,6 +8,7 @@ mod draw;
 mod exempted;
 mod open_operations;
 mod outline;
+mod own_checks;
 mod phases;
 mod races;
 mod recovery;
@@ -140,6 +141,9 @@ pub struct Outcome {
     pub exempted: Exemptions,
     /// The rare cluster conditions that the run has reached.
     pub reached: Reached,
+    /// Whether a client with `verify` could not read its data back.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unverified: bool,
     /// The failure of the run, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,

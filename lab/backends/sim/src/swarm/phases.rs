@@ -11,6 +11,7 @@ use play::report::FailureKind;
 use play::{Backend, Stop};
 
 use super::open_operations::OpenOperations;
+use super::own_checks::OwnChecks;
 use super::undo::Undo;
 use super::{Act, ActKind, Exemptions, Failure, Outcome, Reached, SwarmPlan, caught};
 use crate::Session;
@@ -97,6 +98,7 @@ pub(super) fn unplayed(plan: &SwarmPlan, failure: Failure) -> Outcome {
         elapsed: Timestamp::ZERO.into(),
         exempted: Exemptions::default(),
         reached: Reached::default(),
+        unverified: false,
         failure: Some(failure),
     }
 }
@@ -154,6 +156,13 @@ impl<'w> Run<'w> {
     pub(super) fn finish(&mut self, plan: &SwarmPlan, mut acts: Agenda<'_>) -> Outcome {
         let attacked = self.attack(&mut acts, Timestamp::ZERO + plan.length);
         let failure = attacked.and_then(|()| self.conclude()).err();
+        let own = match failure.is_none() && !self.stopped {
+            true => plan.own_checks(),
+            false => Ok(OwnChecks::default()),
+        };
+        let unverified = own.as_ref().is_ok_and(|it| it.is_unverified);
+        let failure =
+            failure.or(own.map_or_else(|why| Some(Failure::of_assertion(&why)), |it| it.failure));
         Outcome {
             seed: plan.seed,
             trace: self.world().trace().hash(),
@@ -161,6 +170,7 @@ impl<'w> Run<'w> {
             elapsed: self.world().now().into(),
             exempted: Exemptions::of(self.world()),
             reached: self.reached.clone(),
+            unverified,
             failure,
         }
     }

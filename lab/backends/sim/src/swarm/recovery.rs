@@ -11,7 +11,7 @@ use play::Backend;
 use play::observation::{NodeSeen, Observation, ResourceSeen};
 use play::report::FailureKind;
 use surroundings::RunState;
-use top::rcm::model::CORE_GROUP;
+use top::rcm::model::{CORE_GROUP, Model};
 use top::restype::ResourceKind;
 
 use super::phases::Run;
@@ -51,8 +51,16 @@ impl Run<'_> {
                 limit = limit + ASK_EVERY;
             }
             let mut operations = starts(self.world(), &seen, &undo.told_to_join);
-            if !seen.quorate().is_empty() {
-                operations.extend(addition(self.world(), &seen, unknown));
+            if seen.quorate().is_empty() {
+                stop_evicted(self.world(), &mut operations);
+            } else {
+                operations.extend(lost_owners(self.world(), unknown));
+                operations.extend(addition(
+                    self.world(),
+                    &seen,
+                    unknown,
+                    self.session.lab().needs_clearing,
+                ));
                 operations.extend_from_slice(&undo.operations);
                 operations.extend(repairs(self.world(), &seen, unknown));
             }
@@ -112,6 +120,50 @@ fn starts(world: &World, seen: &Observation, told_to_join: &[String]) -> Vec<Ope
     seen.nodes.iter().filter_map(start).collect()
 }
 
+/// Stops the nodes that have missed their eviction, which the newest database shows. A node that
+/// has missed it too may otherwise keep forming a view with them, which never has quorum.
+fn stop_evicted(world: &World, operations: &mut Vec<Operation>) {
+    let newest = world
+        .live()
+        .iter()
+        .filter_map(|it| world.snapshot(it))
+        .max_by_key(|it| it.tag);
+    let is_evicted = |node: &NodeId| {
+        newest.is_some_and(|it| lacks(world, it.node, *node)) && !lacks(world, *node, *node)
+    };
+    for node in world.live().iter().filter(is_evicted) {
+        operations.push(Operation::StopNodes {
+            nodes: vec![world.plan.names.of_node(node)],
+        });
+    }
+}
+
+/// Returns the operations that give resources their first possible owners back, if evictions have
+/// taken all of them.
+fn lost_owners(world: &World, unknown: NodeSet) -> Vec<Operation> {
+    let (plan, names) = (&world.plan, &world.plan.names);
+    let orphans = plan
+        .model
+        .resources
+        .iter()
+        .filter(|it| it.1.possible_owners == Some(NodeSet::EMPTY));
+    orphans
+        .filter_map(|(id, _)| {
+            let first = Model::read(&plan.hive)
+                .ok()?
+                .resources
+                .get(id)?
+                .possible_owners;
+            let nodes = first.unwrap_or(plan.all()).difference(unknown).iter();
+            Some(Operation::SetPossibleOwners {
+                resource: names.of_resource(*id),
+                nodes: nodes.map(|it| names.of_node(it)).collect(),
+                remove: false,
+            })
+        })
+        .collect()
+}
+
 /// Returns the nodes that the members of the cluster do not have in their configuration.
 fn unknown(world: &World, seen: &Observation) -> NodeSet {
     let member = seen.quorate().first();
@@ -129,7 +181,7 @@ fn lacks(world: &World, node: NodeId, other: NodeId) -> bool {
 
 /// Returns the operations that add one evicted node, once all other nodes are members. A node that
 /// was down when it was evicted still has its old configuration, so its service is stopped first.
-fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
+fn addition(world: &World, seen: &Observation, unknown: NodeSet, clears: bool) -> Vec<Operation> {
     let is_due = seen.quorate().union(unknown) == world.plan.all();
     let Some(node) = unknown.first().filter(|_| is_due) else {
         return Vec::new();
@@ -143,8 +195,13 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operatio
         let release = level.to_string();
         return vec![Operation::UpgradeNodes { nodes, release }];
     }
-    let stop = Operation::StopNodes {
-        nodes: nodes.clone(),
+    let stop = match clears {
+        true => Operation::ClearNodes {
+            nodes: nodes.clone(),
+        },
+        false => Operation::StopNodes {
+            nodes: nodes.clone(),
+        },
     };
     vec![stop, Operation::AddNodes { nodes }]
 }

@@ -4,7 +4,7 @@ use std::fmt::{self, Write};
 use std::time::Duration;
 
 use file::edit::{Document, quote, without_scenario};
-use file::model::{Lab, StepKind};
+use file::model::{Lab, Start, StepKind};
 use play::report::FailureKind;
 
 use super::{Act, ActKind, Failure, SwarmPlan, phases};
@@ -62,15 +62,17 @@ impl SwarmPlan {
         if let Some(failure) = &record.failure {
             let what = failure.what.replace(char::is_control, " ");
             let _ = writeln!(text, "# Failed: {what}");
+            if failure.kind != FailureKind::Assertion
+                && let Ok(own) = self.own_checks()
+                && own.failure.as_ref() == Some(failure)
+            {
+                return Ok(text + &own.lab_file);
+            }
         }
         text += &self.lab_without_scenario()?;
         text += "scenario:\n";
-        let mut now = Duration::ZERO;
-        for (at, act) in &record.acts {
-            text += &run_step(at.saturating_sub(now));
-            let _ = writeln!(text, "  - {{ try: true, {} }}", act.text);
-            now = *at;
-        }
+        text += &tried_steps(&record.acts);
+        let now = record.acts.last().map_or(Duration::ZERO, |it| it.0);
         text += &run_step((record.end + AFTER_FAILURE).saturating_sub(now));
         let is_unrecovered = |it: &Failure| it.kind == FailureKind::Liveness;
         if record.failure.as_ref().is_none_or(is_unrecovered) {
@@ -103,6 +105,18 @@ impl SwarmPlan {
     /// Returns the text of the lab file with the seed's options, but without its scenario and
     /// without its workloads, which a plan does not run.
     fn lab_without_scenario(&self) -> Result<String, String> {
+        let mut document = self.with_options()?;
+        document.remove(&["workload"]);
+        document.remove(&["+workload"]);
+        // The times of a plan count from the start of the machines.
+        if self.lab.start == Start::Settled {
+            document.set(&["start"], "cold")?;
+        }
+        without_scenario(&document.text())
+    }
+
+    /// Returns the lab file with the seed's options.
+    pub(super) fn with_options(&self) -> Result<Document, String> {
         let Options {
             seed,
             shuffle_ties,
@@ -116,9 +130,7 @@ impl SwarmPlan {
             &["backend"],
             &format!("{{ seed: {seed}, sim: {{ {sim} }} }}"),
         )?;
-        document.remove(&["workload"]);
-        document.remove(&["+workload"]);
-        without_scenario(&document.text())
+        Ok(document)
     }
 
     /// Returns the expectations that check that the cluster has recovered.
@@ -137,8 +149,19 @@ impl SwarmPlan {
     }
 }
 
+/// Returns the steps that attempt these acts, each at its time.
+pub(super) fn tried_steps(acts: &[(Duration, Act)]) -> String {
+    let (mut text, mut now) = (String::new(), Duration::ZERO);
+    for (at, act) in acts {
+        text += &run_step(at.saturating_sub(now));
+        let _ = writeln!(text, "  - {{ try: true, {} }}", act.text);
+        now = *at;
+    }
+    text
+}
+
 /// Returns the step that lets some time pass, to the microsecond.
-fn run_step(time: Duration) -> String {
+pub(super) fn run_step(time: Duration) -> String {
     let (millis, micros) = (time.as_millis(), time.subsec_micros() % 1_000);
     match (millis, micros) {
         (0, 0) => String::new(),

@@ -34,7 +34,6 @@ const INFO: BackendInfo = BackendInfo {
     name: "sim",
     is_simulated: true,
     has_virtual_nics: false,
-    boot_time: Duration::from_secs(20),
     lateness: Duration::ZERO,
 };
 /// How long a datagram takes on a network without faults.

@@ -126,6 +126,7 @@ impl World {
             outside: &mut self.state.outside,
             networks: &self.state.networks,
             scripts: &self.state.scripts,
+            times: self.state.plan.times,
             awake,
             clocks,
             rng: &mut self.hosts_rng,

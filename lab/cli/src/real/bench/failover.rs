@@ -190,6 +190,7 @@ fn note(times: &mut Times, found: &Found) {
         arbitration,
         emulator_wait,
         online,
+        ready: _,
     } = &found.phases;
     let laps = [
         *detection,

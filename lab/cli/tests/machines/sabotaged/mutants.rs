@@ -80,6 +80,7 @@ const EXPECTATIONS: &[Mutant] = &[
     ("log: node n1 is removed, node: n2", "n2", "n1"),
     ("group: late, is: online, within: 3m", "3m", "10ms"),
     ("group: late, is: offline, for: 10ms", "10ms", "20s"),
+    ("group: late, is: online, once: true, within: 3m", ", once: true, within: 3m", ""),
     ("group: idle, is: offline, always: true", "idle", "late"),
     ("group: late, is: offline, always: false", ", always: false", ", always: true"),
 ];
@@ -403,7 +404,7 @@ macro_rules! named {
 /// Without `..` and `_`, so that a new kind of claim or a new field does not compile.
 #[rustfmt::skip]
 fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
-    let Timing { within, always, held_for } = expectation.timing;
+    let Timing { within, always, held_for, mode } = expectation.timing;
     let claim = match &expectation.claim {
         Claim::Cluster { is, at } => named!("cluster": is, at),
         Claim::Group(GroupClaim { groups, is, node, site, owners, failovers }) =>
@@ -433,5 +434,5 @@ fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
             named!("exec": command, nodes, exit, timeout),
         Claim::Log { text, node } => named!("log": text, node),
     };
-    [named!("timing": within, always, held_for), claim].concat()
+    [named!("timing": within, always, held_for, mode), claim].concat()
 }

@@ -114,6 +114,7 @@ fn with_unc_path(text: &str, lab: &Lab) -> String {
         };
         let server = match &endpoint.host {
             EndpointHost::Node(node) => node.clone(),
+            EndpointHost::Internet => unreachable!("only a cloud witness is there"),
             EndpointHost::Address { address, .. } => address.to_string(),
         };
         document.remove(&["endpoints", name]);

@@ -8,7 +8,7 @@ mod text;
 
 use std::borrow::Cow;
 
-pub use scenario::{with_first_step, without_scenario};
+pub use scenario::{lasting_expectations, with_first_step, without_scenario};
 
 use crate::diagnostic::Sink;
 use crate::resolve::version::validates_settings;

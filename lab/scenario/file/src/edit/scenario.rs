@@ -3,7 +3,7 @@
 use super::Document;
 use crate::source::Source;
 use crate::write;
-use crate::yaml::{self, Value};
+use crate::yaml::{self, Node, Value};
 
 /// Removes the scenario. A new `scenario:` key can be appended to the returned text.
 ///
@@ -21,6 +21,69 @@ pub fn without_scenario(lab: &str) -> Result<String, String> {
             false => write::yaml(&document.root),
         },
     )
+}
+
+/// Returns a step with the expectations that are about a whole run, whatever its faults: those with
+/// `always` before the first fault or action, and the upper limits of clients that stand alone.
+/// The text is a YAML list, indented by two spaces; it is empty if there is none.
+///
+/// # Errors
+/// It is not valid YAML.
+pub fn lasting_expectations(lab: &str) -> Result<String, String> {
+    let (_, mut root) = crate::parse_whole(lab)?;
+    let mut lasting = Vec::new();
+    if let Some(steps) = root.child("scenario") {
+        collect_lasting(steps, &mut false, &mut lasting);
+    }
+    if lasting.is_empty() {
+        return Ok(String::new());
+    }
+    root.value = Value::List(lasting);
+    let lines: String = write::yaml(&root)
+        .lines()
+        .flat_map(|it| ["      ", it, "\n"])
+        .collect();
+    Ok(format!("  - expect:\n{lines}"))
+}
+
+fn collect_lasting(steps: &Node, has_disturbed: &mut bool, lasting: &mut Vec<Node>) {
+    for step in items(steps)
+        .iter()
+        .filter(|it| it.child("backends").is_none())
+    {
+        let disturbs = ["fault", "do"].iter().any(|it| step.child(it).is_some());
+        *has_disturbed |= disturbs;
+        for one in step.child("expect").into_iter().flat_map(items) {
+            let is_limit = one
+                .child("pause")
+                .is_some_and(|it| it.child("at-least").is_none());
+            let is_always = one.child("always").is_some() && one.child("exec").is_none();
+            if (is_always && !*has_disturbed) || (is_limit && !is_always && !disturbs) {
+                let mut one = one.clone();
+                if let Value::Map(entries) = &mut one.value {
+                    entries.retain(|it| !["within", "for", "once"].contains(&it.0.text.as_str()));
+                }
+                *super::entry(&mut one, "always") = step.with_text("true");
+                lasting.push(one);
+            }
+        }
+        for inner in ["steps", "serial", "parallel", "then"]
+            .iter()
+            .filter_map(|it| step.child(it))
+        {
+            collect_lasting(inner, has_disturbed, lasting);
+        }
+        *has_disturbed |= ["repeat", "for-each", "random", "drill"]
+            .iter()
+            .any(|it| step.child(it).is_some());
+    }
+}
+
+fn items(node: &Node) -> &[Node] {
+    match &node.value {
+        Value::List(items) => items,
+        _ => std::slice::from_ref(node),
+    }
 }
 
 /// Removes all steps of the scenario but the first.

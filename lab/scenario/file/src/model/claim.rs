@@ -39,6 +39,36 @@ pub struct Timing {
     pub always: bool,
     /// The time for which the claim must stay true without a break.
     pub held_for: Option<Duration>,
+    /// How the claim relates to the time at which the cluster has settled.
+    pub mode: Mode,
+}
+
+/// How long a claim has to hold, and its deadline if it has no `within`. The cluster has settled
+/// when it has finished reacting to all faults and actions.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// The claim must hold from its deadline until the cluster has settled. Without `within` the
+    /// deadline is that moment.
+    Settled,
+    /// The claim must hold at some time from the start of its step to the same deadline.
+    Once,
+    /// The claim counts as soon as it holds. Without `within` it must hold now.
+    #[default]
+    Immediate,
+    /// Like `Settled` if the claim may be left over from before a fault, or else like `Immediate`.
+    /// This is the meaning of `within` before `lab: 5`.
+    SettledIf(Leftover),
+}
+
+/// When a claim that holds may be left over from before the latest fault or repair.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Leftover {
+    /// It holds at its first check.
+    HeldAtFirst,
+    /// It holds at its first check, or comes true while a fault is undetected.
+    HeldAtFirstOrUndetected,
+    /// It holds at its first check after a repair.
+    HeldAtFirstAfterRepair,
 }
 
 /// A statement about the lab that an expectation checks.
@@ -214,6 +244,14 @@ pub enum Claim {
         /// On these nodes; absent: anywhere.
         node: Option<Selector>,
     },
+}
+
+impl Claim {
+    /// Returns whether it is about something that happens, rather than about a state.
+    #[must_use]
+    pub fn is_event(&self) -> bool {
+        matches!(self, Self::Event { .. } | Self::Log { .. })
+    }
 }
 
 /// The expected state of a resource.

@@ -11,6 +11,16 @@ use crate::position::Position;
 /// The smallest disk witness (`conformance/reference.toml`, section 4.1, "Disk witness needs").
 pub const WITNESS_DISK_BYTES_MIN: u64 = 512 << 20;
 
+/// Returns the size of the smallest witness disk of a release, in bytes and in words. For the
+/// quorum disk of 2003 that is the recommended size (KB 280345).
+#[must_use]
+pub fn witness_disk_min(release: Generation) -> (u64, &'static str) {
+    match release.has(base::Feature::QuorumDevice) {
+        true => (500_000_000, "500MB"),
+        false => (WITNESS_DISK_BYTES_MIN, "512MiB"),
+    }
+}
+
 /// The cluster of the lab.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cluster {

@@ -415,3 +415,19 @@ pub enum CallEffect {
     /// It is delayed by this time.
     Slow(Duration),
 }
+
+impl FaultKind {
+    /// Returns whether it ends a fault: `power-on`, or `up`.
+    #[must_use]
+    pub fn is_repair(&self) -> bool {
+        matches!(
+            self,
+            Self::Node {
+                fault: NodeFault::PowerOn,
+                ..
+            } | Self::Network { to: UpDown::Up, .. }
+                | Self::Nic { to: UpDown::Up, .. }
+                | Self::Link { to: UpDown::Up, .. }
+        )
+    }
+}

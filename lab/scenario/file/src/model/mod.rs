@@ -26,18 +26,19 @@ mod setting_notes;
 mod software;
 mod storage;
 mod support;
+mod times;
 mod workload;
 
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use admin::PendingUpdate;
 pub use claim::{
-    Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
-    ResourceClaim, Timing, VolumeKeyword, WitnessState,
+    Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, Leftover, Mode, NodeChange,
+    NodeClaim, ResourceClaim, Timing, VolumeKeyword, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
     HeartbeatPath, Owners, Priority, Protection, Quorum, Regroup, Resiliency,
-    WITNESS_DISK_BYTES_MIN, Witness,
+    WITNESS_DISK_BYTES_MIN, Witness, witness_disk_min,
 };
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
@@ -65,7 +66,8 @@ pub use resource::{
     Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
     ResourcePolicy, RestartPolicy,
 };
-pub use scenario::{Answer, Question, Step, StepKind};
+pub use scenario::{Answer, Question, Start, Step, StepKind};
+pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};
 pub use software::{Bind, Port, Software};
@@ -74,6 +76,7 @@ pub use storage::{
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
 pub use support::Unsupported;
+pub use times::AssumedTimes;
 pub use workload::{Anomaly, Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
 use std::path::PathBuf;
@@ -141,6 +144,18 @@ pub struct Lab {
     /// workload with `verify` is inconclusive unless its server failed at least once; this holds
     /// even if the server uses no mounted disk.
     pub checks_durability: bool,
+    /// From `lab: 5`: expectations default to [`Mode::Settled`], and a run goes on until timed
+    /// faults have healed and the cluster has settled.
+    pub judges_when_settled: bool,
+    /// From `lab: 5`: clients meet DNS, loss, delay and the service behind an address, and a
+    /// guest needs its network.
+    pub has_whole_client_path: bool,
+    /// From `lab: 5`: a node that was evicted while it was down must be cleared before it is added.
+    pub needs_clearing: bool,
+    /// The state of the cluster at the first step.
+    pub start: Start,
+    /// The start times that the simulator assumes.
+    pub times: AssumedTimes,
     /// The reports and artifacts to write after the run.
     pub report: Report,
 }

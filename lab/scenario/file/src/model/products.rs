@@ -53,6 +53,8 @@ impl fmt::Display for Replica {
 /// A fault of SQL Server on one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SqlFault {
+    /// A database has lost the disk of its log, while the server goes on.
+    DatabaseDiskLost,
     /// Its service is down.
     ServiceDown,
     /// It sends no health reports, and works otherwise.

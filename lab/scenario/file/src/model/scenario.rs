@@ -5,6 +5,15 @@ use std::time::Duration;
 use super::{Action, Backends, Claim, DrillStep, Expectation, Fault, RandomFaults, Selector};
 use crate::position::Position;
 
+/// The state of the cluster at the first step of a scenario.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Start {
+    /// It has formed and settled, and its clients have been served.
+    Settled,
+    /// Its machines have just got power.
+    Cold,
+}
+
 /// One step of the scenario.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Step {
@@ -67,6 +76,13 @@ pub enum StepKind {
 }
 
 impl StepKind {
+    /// Returns whether this step or one inside it injects a fault or acts on the cluster.
+    #[must_use]
+    pub fn disturbs(&self) -> bool {
+        matches!(self, Self::Fault(_) | Self::Do(..) | Self::Random(_))
+            || self.inner().iter().any(|it| it.kind.disturbs())
+    }
+
     /// Returns the directly nested steps.
     #[must_use]
     pub fn inner(&self) -> &[Step] {

@@ -188,6 +188,8 @@ pub enum EndpointKind {
 /// The host of an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndpointHost {
+    /// Outside the lab, and reached from every client network.
+    Internet,
     /// A machine of the lab; the endpoint fails when that machine does.
     Node(String),
     /// On a machine that the lab does not model, at this address.

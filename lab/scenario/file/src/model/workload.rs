@@ -24,6 +24,8 @@ pub struct Workload {
     pub target: Option<(String, String)>,
     /// The interval between probes or calls, which is also the timeout of a probe.
     pub every: Duration,
+    /// Whether it tries all addresses of a name at once.
+    pub multi_subnet_failover: bool,
     /// The relative weights of reads and writes in management calls.
     pub mix: (u32, u32),
     /// The consistency rules that its results must satisfy.

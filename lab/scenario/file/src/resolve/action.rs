@@ -197,6 +197,11 @@ forms! {
             /// The nodes.
             required node: SelectorSpec,
         } => on_nodes(&node, cx, decoder, |it| Operation::EvictNodes { nodes: vec![it] });
+        /// Cleans up nodes that were evicted while they were down. Windows: Clear-ClusterNode.
+        "clear" {
+            /// The nodes.
+            required node: SelectorSpec,
+        } => on_nodes(&node, cx, decoder, |it| Operation::ClearNodes { nodes: vec![it] });
         /// Adds evicted nodes or spare servers to the cluster. Windows: Add-ClusterNode.
         "add" {
             /// The nodes.

@@ -62,7 +62,8 @@ fn answer(
     match spec {
         AnswerSpec::Holds(spec) => {
             let holds = expectation::resolve(spec, selecting, decoder)?;
-            if holds.timing != crate::model::Timing::default() {
+            let timing = holds.timing;
+            if timing.always || timing.within.or(timing.held_for).is_some() || spec.once.is_some() {
                 let message =
                     "an answer cannot have its own timing: it is graded when its step ends";
                 decoder.sink.report(

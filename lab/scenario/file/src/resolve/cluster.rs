@@ -9,9 +9,9 @@ use super::machines::check_netbios;
 use super::{Names, Scope, group, name_list, quorum, resiliency, times, version};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    AccessPoint, Cluster, DiskArbitration, EndpointHost, EndpointKind, Heartbeat, HeartbeatPath,
-    Lab, LunFormat, LunRef, NodeKind, Protection, Quorum, Regroup, ReservationSupport, Resiliency,
-    Updates, WITNESS_DISK_BYTES_MIN, Witness,
+    AccessPoint, Cluster, DiskArbitration, EndpointKind, Heartbeat, HeartbeatPath, Lab, LunFormat,
+    LunRef, NodeKind, Protection, Quorum, Regroup, ReservationSupport, Resiliency, Updates,
+    Witness, witness_disk_min,
 };
 use crate::position::Position;
 use crate::rule::Rule;
@@ -152,7 +152,7 @@ fn members(spec: &ClusterSpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'
             let members = lab.nodes.iter().filter(|it| it.kind == NodeKind::Member);
             let names = members.map(|node| node.name.clone());
             names
-                .filter(|it| decoder.witness_server.as_ref() != Some(it))
+                .filter(|it| !decoder.witness_servers.contains(it))
                 .collect()
         }
         Some(list) => {
@@ -337,18 +337,16 @@ fn check_endpoint(name: &str, cloud: bool, span: Span, lab: &Lab, decoder: &mut 
             )),
         );
     }
-    check_witness_host(&endpoint.name, span, lab, decoder);
+    super::witness_host::check(endpoint, span, lab, decoder);
 }
 
 fn check_witness_disk(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
-    if lab
-        .lun(lun)
-        .is_some_and(|unit| unit.size_bytes < WITNESS_DISK_BYTES_MIN)
-    {
+    let (least, words) = witness_disk_min(lab.cluster.generation);
+    if lab.lun(lun).is_some_and(|unit| unit.size_bytes < least) {
         let message = format!("`{lun}` is too small for a witness");
         decoder.sink.report(
             Diagnostic::error(Rule::SmallWitness, span, message)
-                .hint("a disk witness needs at least 512MiB"),
+                .hint(format!("a disk witness needs at least {words}")),
         );
     }
     if lab.array(&lun.array).is_some_and(|it| it.pool.is_some()) {
@@ -360,19 +358,6 @@ fn check_witness_disk(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder
     }
     check_reservations(lun, span, lab, decoder);
     check_format(lun, span, lab, decoder);
-}
-
-fn check_witness_host(endpoint: &str, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
-    if let Some(EndpointHost::Node(node)) = lab.endpoint(endpoint).map(|one| &one.host)
-        && lab.cluster.members.contains(node)
-    {
-        let message = format!("the witness is hosted on member `{node}`");
-        decoder.sink.report(
-            Diagnostic::error(Rule::WitnessOnMember, span, message).hint(
-                "it would fail together with that node; use a machine that is not in `members`",
-            ),
-        );
-    }
 }
 
 /// Resolves the name of a logical unit; reports an error if there is none.

@@ -7,6 +7,7 @@ use base::restype::ResourceKind as Kind;
 use base::{Generation, GroupState, InterfaceState, NetworkState};
 
 use super::cluster::since;
+use super::patterns;
 use super::pools::check_is_pool;
 use super::products::typed;
 use super::scenario::{one_line, resource};
@@ -14,8 +15,8 @@ use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     Bounds, Claim, ClusterState, Expectation, GroupClaim, GuestState, NodeChange, NodeClaim,
-    PoolState, ReplicaRole, ReplicaState, ResourceClaim, ResourceKind, Selector, Timing,
-    VirtualDiskState, VolumeKeyword, Witness, WitnessState,
+    PoolState, ReplicaRole, ReplicaState, ResourceClaim, ResourceKind, Selector, VirtualDiskState,
+    VolumeKeyword, Witness, WitnessState,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -27,13 +28,36 @@ use crate::syntax::{
 
 const BACKWARDS: &str = "`at-least` is more than `at-most`";
 
-/// Resolves an expectation.
+/// Resolves an expectation into one for each resource or adapter that it names.
+pub(crate) fn resolve_each(
+    spec: &ExpectationSpec,
+    selecting: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Vec<Expectation> {
+    let keys = ["resource", "vm", "replica", "volume", "nic"];
+    let each = patterns::expand_rest(&spec.claim, &keys, selecting, decoder).into_iter();
+    each.filter_map(|(claim, name)| {
+        let mut one = resolve(
+            &ExpectationSpec {
+                claim,
+                ..spec.clone()
+            },
+            selecting,
+            decoder,
+        )?;
+        patterns::add_name(&mut one.text, name.as_deref());
+        Some(one)
+    })
+    .collect()
+}
+
+/// Resolves an expectation that names at most one resource or adapter.
 pub(crate) fn resolve(
     spec: &ExpectationSpec,
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Expectation> {
-    let timing = timing(spec, decoder);
+    let mut timing = super::mode::timing(spec, decoder);
     if spec.broken && spec.claim.entries.is_empty() {
         return None;
     }
@@ -50,6 +74,7 @@ pub(crate) fn resolve(
         // else, so drop it.
         return None;
     }
+    timing.mode = super::mode::of(spec, &claim, selecting.lab);
     Some(Expectation {
         position: decoder.position(spec.span),
         text: one_line(decoder.source.slice(spec.span)),
@@ -57,27 +82,6 @@ pub(crate) fn resolve(
         follows_action: false,
         claim,
     })
-}
-
-fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timing {
-    let always = spec.always.as_ref().is_some_and(|always| always.value);
-    if let (true, Some(other)) = (always, spec.within.as_ref().or(spec.r#for.as_ref())) {
-        let message =
-            "`always` lasts until the end of the scenario, so it excludes `within` and `for`";
-        decoder.sink.error(Rule::BadTiming, other.span, message);
-    }
-    if let Some(never) = spec.always.as_ref().filter(|always| !always.value) {
-        decoder.sink.error(
-            Rule::NoEffect,
-            never.span,
-            "`always: false` has no effect; remove it",
-        );
-    }
-    Timing {
-        within: spec.within.as_ref().map(|within| within.value),
-        always,
-        held_for: spec.r#for.as_ref().map(|held| held.value),
-    }
 }
 
 forms! {

@@ -158,6 +158,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         });
     }
     if let Some(nic) = &spec.nic {
+        let nic = &nic.read(decoder)?;
         let nics = cx.check_nics(&nic.value.0, nic.span, decoder);
         return Some(match WayFaults::read(happens, cx, decoder)? {
             OnTheWay::Turned(to) => FaultKind::Nic { nics, to },
@@ -179,6 +180,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         return sides::partition(partition, cx, decoder).map(FaultKind::Partition);
     }
     if let Some(name) = &spec.resource {
+        let name = &name.read(decoder)?;
         return match ResourceFaults::read(happens, cx, decoder)? {
             OfResource::Plain(fault) => of_resource(name, fault, cx, decoder),
             OfResource::Calls(fault) => of_calls(name, fault, cx, decoder),

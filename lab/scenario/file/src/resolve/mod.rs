@@ -8,6 +8,7 @@ mod action;
 mod addresses;
 mod ask;
 mod backends;
+mod client_limits;
 mod cluster;
 mod commands;
 mod controllers;
@@ -17,16 +18,20 @@ mod ending;
 mod expectation;
 mod external;
 mod fault;
+mod for_each;
 mod group;
 mod impairment;
+mod legacy;
 mod length;
 mod links;
 mod machine_kinds;
 mod machines;
+mod mode;
 mod mount;
 mod names;
 mod only_in;
 mod operations;
+mod patterns;
 mod pools;
 mod products;
 mod properties;
@@ -52,6 +57,7 @@ mod times;
 mod timing;
 mod updates;
 pub(crate) mod version;
+mod witness_host;
 mod workload;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -103,6 +109,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     let sites = machines::sites(file, decoder);
     let networks = machines::networks(file, &scope, decoder);
     let routers = routers::routers(file, &scope, decoder);
+    let defaults = version::defaults(file);
     let mut lab = Lab {
         text: String::new(),
         included: Vec::new(),
@@ -125,15 +132,20 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         cluster: cluster::empty(),
         setting_notes: SettingNotes::default(),
         invariants: invariants(file),
-        needs_measurements: version::defaults(file).needs_measurements,
+        needs_measurements: defaults.needs_measurements,
         workloads: Vec::new(),
         scenario: Vec::new(),
         skipped: skipped(file),
-        waits_for_steps: version::defaults(file).waits_for_steps,
-        stops_at_failure: version::defaults(file).stops_at_failure,
-        within_includes_action: version::defaults(file).within_includes_action,
-        waits_to_settle: version::defaults(file).waits_to_settle,
-        checks_durability: version::defaults(file).checks_durability,
+        waits_for_steps: defaults.waits_for_steps,
+        stops_at_failure: defaults.stops_at_failure,
+        within_includes_action: defaults.within_includes_action,
+        waits_to_settle: defaults.waits_to_settle,
+        checks_durability: defaults.checks_durability,
+        judges_when_settled: defaults.judges_when_settled,
+        has_whole_client_path: defaults.has_whole_client_path,
+        needs_clearing: defaults.needs_clearing,
+        start: file.start.as_ref().map_or(defaults.start, |it| it.value),
+        times: times::assumed(file, decoder),
         report: report(file),
     };
     let mut book = AddressBook::default();

@@ -9,8 +9,8 @@ use crate::model::{Group, Lab, Replica};
 use crate::rule::Rule;
 use crate::syntax::{CommitMode, Decoder, Entry, FailoverMode, LabFile, ReplicaSpec, ResourceSpec};
 
-/// Adds the values of the keys `replicas` and `required-secondaries` to `hosted`, the resource that
-/// is being resolved.
+/// Adds the values of the keys `replicas`, `required-secondaries` and `db-failover` to `hosted`,
+/// the resource that is being resolved.
 pub(super) fn add(
     mut hosted: Hosted,
     spec: &ResourceSpec,
@@ -29,6 +29,9 @@ pub(super) fn add(
             decoder.sink.error(Rule::BadNumber, required.span, message);
         }
         hosted = hosted.with(Hosted::REQUIRED_SECONDARIES, &required.value.0.to_string());
+    }
+    if spec.db_failover.as_ref().is_some_and(|it| it.value) {
+        hosted = hosted.with(Hosted::DB_FAILOVER, "1");
     }
     hosted.with(Hosted::REPLICAS, &replicas.join(" "))
 }

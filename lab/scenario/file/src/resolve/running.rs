@@ -52,13 +52,13 @@ impl Resolved {
         known: &Known,
         spec: &ExpectationSpec,
         decoder: &mut Decoder<'_>,
-    ) -> Option<Expectation> {
+    ) -> Vec<Expectation> {
         if let Some(always) = spec.always.as_ref().filter(|it| it.value) {
             let message = "`always` lasts until the end of a scenario, and there is none here";
             let problem = Diagnostic::error(Rule::BadTiming, always.span, message);
             decoder.sink.report(problem.hint("use `for` with a time"));
         }
-        expectation::resolve(spec, &self.selecting(&self.scope_with(known)), decoder)
+        expectation::resolve_each(spec, &self.selecting(&self.scope_with(known)), decoder)
     }
 
     pub(crate) fn nodes(

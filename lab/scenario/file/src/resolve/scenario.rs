@@ -2,10 +2,13 @@
 
 use super::action::action;
 use super::selector::Selecting;
-use super::{Scope, ask, backends, ending, expectation, fault, length, settings, timing};
+use super::{
+    Scope, ask, backends, client_limits, ending, expectation, fault, length, patterns, settings,
+    timing,
+};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Action, BackendKind, Backends, Ending, Expectation, Lab, Question, Step, StepKind,
+    Action, BackendKind, Backends, Ending, Expectation, Lab, Mode, Question, Step, StepKind,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -47,28 +50,10 @@ pub(super) fn list(
 }
 
 fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Step> {
-    let frame = |span: Span, kind: StepKind, decoder: &Decoder<'_>| Step {
-        name: None,
-        position: decoder.position(span),
-        text: one_line(decoder.source.slice(span)),
-        explain: None,
-        backends: Backends::All,
-        kind,
-    };
     let conditions = conditions(spec, selecting, decoder);
-    let mut parts: Vec<Step> = Vec::new();
-    if let Some(fault) = &spec.fault
-        && let Some(mut resolved) = fault::resolve(fault, selecting, decoder)
-    {
-        resolved.may_miss = ending::is_attempt(spec);
-        parts.push(frame(fault.span, StepKind::Fault(resolved), decoder));
-    }
-    decoder.step = Some(decoder.position(spec.span));
-    if let Some((mut action, ending)) = action(spec, selecting, decoder) {
-        settings::of_step(spec, (&mut action, ending), selecting, decoder);
-        parts.push(frame(spec.span, StepKind::Do(action, ending), decoder));
-    }
-    decoder.step = None;
+    let mut parts = faults(spec, selecting, decoder);
+    parts.extend(actions(spec, selecting, decoder));
+    let acts = !parts.is_empty();
     ending::check_attempt(spec, decoder);
     if let Some(run) = &spec.run {
         parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
@@ -76,15 +61,20 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     if let Some(list) = &spec.expect {
         let claims = list.items.iter();
         let mut claims: Vec<Expectation> = claims
-            .filter_map(|one| expectation::resolve(one, selecting, decoder))
+            .flat_map(|one| expectation::resolve_each(one, selecting, decoder))
             .collect();
         for claim in &mut claims {
-            claim.follows_action = !parts.is_empty();
+            // Beside a mere `run`, a client's limit is about the faults of earlier steps.
+            let stands_alone = selecting.lab.judges_when_settled && client_limits::is_limit(claim);
+            claim.follows_action = acts || (spec.run.is_some() && !stands_alone);
         }
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }
     if let Some(kind) = group_of_steps(spec, selecting, decoder) {
         parts.push(frame(spec.span, kind, decoder));
+        if selecting.lab.judges_when_settled {
+            client_limits::move_to_end(&mut parts);
+        }
     }
     if let Some(then) = &spec.then {
         parts.extend(list(&then.items, selecting, decoder));
@@ -92,6 +82,64 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     let question = spec.ask.as_ref();
     let question = question.and_then(|ask| ask::question(ask, selecting, decoder));
     assemble_step(spec, conditions, question, parts, decoder)
+}
+
+/// Returns one part of a step.
+fn frame(span: Span, kind: StepKind, decoder: &Decoder<'_>) -> Step {
+    Step {
+        name: None,
+        position: decoder.position(span),
+        text: one_line(decoder.source.slice(span)),
+        explain: None,
+        backends: Backends::All,
+        kind,
+    }
+}
+
+/// Resolves the `fault` of a step, once for each resource or adapter that it names.
+fn faults(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Vec<Step> {
+    let each = spec
+        .fault
+        .as_ref()
+        .map(|it| patterns::expand_fault(it, selecting, decoder));
+    each.into_iter()
+        .flatten()
+        .filter_map(|(fault, name)| {
+            let mut resolved = fault::resolve(&fault, selecting, decoder)?;
+            resolved.may_miss = ending::is_attempt(spec);
+            let mut part = frame(fault.span, StepKind::Fault(resolved), decoder);
+            patterns::add_name(&mut part.text, name.as_deref());
+            Some(part)
+        })
+        .collect()
+}
+
+/// Resolves the `do` of a step, once for each resource or role that it names.
+fn actions(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Vec<Step> {
+    let keys: &[&str] = match spec.act.text("do") {
+        None | Some("create") => &[],
+        _ => &["resource", "group"],
+    };
+    let mut one = StepSpec {
+        span: spec.span,
+        broken: spec.broken,
+        refused: spec.refused.clone(),
+        fails: spec.fails.clone(),
+        wait: spec.wait.clone(),
+        r#try: spec.r#try.clone(),
+        ..StepSpec::default()
+    };
+    let mut parts = Vec::new();
+    decoder.step = Some(decoder.position(spec.span));
+    for (act, _) in patterns::expand_rest(&spec.act, keys, selecting, decoder) {
+        one.act = act;
+        if let Some((mut action, ending)) = action(&one, selecting, decoder) {
+            settings::of_step(&one, (&mut action, ending), selecting, decoder);
+            parts.push(frame(spec.span, StepKind::Do(action, ending), decoder));
+        }
+    }
+    decoder.step = None;
+    parts
 }
 
 /// Most conditions of one step.
@@ -103,14 +151,16 @@ fn conditions(
     decoder: &mut Decoder<'_>,
 ) -> Vec<Expectation> {
     let all = spec.when.as_ref().map_or(&[][..], |it| &it.items);
-    if let Some(beyond) = all.get(CONDITIONS_MAX) {
-        let message = format!("`when` has more than {CONDITIONS_MAX} conditions");
-        decoder.sink.error(Rule::TooMany, beyond.span, message);
+    let mut conditions = Vec::new();
+    for spec in all {
+        conditions.extend(condition(spec, selecting, decoder));
+        if conditions.len() > CONDITIONS_MAX {
+            let message = format!("`when` has more than {CONDITIONS_MAX} conditions");
+            decoder.sink.error(Rule::TooMany, spec.span, message);
+            return Vec::new();
+        }
     }
-    all.iter()
-        .take(CONDITIONS_MAX)
-        .filter_map(|it| condition(it, selecting, decoder))
-        .collect()
+    conditions
 }
 
 /// Resolves a `when` condition, which may not use `always`.
@@ -118,15 +168,17 @@ fn condition(
     spec: &ExpectationSpec,
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
-) -> Option<Expectation> {
-    let condition = expectation::resolve(spec, selecting, decoder)?;
-    if condition.timing.always {
+) -> Vec<Expectation> {
+    let mut each = expectation::resolve_each(spec, selecting, decoder);
+    each.iter_mut()
+        .for_each(|it| it.timing.mode = Mode::Immediate);
+    if each.iter().any(|it| it.timing.always) {
         let message = "`always` cannot be used in a condition";
         decoder.sink.report(
             Diagnostic::error(Rule::BadTiming, spec.span, message).hint("use `within` or `for`"),
         );
     }
-    Some(condition)
+    each
 }
 
 /// Combines into one `Step` what a step of the file contains: its `when` conditions, its question
@@ -145,7 +197,7 @@ fn assemble_step(
                 .sink
                 .report(Diagnostic::error(Rule::BadStep, spec.span, message).hint(
                     "a step needs one of fault, do, run, expect, steps, serial, parallel, \
-                     repeat, random, drill",
+                     repeat, for-each, random, drill",
                 ));
         }
         return None;
@@ -196,6 +248,7 @@ fn is_empty(spec: &StepSpec) -> bool {
         && spec.serial.is_none()
         && spec.parallel.is_none()
         && spec.repeat.is_none()
+        && spec.for_each.is_none()
         && spec.random.is_none()
         && spec.drill.is_none()
         && spec.then.is_none()
@@ -211,12 +264,13 @@ fn group_of_steps(
         spec.serial.is_some(),
         spec.parallel.is_some(),
         spec.repeat.is_some(),
+        spec.for_each.is_some(),
         spec.random.is_some(),
         spec.drill.is_some(),
     ];
     if given.into_iter().filter(|given| *given).count() > 1 {
-        let message =
-            "`steps`, `serial`, `parallel`, `repeat`, `random` and `drill` exclude each other";
+        let message = "`steps`, `serial`, `parallel`, `repeat`, `for-each`, `random` and `drill` \
+                       exclude each other";
         decoder.sink.error(Rule::BadStep, spec.span, message);
     }
     if let Some(steps) = spec.steps.as_ref().or(spec.serial.as_ref()) {
@@ -224,6 +278,9 @@ fn group_of_steps(
     }
     if let Some(steps) = &spec.parallel {
         return Some(StepKind::Parallel(list(steps, selecting, decoder)));
+    }
+    if let Some(each) = &spec.for_each {
+        return super::for_each::resolve(each, selecting, decoder);
     }
     if let Some(drill) = &spec.drill {
         return super::drill::resolve(drill, selecting, decoder);

@@ -123,6 +123,10 @@ impl<'d, 's> Validator<'d, 's> {
 
     fn refuse(&mut self, rule: Rule, why: &str, span: Span, advice: &str) {
         let message = format!("release {} refuses this: {why}", self.release);
+        self.report(rule, message, span, advice);
+    }
+
+    fn report(&mut self, rule: Rule, message: String, span: Span, advice: &str) {
         let finding = match self.decoder.validates_settings {
             true => Diagnostic::error(rule, span, message).hint(advice),
             false => Diagnostic::warning(rule, span, message)

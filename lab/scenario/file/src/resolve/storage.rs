@@ -204,6 +204,15 @@ fn endpoint_host(
 ) -> Option<EndpointHost> {
     let spec = &entry.value;
     match (&spec.node, &spec.network, &spec.address) {
+        (None, None, None)
+            if spec.via.is_none()
+                && spec
+                    .kind
+                    .as_ref()
+                    .is_some_and(|it| it.value == EndpointKeyword::CloudBlob) =>
+        {
+            Some(EndpointHost::Internet)
+        }
         (Some(node), None, None) => {
             let known = scope.nodes.check(&node.value.0, node.span, decoder);
             known.then(|| EndpointHost::Node(node.value.0.clone()))

@@ -1,5 +1,5 @@
 //! Times of a regroup and of disk arbitration, within the bounds of Windows Server's own
-//! properties.
+//! properties, and the start times that the simulator assumes.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -7,9 +7,9 @@ use std::time::Duration;
 use base::Generation;
 
 use super::cluster::since;
-use crate::model::{DiskArbitration, Lab, Regroup};
+use crate::model::{AssumedTimes, DiskArbitration, Lab, Regroup};
 use crate::rule::Rule;
-use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, RegroupSpec};
+use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, LabFile, RegroupSpec};
 
 /// Resolves the regroup and disk arbitration timers.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
@@ -23,6 +23,26 @@ pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'
             since(Generation::V2008, what, one.span, lab, decoder);
         }
         lab.cluster.disk_arbitration = disk_arbitration(given, decoder);
+    }
+}
+
+/// Resolves the key `times`.
+pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes {
+    let default = super::version::defaults(file).times;
+    let Some(spec) = &file.times else {
+        return default;
+    };
+    // A cluster counts as settled after 30 minutes in any case.
+    let bounds = || Duration::ZERO..=Duration::from_secs(20 * 60);
+    let mut time = |given, default| {
+        within("this must be at most 20m", given, bounds(), decoder).unwrap_or(default)
+    };
+    AssumedTimes {
+        boot: time(&spec.boot, default.boot),
+        service_start: time(&spec.service_start, default.service_start),
+        sql_server_start: time(&spec.sql_server_start, default.sql_server_start),
+        database_recovery: time(&spec.database_recovery, default.database_recovery),
+        guest_boot: time(&spec.guest_boot, default.guest_boot),
     }
 }
 

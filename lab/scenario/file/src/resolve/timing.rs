@@ -9,8 +9,9 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, HeartbeatPath, Lab, NodeChange,
-    NodeClaim, NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
+    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, HeartbeatPath, Lab, Mode,
+    NodeChange, NodeClaim, NodeFault, ResourceKind, Selector, Start, Step, StepKind, Timing,
+    Witness,
 };
 use crate::rule::Rule;
 use crate::span_text;
@@ -23,13 +24,17 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
         detection,
         decoder,
         since_fault: None,
-        any_fault: false,
+        // A settled start has owners to compare with.
+        any_fault: lab.start == Start::Settled,
         owners: BTreeMap::new(),
         lost_owners: BTreeMap::new(),
         lab,
     }
     .steps(steps);
     check_vacuous(steps, lab, decoder);
+    if !lab.judges_when_settled && !decoder.sink.has_errors() {
+        super::legacy::warn_of_early_checks(steps, decoder);
+    }
 }
 
 /// Returns the minimum time to detect a silent node: heartbeat interval times threshold.
@@ -157,7 +162,7 @@ impl Walk<'_, '_> {
         let Some(since) = self.since_fault else {
             return;
         };
-        let time = since.saturating_add(expectation.timing.within.unwrap_or_default());
+        let time = since.saturating_add(deadline(expectation.timing));
         let presupposes = presupposes_detection(&expectation.claim)
             || self.expects_other_owner(&expectation.claim);
         if presupposes && time < self.detection {
@@ -229,10 +234,21 @@ impl Walk<'_, '_> {
     }
 }
 
+/// Returns the longest time by which a claim may come true.
+fn deadline(timing: Timing) -> Duration {
+    timing.within.unwrap_or(match timing.mode {
+        Mode::Settled | Mode::Once => Duration::MAX,
+        _ => Duration::ZERO,
+    })
+}
+
 /// Returns the longest time that checking an expectation can take.
 fn longest(expectation: &Expectation) -> Duration {
     let timing = expectation.timing;
-    let within = timing.within.unwrap_or_default();
+    let within = match timing.mode {
+        Mode::Settled => Duration::MAX,
+        _ => deadline(timing),
+    };
     let command = match expectation.claim {
         Claim::Exec { timeout, .. } => timeout.unwrap_or(EXEC_TIMEOUT),
         _ => Duration::ZERO,

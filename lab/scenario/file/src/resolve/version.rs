@@ -3,18 +3,19 @@
 //! The resolved lab holds only the selected values, not the version itself.
 
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use base::Generation;
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Keep, Lab, Skipped, WorkingDirectory};
+use crate::model::{AssumedTimes, Keep, Lab, Skipped, Start, WorkingDirectory};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
 use crate::yaml::Node;
 
 /// The newest schema version, which new files should use.
-pub const SCHEMA_VERSION: u32 = 4;
+pub const SCHEMA_VERSION: u32 = 5;
 /// All versions that this program reads.
 pub(crate) const VERSIONS: RangeInclusive<u32> = 1..=SCHEMA_VERSION;
 
@@ -35,6 +36,11 @@ pub(super) struct Defaults {
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
     pub(super) checks_durability: bool,
+    pub(super) judges_when_settled: bool,
+    pub(super) has_whole_client_path: bool,
+    pub(super) needs_clearing: bool,
+    pub(super) start: Start,
+    pub(super) times: AssumedTimes,
     /// If set, Windows releases after the one in this field use its default `SameSubnetThreshold`
     /// instead of their own.
     threshold_until: Option<Generation>,
@@ -55,6 +61,11 @@ const VERSION_1: Defaults = Defaults {
     waits_for_sql_server: false,
     tolerates_leases: false,
     checks_durability: false,
+    judges_when_settled: false,
+    has_whole_client_path: false,
+    needs_clearing: false,
+    start: Start::Cold,
+    times: AssumedTimes::only_boot(Duration::from_secs(20)),
     threshold_until: Some(Generation::V2016),
 };
 
@@ -85,6 +96,15 @@ const VERSION_4: Defaults = Defaults {
     ..VERSION_3
 };
 
+const VERSION_5: Defaults = Defaults {
+    judges_when_settled: true,
+    has_whole_client_path: true,
+    needs_clearing: true,
+    start: Start::Settled,
+    times: AssumedTimes::TYPICAL,
+    ..VERSION_4
+};
+
 impl Defaults {
     /// Returns the default `SameSubnetThreshold` that this schema version imposes on the Windows
     /// release `generation`; `None` if the release keeps its own default.
@@ -100,7 +120,8 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
         Some(1) => VERSION_1,
         Some(2) => VERSION_2,
         Some(3) => VERSION_3,
-        _ => VERSION_4,
+        Some(4) => VERSION_4,
+        _ => VERSION_5,
     }
 }
 

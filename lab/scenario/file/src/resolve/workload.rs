@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use base::restype::ResourceKind as Kind;
+use base::restype::Runner;
 
 use super::scenario::resource;
 use super::selector::Selecting;
 use super::{Scope, commands};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Lab, ResourceKind, Workload, WorkloadKind};
+use crate::model::{Lab, Resource, ResourceKind, Workload, WorkloadKind};
 use crate::rule::Rule;
-use crate::syntax::{At, Decoder, LabFile, Name, TargetKeyword, WorkloadSpec};
+use crate::syntax::{At, Decoder, LabFile, Name, ResourceName, TargetKeyword, WorkloadSpec};
 
 /// The default interval between probes.
 const EVERY: Duration = Duration::from_millis(100);
@@ -62,6 +62,10 @@ fn workload(
         kind,
         target: target?,
         every,
+        multi_subnet_failover: spec
+            .multi_subnet_failover
+            .as_ref()
+            .map_or(kind == WorkloadKind::SmbIo, |it| it.value),
         mix,
         verify: spec
             .verify
@@ -100,33 +104,29 @@ fn target(
         }
         (Some(target), _) => target,
     };
-    let found = named(target, selecting, decoder)?;
     let lab = selecting.lab;
+    let found =
+        of_role(&target.value, kind, selecting).or_else(|| named(target, selecting, decoder))?;
     let resource = lab.group(&found.0).and_then(|it| it.resource(&found.1));
-    let of_kind = |kind: &ResourceKind| matches!(kind, ResourceKind::FileShare { .. });
-    let (fits, wanted, hint) = match kind {
-        WorkloadKind::SmbIo => (
-            resource.is_some_and(|it| of_kind(&it.kind)),
-            "file-share",
-            "this client uses a share; name the resource of type file-share, or `//NAME/share`",
-        ),
-        WorkloadKind::SqlWrites => (
-            resource.is_some_and(|it| super::products::is_of(it, Kind::is_replicated)),
-            "sql-server-availability-group",
-            "this client commits to an availability group; name its resource",
-        ),
-        WorkloadKind::ConnectByName => (
-            resource.is_some_and(|it| matches!(it.kind, ResourceKind::NetworkName { .. })),
-            "network-name",
-            "this client asks DNS for a name; name the resource of type network-name",
-        ),
-        _ => (
-            resource.is_some_and(|it| matches!(it.kind, ResourceKind::IpAddress { .. })),
-            "ip-address",
-            "this client probes an IP address; name the resource of type ip-address",
-        ),
-    };
-    if !fits {
+    if resource.and_then(|it| rank(it, kind)).is_none() {
+        let (wanted, hint) = match kind {
+            WorkloadKind::SmbIo => (
+                "file-share",
+                "this client uses a share; name the resource of type file-share, or `//NAME/share`",
+            ),
+            WorkloadKind::SqlWrites => (
+                "sql-server or sql-server-availability-group",
+                "this client commits to SQL Server; name its resource or its role",
+            ),
+            WorkloadKind::ConnectByName => (
+                "network-name",
+                "this client asks DNS for a name; name the resource of type network-name",
+            ),
+            _ => (
+                "ip-address, network-name or virtual-machine",
+                "name such a resource, or its role",
+            ),
+        };
         let message = format!("`{}/{}` is not of type {wanted}", found.0, found.1);
         let problem = Diagnostic::error(Rule::BadValue, target.span, message);
         decoder.sink.report(problem.hint(hint));
@@ -138,6 +138,44 @@ fn target(
         decoder.sink.error(Rule::BadValue, target.span, message);
     }
     Some(Some(found))
+}
+
+/// Ranks a resource as the target of a kind of client, lowest first; `None` if it cannot be one.
+fn rank(resource: &Resource, kind: WorkloadKind) -> Option<u8> {
+    use WorkloadKind::{Connect, ConnectByName, Ping, SmbIo, SqlWrites};
+    match (kind, &resource.kind, resource.kind.of_type().runner()) {
+        (SmbIo, ResourceKind::FileShare { .. }, _)
+        | (SqlWrites, _, Runner::SqlServer { .. })
+        | (Ping | Connect | ConnectByName, ResourceKind::NetworkName { .. }, _) => Some(0),
+        (Ping | Connect, ResourceKind::IpAddress { .. }, _)
+        | (Ping | Connect, _, Runner::Machine { .. }) => Some(1),
+        _ => None,
+    }
+}
+
+/// Returns the resource that a client uses if its target is the name of a role, and of no resource.
+fn of_role(
+    target: &TargetKeyword,
+    kind: WorkloadKind,
+    selecting: &Selecting<'_>,
+) -> Option<(String, String)> {
+    let TargetKeyword::Resource(ResourceName {
+        group: None,
+        resource: name,
+    }) = target
+    else {
+        return None;
+    };
+    let groups = &selecting.lab.cluster.groups;
+    let is_resource = groups
+        .iter()
+        .any(|it| it.resource(name).is_some_and(|it| rank(it, kind).is_some()));
+    let role = selecting.lab.group(name).filter(|_| !is_resource)?;
+    let best = role
+        .resources
+        .iter()
+        .min_by_key(|it| rank(it, kind).unwrap_or(u8::MAX))?;
+    Some((role.name.clone(), best.name.clone()))
 }
 
 /// Resolves a target, given as a resource name or as `//server/share`, to its group and resource.
@@ -159,7 +197,9 @@ fn named(
     let mut groups = selecting.lab.cluster.groups.iter();
     let found = groups.find_map(|group| {
         let is_server = |kind: &ResourceKind| match kind {
-            ResourceKind::NetworkName { name } => name.eq_ignore_ascii_case(server),
+            ResourceKind::NetworkName { name } => {
+                name.eq_ignore_ascii_case(selecting.lab.dns_label(server))
+            }
             _ => false,
         };
         let is_share = |kind: &ResourceKind| match kind {

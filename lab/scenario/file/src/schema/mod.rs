@@ -13,7 +13,7 @@ use crate::syntax::LabFile;
 pub fn json_schema() -> String {
     let generator = SchemaSettings::draft2020_12().into_generator();
     let schema = generator.into_root_schema_for::<LabFile>();
-    let schema = with_parts(with_properties(schema.to_value()));
+    let schema = with_parts(with_patterns(with_properties(schema.to_value())));
     let text = serde_json::to_string_pretty(&sorted(schema)).unwrap_or_default();
     text + "\n"
 }
@@ -57,6 +57,29 @@ fn with_properties(mut schema: Json) -> Json {
     schema
 }
 
+/// Lets the keys that name a role, resource or adapter in a step take patterns and lists.
+fn with_patterns(mut schema: Json) -> Json {
+    let pattern = json!({ "type": "string", "pattern": r"[*?\[]" });
+    let keys: [(&str, &[&str]); 3] = [
+        ("StepSpec", &["role", "group", "resource"]),
+        ("FaultSpec", &["resource", "nic"]),
+        (
+            "ExpectationSpec",
+            &["resource", "vm", "replica", "volume", "nic"],
+        ),
+    ];
+    for (record, keys) in keys {
+        for key in keys {
+            let one = &mut schema["$defs"][record]["properties"][key];
+            let about = take(one, "description");
+            let items = json!({ "anyOf": [one, pattern] });
+            let list = json!({ "type": "array", "items": items, "minItems": 1 });
+            *one = json!({ "description": about, "anyOf": [one, pattern, list] });
+        }
+    }
+    schema
+}
+
 /// Adds a relaxed variant of the schema without required keys. It applies to files that include
 /// others or are included, because each holds only part of a lab. It also applies to labs that
 /// register resource types and accepts any type name there, because a schema cannot look up the
@@ -81,7 +104,7 @@ fn with_parts(mut whole: Json) -> Json {
     let registers = json!({ "type": "object", "required": ["resource-types"] });
     json!({
         "$schema": dialect,
-        "title": "looksalive lab file, schema versions 1 to 4",
+        "title": "looksalive lab file, schema versions 1 to 5",
         "if": {
             "required": ["lab"],
             "not": { "required": ["include"] },

@@ -16,7 +16,7 @@ pub(crate) use overlay::make_room;
 pub(crate) use properties::{
     Reader, as_other_property, instead_of_property, private_names, use_keys, use_keys_in_steps,
 };
-pub(crate) use share::{UNC_PATTERN, declare_share, is_unc_path};
+pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};
 pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 
 use crate::source::Span;
@@ -82,7 +82,7 @@ impl Node {
     }
 
     /// Returns a scalar with this text and the span of `self`.
-    fn with_text(&self, text: &str) -> Self {
+    pub(crate) fn with_text(&self, text: &str) -> Self {
         let (text, quoted) = (text.to_owned(), false);
         let value = Value::Scalar { text, quoted };
         Self { value, ..*self }

@@ -1,6 +1,7 @@
-//! Expands a share witness given as a UNC path into an endpoint and its server. An endpoint is the
-//! lab file's declaration of a service outside the cluster, here the file share.
+//! Declares an endpoint for each witness that is given as a UNC path or as a storage account. An
+//! endpoint is the lab file's declaration of a service outside the cluster.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use crate::diagnostic::Diagnostic;
@@ -14,46 +15,131 @@ use crate::yaml::{Node, Value};
 pub(crate) const UNC_PATTERN: &str = r"^(\\|//)";
 /// The name of the endpoint that is declared for a UNC path.
 const ENDPOINT: &str = "witness-share";
+/// The most paths that get an endpoint; a further one is reported as an invalid witness.
+const SHARES_MAX: usize = 64;
 
 /// Returns whether the value of a witness is a UNC path.
 pub(crate) fn is_unc_path(text: &str) -> bool {
     text.starts_with(['\\', '/'])
 }
 
-/// Replaces the path in `witness: PATH` or `witness: { share: PATH }` by an endpoint.
-pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
-    let Some(witness) = witness_of(root) else {
-        return;
-    };
-    let path = witness.child("share").unwrap_or(witness).clone();
-    let Some(text) = path.text().filter(|it| is_unc_path(it)) else {
-        return;
-    };
-    // Set `none` until the path is validated, so that an invalid path causes only one error.
-    let mut given = std::mem::replace(witness, path.with_text("none"));
-    if let Some(share) = given.child_mut("share") {
-        *share = path.with_text(ENDPOINT);
-    } else {
-        given.value = Value::Map(Vec::new());
-        given.add(&["share"], path.span, path.with_text(ENDPOINT));
+/// Declares the endpoints that the `witness` of the cluster and those of steps name, and puts their
+/// names in place of UNC paths.
+pub(crate) fn declare_witnesses(root: &mut Node, decoder: &mut Decoder<'_>) {
+    let mut named = Vec::new();
+    visit_witnesses(root, &mut |witness, _| named.push(witness.clone()));
+    // The endpoint of each path in lower case; `None` if the path is invalid.
+    let mut shares: BTreeMap<String, Option<String>> = BTreeMap::new();
+    let endpoints = root.child("endpoints").map_or(&[][..], Node::entries);
+    let has_accounts = endpoints.iter().any(|it| {
+        it.1.child("kind")
+            .is_some_and(|kind| kind.is_text("cloud-blob"))
+    });
+    for witness in &named {
+        if let Some((path, key)) = unc_path(witness)
+            && !shares.contains_key(&key)
+            && shares.len() < SHARES_MAX
+        {
+            let name = match shares.len() {
+                0 => ENDPOINT.to_owned(),
+                count => format!("{ENDPOINT}-{}", count + 1),
+            };
+            shares.insert(
+                key,
+                declare_share(root, path, &name, decoder).then_some(name),
+            );
+        }
+        // Beside declared accounts, an unknown name is more likely a typing error.
+        if let Some(account) = witness.child("cloud").filter(|_| !has_accounts)
+            && let Some(name) = account.text().filter(|it| is_name(it))
+            && root
+                .child("endpoints")
+                .is_none_or(|it| it.child(name).is_none())
+        {
+            root.add(
+                &["endpoints", name, "kind"],
+                account.span,
+                account.with_text("cloud-blob"),
+            );
+        }
     }
+    visit_witnesses(root, &mut |witness, is_of_fault| {
+        let Some((path, name)) =
+            unc_path(witness).and_then(|(path, key)| Some((path.clone(), shares.get(&key)?)))
+        else {
+            return;
+        };
+        match (name, witness.child_mut("share")) {
+            // An invalid path causes only one error.
+            (None, _) => *witness = path.with_text(if is_of_fault { "all" } else { "none" }),
+            (Some(name), Some(share)) => *share = path.with_text(name),
+            (Some(name), None) if is_of_fault => *witness = path.with_text(name),
+            (Some(name), None) => {
+                witness.value = Value::Map(Vec::new());
+                witness.add(&["share"], path.span, path.with_text(name));
+            }
+        }
+    });
+}
+
+/// Returns the UNC path of a witness, with a text that is equal for all of its spellings.
+fn unc_path(witness: &Node) -> Option<(&Node, String)> {
+    let path = witness.child("share").unwrap_or(witness);
+    let text = path.text().filter(|it| is_unc_path(it))?;
+    Some((
+        path,
+        text.to_lowercase()
+            .replace('\\', "/")
+            .trim_matches('/')
+            .to_owned(),
+    ))
+}
+
+/// Calls `visit` with the value of each key `witness`, and with whether it belongs to a fault.
+fn visit_witnesses(root: &mut Node, visit: &mut dyn FnMut(&mut Node, bool)) {
+    fn in_steps(node: &mut Node, is_fault: bool, visit: &mut dyn FnMut(&mut Node, bool)) {
+        if let Value::List(items) = &mut node.value {
+            items.iter_mut().for_each(|it| in_steps(it, false, visit));
+        }
+        for (key, value) in node.entries_mut() {
+            match key.text.as_str() {
+                "witness" => visit(value, is_fault),
+                key => in_steps(value, key == "fault", visit),
+            }
+        }
+    }
+    if let Some(witness) = root
+        .child_mut("cluster")
+        .and_then(|it| it.child_mut("witness"))
+    {
+        visit(witness, false);
+    }
+    if let Some(steps) = root.child_mut("scenario") {
+        in_steps(steps, false, visit);
+    }
+}
+
+/// Declares the endpoint `name` for a UNC path; reports an error and returns false if it cannot.
+fn declare_share(root: &mut Node, path: &Node, name: &str, decoder: &mut Decoder<'_>) -> bool {
+    let text = path.text().unwrap_or_default();
     let mut parts = text.split(['\\', '/']).filter(|it| !it.is_empty());
     let (server, share) = (parts.next().unwrap_or_default(), parts.next());
     let host = match (server.parse(), share) {
         (_, None) => Err(format!("`{text}` is not a valid share path")),
         (Ok(address), _) => at_address(root, address, decoder),
-        (Err(_), _) => on_machine(root, &path, server, decoder),
+        (Err(_), _) => on_machine(root, path, server, decoder),
     };
     let is_taken = root
         .child("endpoints")
-        .is_some_and(|it| it.child(ENDPOINT).is_some());
-    let taken = format!("a path declares the endpoint `{ENDPOINT}`, and the lab has one already");
+        .is_some_and(|it| it.child(name).is_some());
+    let taken = format!("a path declares the endpoint `{name}`, and the lab has one already");
     let host = match if is_taken { Err(taken) } else { host } {
         Ok(host) => host,
         Err(message) => {
             let problem = Diagnostic::error(Rule::BadValue, path.span, message);
             let hint = r"write `\\SERVER\SHARE` without double quotes, or the name of an endpoint";
-            return decoder.sink.report(problem.hint(hint));
+            decoder.sink.report(problem.hint(hint));
+            return false;
         }
     };
     let own = [("kind", "smb-share"), ("path", share.unwrap_or_default())];
@@ -61,19 +147,9 @@ pub(crate) fn declare_share(root: &mut Node, decoder: &mut Decoder<'_>) {
         .into_iter()
         .chain(host.iter().map(|it| (it.0, it.1.as_str())))
     {
-        root.add(
-            &["endpoints", ENDPOINT, key],
-            path.span,
-            path.with_text(value),
-        );
+        root.add(&["endpoints", name, key], path.span, path.with_text(value));
     }
-    if let Some(witness) = witness_of(root) {
-        *witness = given;
-    }
-}
-
-fn witness_of(root: &mut Node) -> Option<&mut Node> {
-    root.child_mut("cluster")?.child_mut("witness")
+    true
 }
 
 /// The keys and values that give an endpoint's host.
@@ -134,6 +210,6 @@ fn on_machine(
         path.span,
         path.with_text(&network),
     );
-    decoder.witness_server = Some(name.to_owned());
+    decoder.witness_servers.push(name.to_owned());
     Ok(vec![("node", name.to_owned())])
 }

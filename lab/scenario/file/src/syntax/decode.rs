@@ -29,10 +29,12 @@ pub(crate) struct Decoder<'s> {
     pub(crate) resource_types: Vec<String>,
     /// Whether the file's version drops leading zeros in name ranges.
     pub(crate) drops_zeros: bool,
-    /// The machine that was added to the lab because the witness's UNC path names it as the server.
-    pub(crate) witness_server: Option<String>,
+    /// The machines that were added to the lab because a UNC path names them as its server.
+    pub(crate) witness_servers: Vec<String>,
     /// Whether the text is a whole lab file, so that hints may name its sections.
     pub(crate) is_lab: bool,
+    /// The number of values that patterns and loops in steps have expanded to.
+    pub(crate) added_by_steps: usize,
     /// Whether the file's schema version makes it an error to set a value that the Windows release
     /// refuses.
     pub(crate) validates_settings: bool,
@@ -52,8 +54,9 @@ impl<'s> Decoder<'s> {
             has_available_storage: false,
             resource_types: Vec::new(),
             drops_zeros: false,
-            witness_server: None,
+            witness_servers: Vec::new(),
             is_lab: false,
+            added_by_steps: 0,
             validates_settings: false,
             notes: SettingNotes::default(),
             step: None,

@@ -16,10 +16,13 @@ use crate::resolve::Claims;
 use crate::yaml::{Node, Value};
 
 record! {
-    /// Something that must be true. Without `within` it must be true now.
+    /// Something that must be true. Without a time it must be true once the cluster has settled,
+    /// and before `lab: 5` now.
     ExpectationSpec {
-        /// The deadline by which it must become true.
+        /// It is true after this time at most, and from then on until the cluster has settled.
         optional within: At<Duration>,
+        /// For a passing state: it is enough that it is true at some time up to its deadline.
+        optional once: At<bool>,
         /// Is true from here to the end of the scenario; does not block.
         optional always: At<bool>,
         /// The time for which it must stay true without a break.

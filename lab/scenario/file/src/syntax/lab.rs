@@ -18,7 +18,8 @@ use super::{
     NetworkSpec, NodeSpec, OneOrMany, RouterSpec, WorkloadSpec,
 };
 use crate::model::{
-    BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped, WorkingDirectory,
+    BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped, Start,
+    WorkingDirectory,
 };
 use crate::syntax::machines::SiteSpec;
 use crate::yaml::{Node, Value};
@@ -27,7 +28,7 @@ record! {
     /// A lab file of looksalive: a lab, what goes wrong in it, what must then be true, and how the
     /// result is reported.
     LabFile {
-        /// Version of the schema: 4, or 1 to 3 for the defaults of earlier releases.
+        /// Version of the schema: 5, or 1 to 4 for the defaults of earlier releases.
         required lab: At<Natural>,
         /// Name of the lab.
         required name: At<Name>,
@@ -70,6 +71,10 @@ record! {
         optional plus_workload as "+workload": Vec<WorkloadSpec>,
         /// Rules that must hold all the time.
         optional invariants: InvariantsSpec,
+        /// How long machines, services, databases and guests take to start on backend `sim`.
+        optional times: TimesSpec,
+        /// The state of the cluster at the first step; default settled, before `lab: 5` cold.
+        optional start: At<Start>,
         /// The steps, in order.
         optional scenario: Vec<StepSpec>,
         /// More steps, added to those of included files.
@@ -88,6 +93,32 @@ keywords! {
     Skipped {
         "pass" => Self::Pass, "The run can still pass.";
         "inconclusive" => Self::Inconclusive, "The run is inconclusive at best.";
+    }
+    later {}
+}
+
+keywords! {
+    /// The state of the cluster at the first step.
+    Start {
+        "settled" => Self::Settled, "It has formed, and its clients have been served.";
+        "cold" => Self::Cold, "Its machines have just got power.";
+    }
+    later {}
+}
+
+record! {
+    /// Start times on backend `sim`. The defaults are assumptions, and those of `lab: 5`.
+    TimesSpec {
+        /// From power-on to the start of the cluster service; default 90 s.
+        optional boot: At<Duration>,
+        /// The start of a clustered Windows service; default 2 s.
+        optional service_start: At<Duration>,
+        /// The start of a SQL Server failover cluster instance; default 15 s.
+        optional sql_server_start: At<Duration>,
+        /// From then, or from a change of the primary replica, until databases answer; default 5 s.
+        optional database_recovery: At<Duration>,
+        /// From the start of a virtual machine until its guest answers; default 30 s.
+        optional guest_boot: At<Duration>,
     }
     later {}
 }

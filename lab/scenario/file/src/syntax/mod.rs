@@ -8,6 +8,7 @@ mod address;
 mod ask;
 mod cluster;
 pub(crate) mod decode;
+mod deferred;
 mod directory;
 mod drift;
 mod drill;
@@ -45,6 +46,7 @@ pub(crate) use cluster::{
 pub(crate) use decode::{
     At, Decode, Decoder, Entry, Named, Objects, OneOrMany, Plain, Problem, Scalar,
 };
+pub(crate) use deferred::Deferred;
 pub(crate) use directory::{AccountSpec, DirectoryOrNone, DirectorySpec, DnsSpec};
 pub(crate) use drift::Drift;
 pub(crate) use drill::DrillSpec;
@@ -65,8 +67,8 @@ pub(crate) use request::to_json;
 pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
 pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};
 pub(crate) use scenario::{
-    FaultSpec, ImpairmentSpec, NicKeyword, PartitionSpec, PathSpec, RepeatSpec, StepSpec,
-    WitnessFrom,
+    FaultSpec, ForEachSpec, ImpairmentSpec, NicKeyword, PartitionSpec, PathSpec, RepeatSpec,
+    StepSpec, WitnessFrom,
 };
 pub(crate) use selector::{
     GroupsSpec, SelectorSpec, is_word as is_selector, parse as selector_word,

@@ -104,6 +104,9 @@ record! {
         /// For an availability group: how many synchronized secondaries the primary needs to serve;
         /// default 0. SQL Server: REQUIRED_SYNCHRONIZED_SECONDARIES_TO_COMMIT.
         optional required_secondaries: At<Natural>,
+        /// Availability group: whether a database that is not online fails the group; default
+        /// false. SQL Server: DB_FAILOVER.
+        optional db_failover: At<bool>,
         /// In a range of groups: the groups that have it; left out: all of them.
         optional only_in: OneOrMany<At<ObjectName>>,
         /// Private properties by their documented names.
@@ -166,6 +169,7 @@ impl ResourceSpec {
             ),
             ("check-timeout", span(self.check_timeout.as_ref())),
             ("volume", span(self.volume.as_ref())),
+            ("db-failover", span(self.db_failover.as_ref())),
             ("migration-time", span(self.migration_time.as_ref())),
             ("pause-timeout", span(self.pause_timeout.as_ref())),
             (

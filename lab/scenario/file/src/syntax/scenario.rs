@@ -18,7 +18,7 @@ use super::plain::{LunName, Name, ResourceName, Text};
 use super::quantity::{BitRate, Fraction};
 use super::random::RandomSpec;
 use super::words::DirectoryKeyword;
-use super::{At, OneOrMany, SelectorSpec, selector_word};
+use super::{At, Deferred, OneOrMany, SelectorSpec, selector_word};
 use crate::model::{BackendKind, PartitionShape};
 use crate::resolve::{
     Actions, ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults,
@@ -66,6 +66,8 @@ record! {
         optional parallel: Vec<StepSpec>,
         /// Steps one after the other, several times.
         optional repeat: RepeatSpec,
+        /// Steps one after the other, for each of some nodes in turn.
+        optional for_each: ForEachSpec,
         /// Random faults for a period of time.
         optional random: RandomSpec,
         /// Rounds of faults and crash states, which try to make a server lose data.
@@ -111,6 +113,17 @@ record! {
 }
 
 record! {
+    /// Steps one after the other, for each of some nodes in turn.
+    ForEachSpec {
+        /// The nodes: a list in its order, or the members that a pattern or `all` picks.
+        required node: SelectorSpec,
+        /// The steps, in which the name `each` stands for the node.
+        required steps: Deferred<Vec<StepSpec>>,
+    }
+    later {}
+}
+
+record! {
     /// Something that goes wrong: one target and what happens to it.
     FaultSpec {
         /// The nodes.
@@ -120,7 +133,7 @@ record! {
         /// Whole networks.
         optional network: SelectorSpec,
         /// Adapters as `node/network`.
-        optional nic: At<NicKeyword>,
+        optional nic: Deferred<At<NicKeyword>>,
         /// The links between two sets of nodes, a list of two.
         optional link: Vec<SelectorSpec>,
         /// For `link`: only on these networks.
@@ -139,7 +152,7 @@ record! {
         /// The path from nodes to an array.
         optional path: PathSpec,
         /// A resource as `group/resource`.
-        optional resource: At<ResourceName>,
+        optional resource: Deferred<At<ResourceName>>,
         /// The witness by its name, or the nodes from which it cannot be reached.
         optional witness: WitnessFrom,
         /// A service of the directory.

@@ -19,15 +19,18 @@ record! {
         required from: At<Name>,
         /// The kind of client.
         required kind: At<WorkloadKind>,
-        /// For ping and connect: the address resource that it probes, as `group/resource`. For
-        /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
-        /// network name, as `group/resource`. For sql-writes: the availability group.
+        /// A role, or one of its resources as `role/resource`: for ping and connect an address, a
+        /// network name or a virtual machine; for connect-by-name a network name; for sql-writes an
+        /// instance or availability group; for smb-io a share, also as `\\NAME\share`.
         optional target: At<TargetKeyword>,
         /// Time between two probes, calls or writes; default 100 ms. For ping and connect an answer
         /// may take as long.
         optional every: At<Duration>,
         /// The interval as a frequency, such as 50/s; an alternative to `every`.
         optional rate: At<Rate>,
+        /// Whether it tries all addresses of a name at once, and not in turn for 21 s each; default
+        /// false, for smb-io true. SQL Server: MultiSubnetFailover.
+        optional multi_subnet_failover: At<bool>,
         /// For management-calls: the relative weights of reads and writes; default 9 to 1.
         optional mix: MixSpec,
         /// For command: a shell command that stores the number `{n}`. Exit code 0 acknowledges it.
@@ -69,7 +72,7 @@ keywords! {
             "Tries the addresses of a network name in turn, and loses 21 s at each that is dead.";
         "smb-io" => Self::SmbIo, "Writes to a share and reads from it. Backend `sim`.";
         "sql-writes" => Self::SqlWrites,
-            "Commits to an availability group, through its listener if it has one.";
+            "Commits to a SQL Server instance or availability group, through its name.";
         "management-calls" => Self::ManagementCalls,
             "Reads and sets a property of the cluster, as management tools do.";
         "command" => Self::Command,
@@ -117,8 +120,12 @@ text_form!(
     TargetKeyword,
     "WorkloadTarget",
     "a resource as `group/resource`, or a share as `//NAME/share`",
-    r"^(//[A-Za-z0-9-]{1,15}/[^/\\]+|[A-Za-z][A-Za-z0-9_-]*/[A-Za-z][A-Za-z0-9_-]*)$",
-    |text| match text.strip_prefix("//").map(|rest| rest.split_once('/')) {
+    r"^([/\\]{2}[A-Za-z0-9.-]+[/\\][^/\\]+|[^/\\]+(/[^/\\]+)?)$",
+    |text| match text
+        .replace('\\', "/")
+        .strip_prefix("//")
+        .map(|rest| rest.split_once('/'))
+    {
         None => crate::syntax::plain::resource_name(text).map(Self::Resource),
         Some(Some((server, share))) if !server.is_empty() && !share.is_empty() => {
             Ok(Self::Share(server.to_owned(), share.to_owned()))

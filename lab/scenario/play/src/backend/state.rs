@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
+use file::model::AssumedTimes;
 use middle::settings::{Witness, functional_level};
 use node::NodeSnapshot;
 use plan::Plan;
@@ -23,6 +24,9 @@ use crate::checkers::{Change, Checkers, Scene, is_active};
 use crate::faults::{ActiveFaults, disk_of};
 use crate::log::Log;
 
+/// The boot of a machine that is a process or container, and so could start at once.
+const PROCESS_BOOT: Duration = Duration::from_secs(2);
+
 /// The fixed properties of a backend.
 #[derive(Clone, Copy, Debug)]
 pub struct BackendInfo {
@@ -33,8 +37,7 @@ pub struct BackendInfo {
     /// Whether machines have virtual NICs that carry real packets. Without them, the only traffic
     /// is that between cluster nodes.
     pub has_virtual_nics: bool,
-    /// The time from power-on to the start of the cluster service.
-    pub boot_time: Duration,
+
     /// The longest delay, in lab time, that real CPU time may add before an event is observed.
     pub lateness: Duration,
 }
@@ -82,7 +85,16 @@ pub struct LabState {
 impl LabState {
     /// Creates a lab whose machines have power and run nothing yet.
     #[must_use]
-    pub fn new(info: BackendInfo, plan: Plan, networks: Networks, names: Names, log: Log) -> Self {
+    pub fn new(
+        info: BackendInfo,
+        mut plan: Plan,
+        networks: Networks,
+        names: Names,
+        log: Log,
+    ) -> Self {
+        if !info.is_simulated {
+            plan.times = AssumedTimes::only_boot(PROCESS_BOOT);
+        }
         Self {
             info,
             machines: plan.members.iter().map(MachineState::new).collect(),

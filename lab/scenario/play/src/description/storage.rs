@@ -42,7 +42,7 @@ pub(super) fn endpoints(lab: &Lab) -> Vec<EndpointInfo> {
     let endpoint = |endpoint: &Endpoint| {
         let host = match &endpoint.host {
             EndpointHost::Node(node) => node,
-            EndpointHost::Address { .. } => &endpoint.name,
+            EndpointHost::Address { .. } | EndpointHost::Internet => &endpoint.name,
         };
         let path = match &endpoint.kind {
             EndpointKind::SmbShare { path } => Some(unc(host, path)),

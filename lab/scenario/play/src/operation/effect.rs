@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use base::migration::Migration;
+use base::restype::Hosted;
 use base::{GroupId, NodeId, ResourceId};
 use top::api::{AdminCommand, Work};
 
@@ -37,6 +38,10 @@ impl Before {
         };
         let moved = commands.iter().flat_map(|it| may_move(it, world));
         let resources = moved.flat_map(|group| world.plan.model.of_group(group));
+        // With such a DefaultMoveType the administrator has asked for a restart.
+        let resources = resources.filter(|(_, it)| {
+            it.parameters.hosted().and_then(Hosted::default_move) != Some(Migration::Restart)
+        });
         let running = resources.filter_map(|(id, _)| {
             let boots = world.outside.products().guest(id)?.boots();
             serving::guest(world, id).is_ok().then_some((id, boots))
@@ -63,9 +68,13 @@ impl Before {
     }
 
     /// Checks the effect of a task that the cluster reports as done. An error says what the task
-    /// has not achieved. Returns `None` while a regroup hides who owns the role.
+    /// has not achieved. Returns `None` while a regroup hides who owns the role, and while its
+    /// guest boots or its databases recover.
     pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
         let text = |why: serving::Outage| why.to_string();
+        if self.is_warming_up(work, world) {
+            return None;
+        }
         Some(match work {
             // A move that was only queued leaves the role on its old owner.
             Work::MoveGroup { group, from, .. } => match owner(world, group)? {
@@ -93,6 +102,30 @@ impl Before {
             }
             Work::SwitchGroup { .. } | Work::SwitchResource { .. } | Work::Evict { .. } => Ok(()),
         })
+    }
+
+    fn is_warming_up(&self, work: Work, world: &dyn Backend) -> bool {
+        let products = world.outside.products();
+        let of_role = |it: &GroupId| {
+            world
+                .plan
+                .model
+                .of_group(*it)
+                .any(|(id, _)| products.is_warming_up(id))
+        };
+        match work {
+            Work::MoveGroup { group, .. }
+            | Work::SwitchGroup {
+                group,
+                online: true,
+            } => of_role(&group),
+            Work::SwitchResource {
+                resource,
+                online: true,
+            } => products.is_warming_up(resource),
+            Work::Drain { .. } => self.drained.keys().any(of_role),
+            Work::SwitchGroup { .. } | Work::SwitchResource { .. } | Work::Evict { .. } => false,
+        }
     }
 
     fn check_move(&self, group: GroupId, to: NodeId, world: &dyn Backend) -> Result<(), String> {

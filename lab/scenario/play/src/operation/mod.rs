@@ -94,6 +94,28 @@ impl Underway {
         }
     }
 
+    /// Creates an operation that was refused before it reached the cluster.
+    pub(crate) fn refused(code: u32, reason: String) -> Self {
+        let code = Some(code);
+        Self {
+            outcome: Outcome::Refused(Refusal { reason, code }),
+            ..Self::of_requests(Vec::new())
+        }
+    }
+
+    /// Returns the reply to an operation that has sent no request to the cluster.
+    #[must_use]
+    pub fn own_reply(&self) -> AdminReply {
+        match &self.outcome {
+            Outcome::Refused(it) => AdminReply::Refused {
+                code: it.code.unwrap_or_default(),
+                reason: it.reason.clone(),
+                definite: true,
+            },
+            Outcome::Succeeded | Outcome::Failed(_) => AdminReply::Done,
+        }
+    }
+
     pub(crate) fn of_services(waits: Vec<ServiceWait>) -> Self {
         Self {
             left: waits.into_iter().map(Part::Service).collect(),

@@ -14,7 +14,7 @@ use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::observation::authority;
 
-/// The time allowed for a node to boot and join a running cluster. Our choice.
+/// The least time allowed for a node to boot and join a running cluster. Our choice.
 const JOIN_MAX: Duration = Duration::from_secs(300);
 /// How long a service tries to form a cluster before it counts as waiting for more nodes.
 const FORM_MAX: Duration = Duration::from_secs(30);
@@ -36,8 +36,8 @@ pub(crate) struct ServiceWait {
     awaited: Awaited,
     /// The incarnation (run number) of the service that ran when the operation began.
     old: Option<u32>,
-    /// When that incarnation was seen to have ended, and the wait for its successor began.
-    since: Option<Timestamp>,
+    /// When its successor must have joined; set once that incarnation has ended.
+    join_by: Option<Timestamp>,
     /// Since when the successor has been running without a cluster to join.
     alone_since: Option<Timestamp>,
 }
@@ -77,14 +77,14 @@ impl ServiceWait {
             node,
             awaited: Awaited::Start,
             old: None,
-            since: None,
+            join_by: None,
             alone_since: None,
         }
     }
 
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         let alone = self.alone_since.map(|it| it + FORM_MAX);
-        alone.or(self.since.map(|it| it + JOIN_MAX))
+        alone.or(self.join_by)
     }
 
     pub(super) fn poll(&mut self, world: &dyn Backend) -> Option<Outcome> {
@@ -139,10 +139,11 @@ impl ServiceWait {
             return has_tried.then_some(Outcome::Succeeded);
         }
         self.alone_since = None;
-        if now < *self.since.get_or_insert(now) + JOIN_MAX {
+        let allowed = JOIN_MAX.max(world.plan.times.boot * 2);
+        if now < *self.join_by.get_or_insert(now + allowed) {
             return None;
         }
-        let (name, seconds) = (world.plan.names.of_node(self.node), JOIN_MAX.as_secs());
+        let (name, seconds) = (world.plan.names.of_node(self.node), allowed.as_secs());
         let reason = format!("{name} has not joined the cluster within {seconds} s");
         Some(Outcome::failed(code::TIMEOUT, reason))
     }

@@ -199,6 +199,7 @@ fn node_text(operation: &Operation) -> Option<String> {
         }
         Operation::StopNodes { nodes } => ("stop", nodes.join(", "), String::new()),
         Operation::EvictNodes { nodes } => ("evict", nodes.join(", "), String::new()),
+        Operation::ClearNodes { nodes } => ("clear", nodes.join(", "), String::new()),
         Operation::AddNodes { nodes } => ("add", nodes.join(", "), String::new()),
         Operation::UpgradeNodes { nodes, release } => {
             ("upgrade", nodes.join(", "), format!(", to: {release}"))

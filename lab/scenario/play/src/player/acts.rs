@@ -72,6 +72,7 @@ impl Player<'_> {
         }
         // The `always` expectations apply only to the scenario, so drop them.
         self.always.clear();
+        self.client_limits.clear();
         self.step_limits.clear();
         self.confirm_before_step();
         let open = |row: &&mut crate::report::Step| {

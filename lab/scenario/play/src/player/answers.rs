@@ -69,6 +69,13 @@ impl<'s> Answers<'s> {
             return false;
         };
         player.decide(self.row, verdict, why);
+        if matches!(
+            self.ending,
+            Ending::Succeeds | Ending::Fails(_) | Ending::Refused(_)
+        ) && *self.action != Action::Heal
+        {
+            player.note_check(self.ending != Ending::Succeeds);
+        }
         if (self.ending, verdict) == (Ending::Accepted, Verdict::Passed) {
             let unwatched = self.underway.take().map(|it| (self.row, it));
             player.unawaited.extend(unwatched);
@@ -138,7 +145,7 @@ impl<'s> Answers<'s> {
         let requests = self.underway.as_ref()?.requests();
         let replies = || requests.iter().filter_map(|it| session.answer(*it));
         let wrong = match requests {
-            [] => self.wrong(&AdminReply::Done),
+            [] => self.wrong(&self.underway.as_ref()?.own_reply()),
             _ => replies().find_map(|it| self.wrong(it)),
         };
         let is_complete = replies().count() == requests.len();

@@ -24,7 +24,8 @@ pub(super) struct Check {
 }
 
 impl Check {
-    /// Begins to check an expectation; `None` if its row is decided already.
+    /// Begins to check an expectation; `None` if its row is decided already, or it has become a
+    /// limit on a client's outages.
     pub(super) fn begin(
         expectation: &Expectation,
         name: Option<&String>,
@@ -42,10 +43,19 @@ impl Check {
             player.decide(row, verdict, Some(why.to_string()));
             return None;
         }
-        let mut watch = Watch::new(expectation.clone(), player.now());
-        if is_condition {
-            watch.count_at_once();
+        if !is_condition
+            && player.begin_client_limit(row, expectation, limit.as_ref().map(|it| it.began))
+        {
+            return None;
         }
+        if limit.as_ref().is_some_and(|it| it.was_seen) {
+            player.decide(row, Verdict::Passed, None);
+            player.note_check(true);
+            return None;
+        }
+        limit.take_if(|_| expectation.timing.within.is_none());
+        let mut watch = Watch::new(expectation.clone(), player.now());
+
         let includes_action = player.session.lab().within_includes_action;
         if let Some(limit) = limit.take_if(|_| includes_action) {
             if let Some(found) = limit.missed {
@@ -109,6 +119,7 @@ impl Check {
             Ok(()) => {
                 player.decide(self.row, Verdict::Passed, None);
                 if !self.is_condition {
+                    player.note_check(self.watch.has_seen_effect());
                     player.await_answer(self.row, self.watch.expectation());
                 }
                 if let Some(row) = player.rows.get_mut(self.row) {

@@ -14,9 +14,10 @@ use file::model::{
 use surroundings::RunState;
 
 use super::{failover, status};
-use crate::observation::{NodeSeen, ResourceSeen};
+use crate::observation::{GroupSeen, NodeSeen, ResourceSeen};
 use crate::serving;
 use crate::session::{Session, Unfit};
+use crate::settling::is_regrouping;
 use crate::words;
 
 pub(super) type Found = Result<(), String>;
@@ -88,6 +89,37 @@ pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut Group
         // The scenario player runs the commands of `exec` claims itself, in the background.
         Claim::Exec { .. } => Err("its command was not run".to_owned()),
     }
+}
+
+/// Returns whether a claim that does not hold is unknown rather than false: it is about what the
+/// members agree on, and they are in a regroup.
+pub(super) fn is_unknown(claim: &Claim, session: &mut Session) -> bool {
+    let mut evaluate = Evaluator { session };
+    let needs_member = match claim {
+        Claim::Cluster { at, .. } => {
+            return evaluate.asked(at.as_ref()).is_ok_and(|asked| {
+                let observer = evaluate.session.observer();
+                let is_current = |it| observer.disputed(it) != Some(NodeState::Down);
+                !evaluate.regrouping(asked).is_empty()
+                    && !observer
+                        .quorate()
+                        .intersection(asked)
+                        .iter()
+                        .any(is_current)
+            });
+        }
+        Claim::Vote { .. } | Claim::Votes { .. } | Claim::Network { .. } | Claim::Nic { .. } => {
+            true
+        }
+        // The owner of a role that does not run is known only from the members' table.
+        Claim::Group(it) => {
+            (it.node.is_some() || it.site.is_some())
+                && it.is != Some(GroupState::Online)
+                && it.owners.is_none()
+        }
+        _ => false,
+    };
+    needs_member && evaluate.member().is_err() && is_regrouping(evaluate.session.world())
 }
 
 pub(super) struct Evaluator<'a> {
@@ -163,7 +195,7 @@ impl Evaluator<'_> {
 
     fn group(&mut self, group: GroupId, claim: &GroupClaim) -> Found {
         let name = self.session.world().plan.names.of_group(group);
-        let seen = self.session.observer().group(group);
+        let seen = self.observe(group, claim);
         if let Some(is) = claim.is
             && seen.state != Some(is)
         {
@@ -220,6 +252,19 @@ impl Evaluator<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Observes a role. From `lab: 5` one whose guest migrates live counts as online on its host.
+    fn observe(&self, group: GroupId, claim: &GroupClaim) -> GroupSeen {
+        let mut seen = self.session.observer().group(group);
+        if self.session.lab().judges_when_settled
+            && claim.is == Some(GroupState::Online)
+            && seen.state != claim.is
+            && let Some(host) = serving::migrating(self.session.world(), group)
+        {
+            (seen.state, seen.owners) = (claim.is, NodeSet::one(host));
+        }
+        seen
     }
 
     /// Returns whether `owner`, the role's owner in the cluster's group table, is down and has lost

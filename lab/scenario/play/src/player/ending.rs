@@ -1,9 +1,12 @@
 //! The end of a run: waits for the effects of the last steps, and decides the open expectations.
 
+use base::Timestamp;
+
 use std::time::Duration;
 
 use super::Player;
 use crate::report::Verdict;
+use crate::settling::Rest;
 use crate::workload::Record;
 
 /// The interval at which the end condition is polled while nothing changes.
@@ -14,6 +17,7 @@ impl Player<'_> {
     /// running commands and for the final reads of workloads.
     pub(super) fn close(&mut self) {
         self.await_reaction();
+        self.await_clients();
         let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
         for record in &mut self.clients {
@@ -50,24 +54,65 @@ impl Player<'_> {
         if let Some(downtime) = &mut self.downtime {
             downtime.check(self.session.world());
         }
-        while self.needs_time() {
+        if self.session.lab().judges_when_settled {
+            self.watch_while(|player| {
+                player
+                    .is_open()
+                    .then(|| player.facts().unsettled_until(Rest::Final))?
+            });
+        }
+        self.watch_while(|player| player.needs_time().then(|| player.now() + CLOSING_POLL));
+    }
+
+    /// Gives the modelled clients a turn on the settled cluster, and decides their limits. Before
+    /// `lab: 5` only a verified client without an answer gets one.
+    fn await_clients(&mut self) {
+        let awaits_all = self.session.lab().judges_when_settled;
+        let needs_turn = |it: &Record| it.is_modelled() && (awaits_all || it.is_unverified());
+        if self.is_open() && self.clients.iter().any(needs_turn) {
+            self.watch_while(|player| player.session.unsettled_until(Rest::Settled));
+            let settled_at = self.now();
+            self.watch_while(|player| {
+                let waits = player
+                    .clients
+                    .iter()
+                    .any(|it| needs_turn(it) && it.tried_at() < settled_at);
+                waits.then(|| player.now() + CLOSING_POLL)
+            });
+        }
+        self.end_client_limits();
+        self.watch_while(|player| {
+            player.awaits_client_limits(&(0..usize::MAX));
+            player.client_limit_deadline()
+        });
+    }
+
+    /// Lets time pass with all background checks, while `next_check` returns when to ask it again.
+    fn watch_while(&mut self, mut next_check: impl FnMut(&mut Self) -> Option<Timestamp>) {
+        while let Some(next) = next_check(self) {
             if !self.goes_on() {
-                let always = std::mem::take(&mut self.always)
-                    .into_iter()
-                    .map(|it| it.row);
-                let unconfirmed = std::mem::take(&mut self.unconfirmed).into_iter();
-                for row in always.chain(unconfirmed.map(|it| it.row)) {
-                    let why = "the run ended before the cluster had settled".to_owned();
-                    self.decide(row, Verdict::Inconclusive, Some(why));
-                }
-                return;
+                return self.abandon_checks();
             }
-            let deadline = self.watch_deadline().into_iter();
-            let limit = deadline.fold(self.now() + CLOSING_POLL, Ord::min);
+            let limit = self.watch_deadline().into_iter().fold(next, Ord::min);
             self.run_to_change(limit.max(self.now()));
             self.watch_all();
             self.collect_evidence();
         }
+    }
+
+    fn abandon_checks(&mut self) {
+        let always = self.always.drain(..).map(|it| it.row);
+        let unconfirmed = self.unconfirmed.drain(..).map(|it| it.row);
+        let limits = self.client_limits.drain(..).map(|it| it.row);
+        for row in always.chain(unconfirmed).chain(limits).collect::<Vec<_>>() {
+            let why = "the run ended before the cluster had settled".to_owned();
+            self.decide(row, Verdict::Inconclusive, Some(why));
+        }
+    }
+
+    /// Returns whether more time can still change the verdict of the scenario.
+    fn is_open(&self) -> bool {
+        self.first_failure.is_none() && !self.taken_over
     }
 
     fn needs_time(&mut self) -> bool {
@@ -77,7 +122,7 @@ impl Player<'_> {
         }
         let downtime = self.downtime.as_ref();
         let is_watched = !self.always.is_empty() || downtime.is_some();
-        let is_open = is_watched && self.first_failure.is_none() && !self.taken_over;
+        let is_open = is_watched && self.is_open();
         is_open
             && (downtime.is_some_and(|it| it.is_undecided(now))
                 || self.session.reaction().is_some())

@@ -17,7 +17,7 @@ use crate::workload::Record;
 const CLOSING_MAX: Duration = SHUTDOWN_TIMEOUT.saturating_add(Duration::from_secs(10));
 /// The interval at which clients are polled, because the backend does not report their replies as a
 /// change of the lab.
-const CLIENT_POLL: Duration = Duration::from_millis(100);
+pub(super) const CLIENT_POLL: Duration = Duration::from_millis(100);
 
 /// The evidence that a row of the report still needs.
 #[derive(Debug)]
@@ -165,7 +165,12 @@ impl Player<'_> {
                     *at != self.session.mark().at || self.session.reaction().is_none()
                 });
                 let client = &self.clients[*client];
-                let Err(found) = check_pause(client, Duration::ZERO, Some(*at_most)) else {
+                let Err(found) = check_pause(
+                    client,
+                    Timestamp::ZERO..Timestamp::NEVER,
+                    Duration::ZERO,
+                    Some(*at_most),
+                ) else {
                     return undetected.is_none() && client.is_answered_after(*since);
                 };
                 self.decide(row, Verdict::Failed, Some(found));

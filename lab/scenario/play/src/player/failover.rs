@@ -6,11 +6,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{
-    DiskId, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
+    DiskId, GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceState, StateChangeCause,
+    Timestamp,
 };
 use plan::Plan;
 use top::rcm::model::ResourceSettings;
 
+use crate::assumed;
 use crate::log::{Entry, What};
 use crate::report::{Failover, Millis, Phases};
 
@@ -120,6 +122,10 @@ fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Optio
         Notice::LooksAliveFailed { resource }
         | Notice::IsAliveFailed { resource }
         | Notice::EntryPointTimedOut { resource, .. }
+        | Notice::OfProduct {
+            resource,
+            event: ProductEvent::GuestReady | ProductEvent::DatabasesRecovered,
+        }
         | Notice::ResourceState { resource, .. } => {
             Topic::Group(plan.model.resources.get(resource)?.group)
         }
@@ -155,6 +161,12 @@ impl Move<'_> {
         let disks = last(before, |entry| self.is_disk(entry));
         let disks = last(after, |entry| entry.at <= until && self.is_disk(entry)).or(disks);
         let waited = self.wait_end(began, until);
+        let ready = online.and_then(|at| {
+            last(after, |entry| {
+                entry.at <= next && self.ends_warm_up(entry, at)
+            })
+        });
+        let end = ready.or(online);
         let mut clock = PhaseClock(start);
         let phases = Phases {
             detection: clock.lap(detected),
@@ -164,10 +176,11 @@ impl Move<'_> {
             arbitration: clock.lap(disks),
             emulator_wait: clock.lap(waited),
             online: clock.lap(online),
+            ready: clock.lap(ready),
         };
         let (names, total) = (
             &self.plan.names,
-            online.map(|at| Millis::from(at.since(start))),
+            end.map(|at| Millis::from(at.since(start))),
         );
         Failover {
             group: names.of_group(self.group),
@@ -177,6 +190,14 @@ impl Move<'_> {
             at: start.into(),
             phases,
             total,
+            assumed: end.and_then(|end| {
+                Millis::nonzero(assumed::among(
+                    self.entries[began..].iter().copied(),
+                    self.plan,
+                    self.group,
+                    start..end,
+                ))
+            }),
             predicted: total
                 .zip(phases.emulator_wait)
                 .map(|(all, wait)| Millis(((all.0 - wait.0) * 1e3).round() / 1e3)),
@@ -211,6 +232,14 @@ impl Move<'_> {
             .into_iter()
             .find(again)
             .map_or(Timestamp::NEVER, |entry| entry.at)
+    }
+
+    /// Returns whether an entry ends a boot or recovery that had begun when the group was `online`.
+    fn ends_warm_up(&self, entry: &Entry, online: Timestamp) -> bool {
+        let What::Notice(_, Notice::OfProduct { event, .. }) = entry.what else {
+            return false;
+        };
+        online < entry.at && entry.at <= online + assumed::warm_up(event, self.plan)
     }
 
     fn is_symptom(&self, entry: &Entry) -> bool {

@@ -5,7 +5,7 @@ use file::model::{Fault, RandomFaults, Step};
 use super::Player;
 use super::task::verdict_of;
 use crate::report::{StepType, Verdict};
-use crate::session::{Drawing, Unfit};
+use crate::session::{Drawing, Injection, Unfit};
 
 impl Player<'_> {
     /// Injects the fault of a step; `row` is the step's row in the report.
@@ -14,10 +14,18 @@ impl Player<'_> {
             heal_after: fault.heal_after.map(|it| it + self.write_latency()),
             ..fault.clone()
         });
-        match self.session.inject(lengthened.as_ref().unwrap_or(fault)) {
+        match self.inject_for(row, lengthened.as_ref().unwrap_or(fault)) {
             Ok(injection) => self.await_targets(row, injection),
             Err(why) => self.decide(row, verdict_of(&why), Some(why.to_string())),
         }
+    }
+
+    fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
+        let injection = self.session.inject(fault)?;
+        if self.session.lab().judges_when_settled && !fault.kind.is_repair() && !self.taken_over {
+            self.unjudged_fault = Some(row);
+        }
+        Ok(injection)
     }
 
     /// Draws a random fault and injects it. A kind of fault that the backend does not support is
@@ -44,7 +52,7 @@ impl Player<'_> {
     /// Injects a fault that may find nothing to break. Returns whether the step waits for evidence
     /// that the fault has hit its targets; `None` if the backend does not support the fault.
     pub(super) fn attempt_fault(&mut self, row: usize, fault: &Fault) -> Option<bool> {
-        match self.session.inject(fault) {
+        match self.inject_for(row, fault) {
             Ok(injection) if fault.may_miss || injection.misses().is_some() => {
                 self.decide(row, Verdict::Passed, None);
                 self.list_targets(row, Verdict::Passed, &injection);

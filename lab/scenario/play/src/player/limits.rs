@@ -124,6 +124,7 @@ mod tests {
             cause,
             at: Millis(at),
             phases: Phases::default(),
+            assumed: None,
             predicted: None,
             total: total.map(Millis),
         }

@@ -10,7 +10,10 @@ mod addresses;
 mod answers;
 mod check;
 mod claim;
-mod claim_kind;
+mod client_limit;
+mod leftover;
+mod start;
+
 mod confirmation;
 mod crash_states;
 mod downtime;
@@ -37,7 +40,7 @@ mod watch;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Lab};
+use file::model::{Claim, Lab, Start};
 use file::position::Position;
 
 use crate::backend::{Backend, Stop, Unable};
@@ -148,6 +151,11 @@ struct Player<'p> {
     session: &'p mut Session,
     rows: Vec<Step>,
     always: Vec<Check>,
+    client_limits: Vec<client_limit::ClientLimit>,
+    /// The row of the latest fault, until a check has seen what came of it.
+    unjudged_fault: Option<usize>,
+    /// Set while the faults and actions of parallel steps begin, before their expectations.
+    defers_checks: bool,
     /// The expectations that passed before the cluster had finished reacting to faults, and so are
     /// still being watched.
     unconfirmed: Vec<Unconfirmed>,
@@ -184,6 +192,9 @@ impl<'p> Player<'p> {
             session,
             rows: Vec::new(),
             always: Vec::new(),
+            client_limits: Vec::new(),
+            unjudged_fault: None,
+            defers_checks: false,
             unconfirmed: Vec::new(),
             step_limits: Vec::new(),
             downtime: None,
@@ -214,6 +225,14 @@ impl<'p> Player<'p> {
             return self.close();
         }
         let mut task = Task::serial(&lab.scenario);
+        if lab.judges_when_settled || lab.start == Start::Settled {
+            self.session.note_start();
+        }
+        if lab.start == Start::Settled {
+            task = Task::Serial {
+                left: [Task::Starting(start::Starting::default()), task].into(),
+            };
+        }
         let mut manual = ManualActs::new(acts);
         loop {
             self.run_clients();
@@ -235,6 +254,7 @@ impl<'p> Player<'p> {
                 task.deadline(),
                 self.watch_deadline(),
                 self.step_limit_deadline(),
+                self.client_limit_deadline(),
                 self.evidence_deadline(),
                 by_hand,
             ];
@@ -250,7 +270,9 @@ impl<'p> Player<'p> {
     fn create_clients(&mut self, lab: &Lab) {
         let plan = &self.session.world().plan;
         let clients = lab.workloads.iter();
-        self.clients = clients.filter_map(|it| Record::of(it, lab, plan)).collect();
+        self.clients = clients
+            .filter_map(|it| Record::of(it, lab, plan, self.seed))
+            .collect();
     }
 
     fn run_clients(&mut self) {
@@ -394,6 +416,14 @@ impl<'p> Player<'p> {
         self.disruptions.push((row, now));
         self.command_clients()
             .for_each(|it| it.note_disruption(now));
+    }
+
+    /// Records that a check has ended. It says something about the latest fault if it has seen an
+    /// effect, or if the cluster has noticed every fault.
+    fn note_check(&mut self, has_seen_effect: bool) {
+        let session = &mut self.session;
+        self.unjudged_fault
+            .take_if(|_| has_seen_effect || session.reaction().is_none_or(|it| !it.is_undetected));
     }
 
     fn watch_always(&mut self) {

@@ -5,7 +5,7 @@
 //! gets a warning.
 
 use base::Timestamp;
-use file::model::{Expectation, Step, StepKind};
+use file::model::{Expectation, Mode, Step, StepKind};
 
 use super::Player;
 use super::watch::Watch;
@@ -17,9 +17,12 @@ pub(super) struct StepLimit {
     /// check of the expectation begins.
     watch: Watch,
     pub(super) began: Timestamp,
+    /// `NEVER` for an expectation without `within`.
     pub(super) limit: Timestamp,
     /// The mismatch found at or after the limit, if the claim did not hold.
     pub(super) missed: Option<String>,
+    /// The claim is about a passing state, and has held by the limit.
+    pub(super) was_seen: bool,
 }
 
 impl Player<'_> {
@@ -31,13 +34,16 @@ impl Player<'_> {
                 continue;
             };
             for expectation in all.iter().filter(|it| it.follows_action) {
-                let limit = expectation.timing.within.map(|within| StepLimit {
+                self.step_limits.push(StepLimit {
                     watch: Watch::new(expectation.clone(), began),
                     began,
-                    limit: began + within,
+                    limit: expectation
+                        .timing
+                        .within
+                        .map_or(Timestamp::NEVER, |it| began + it),
                     missed: None,
+                    was_seen: false,
                 });
-                self.step_limits.extend(limit);
             }
         }
     }
@@ -47,8 +53,12 @@ impl Player<'_> {
     pub(super) fn watch_step_limits(&mut self) {
         let (now, mut limits) = (self.now(), std::mem::take(&mut self.step_limits));
         for limit in &mut limits {
-            if limit.missed.is_none() && now >= limit.limit {
-                limit.missed = limit.watch.check_in_passing(&mut self.facts()).err();
+            let timing = limit.watch.expectation().timing;
+            let is_once = timing.mode == Mode::Once && timing.held_for.is_none();
+            if limit.missed.is_none() && !limit.was_seen && (is_once || now >= limit.limit) {
+                let found = limit.watch.check_in_passing(&mut self.facts());
+                limit.was_seen = is_once && found.is_ok();
+                limit.missed = found.err().filter(|_| now >= limit.limit);
             }
         }
         self.step_limits = limits;
@@ -56,7 +66,9 @@ impl Player<'_> {
 
     pub(super) fn step_limit_deadline(&self) -> Option<Timestamp> {
         let limits = self.step_limits.iter().map(|it| it.limit);
-        limits.filter(|it| *it > self.now()).min()
+        limits
+            .filter(|it| *it > self.now() && *it < Timestamp::NEVER)
+            .min()
     }
 
     /// Takes the limit of an expectation that begins now, if it has one.

@@ -98,8 +98,18 @@ impl Player<'_> {
                  it is for with `backends`"
             ));
         }
-        if self.expectations(Verdict::Passed) == 0 {
+        let has_rule = lab.invariants.failover_max.is_some()
+            || lab.workloads.iter().any(|it| !it.verify.is_empty());
+        let is_judged_at_end = lab.judges_when_settled && has_rule && !self.disruptions.is_empty();
+        if self.expectations(Verdict::Passed) == 0 && !is_judged_at_end {
             return Some("no expectation was checked".to_owned());
+        }
+        if let Some(row) = self.unjudged_fault.filter(|_| !is_judged_at_end) {
+            return Some(format!(
+                "every check ended before the cluster noticed the fault in {}; add an `expect` \
+                 after it",
+                self.rows[row].place()
+            ));
         }
         let is_heard = |name: &str, it: &Record| it.name() == name && it.longest().is_some();
         let mut names = lab.workloads.iter().map(|it| &it.name);
@@ -210,7 +220,7 @@ impl Player<'_> {
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
             findings: Finding::all(world),
             failovers,
-            workloads: self.clients.iter().map(Record::seen).collect(),
+            workloads: self.clients.iter().map(|it| it.seen_in(world)).collect(),
             crash_state: self.crash_state.clone(),
             violations,
             log: RunLog::of(world),

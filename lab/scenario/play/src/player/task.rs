@@ -1,10 +1,12 @@
 //! Steps as state machines: each is polled after every change and at its deadline.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use base::Timestamp;
 use file::model::{
-    Action, Answer, DrillStep, Ending, Expectation, Question, RandomFaults, Step, StepKind, Timing,
+    Action, Answer, DrillStep, Ending, Expectation, Mode, Question, RandomFaults, Step, StepKind,
+    Timing,
 };
 
 use super::Player;
@@ -15,12 +17,15 @@ use super::crash_states::CrashTest;
 use super::drill::{self, Awaiting};
 use super::exec::Run;
 use super::shutdown::Shutdown;
+use super::start::Starting;
 use super::watch::Watch;
 use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 
 /// A step under way.
 pub(super) enum Task<'s> {
+    /// The cluster forms before the first step.
+    Starting(Starting),
     /// Not begun.
     Waiting(&'s Step),
     /// Steps that run in sequence; `left` has the remaining ones in order.
@@ -33,8 +38,8 @@ pub(super) enum Task<'s> {
     Answers(Answers<'s>),
     /// A fault that stops a cluster service gracefully waits until the node has left the cluster.
     Shutdown(Shutdown),
-    /// Expectations that are checked concurrently.
-    Watches(Vec<Check>),
+    /// Expectations that are checked concurrently, with their rows.
+    Watches(Vec<Check>, Range<usize>),
     /// The command of `do: exec` runs.
     Command { run: Run, row: usize },
     /// A `random` step draws faults.
@@ -87,10 +92,13 @@ impl<'s> Task<'s> {
     /// Returns the task's next state if the current one has ended.
     fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
+            Self::Starting(starting) => starting.poll(player),
+            Self::Waiting(step) if player.defers_checks && waits_for_faults(step, player) => false,
             Self::Waiting(step) if needs_read(step) && !player.clients_have_read() => false,
             Self::Waiting(step) => {
                 if changes_lab(step) {
                     player.confirm_before_step();
+                    player.end_client_limits_of_steps();
                 }
                 if !player.stop_after_failure() {
                     return Some(begin(step, player));
@@ -103,10 +111,7 @@ impl<'s> Task<'s> {
                 }
                 left.is_empty()
             }
-            Self::Parallel(tasks) => {
-                tasks.retain_mut(|task| !task.poll(player));
-                tasks.is_empty()
-            }
+            Self::Parallel(tasks) => poll_parallel(tasks, player),
             Self::Until { at, .. } if player.now() < *at => false,
             Self::Until { row, .. } => {
                 player.decide(*row, Verdict::Passed, None);
@@ -114,9 +119,9 @@ impl<'s> Task<'s> {
             }
             Self::Answers(answers) => answers.poll(player),
             Self::Shutdown(shutdown) => shutdown.poll(player),
-            Self::Watches(watches) => {
+            Self::Watches(watches, rows) => {
                 watches.retain_mut(|watch| !watch.poll(player));
-                watches.is_empty()
+                !player.awaits_client_limits(rows) && watches.is_empty()
             }
             Self::Drawing {
                 step,
@@ -172,9 +177,31 @@ impl<'s> Task<'s> {
             Self::CrashStates(test) => Some(test.deadline),
             Self::Answers(answers) => Some(answers.deadline()),
             Self::Shutdown(shutdown) => Some(shutdown.deadline()),
-            Self::Watches(watches) => watches.iter().filter_map(Check::deadline).min(),
+            Self::Starting(starting) => starting.next_check,
+            Self::Watches(watches, _) => watches.iter().filter_map(Check::deadline).min(),
         }
     }
+}
+
+/// Advances parallel steps; returns whether all are over. The faults and actions of an instant
+/// begin before its expectations, so that the order of the steps does not decide.
+fn poll_parallel(tasks: &mut Vec<Task<'_>>, player: &mut Player<'_>) -> bool {
+    let is_nested = std::mem::replace(&mut player.defers_checks, true);
+    tasks.retain_mut(|task| !task.poll(player));
+    player.defers_checks = is_nested;
+    if !is_nested {
+        tasks.retain_mut(|task| !task.poll(player));
+    }
+    tasks.is_empty()
+}
+
+/// Returns whether a step has expectations about the faults that begin beside it. Before `lab: 5`
+/// one without `within` is about its moment.
+fn waits_for_faults(step: &Step, player: &Player<'_>) -> bool {
+    let waits = |it: &Expectation| {
+        player.session.lab().judges_when_settled || it.timing.mode != Mode::Immediate
+    };
+    matches!(&step.kind, StepKind::Expect(all) if all.iter().any(waits))
 }
 
 /// Returns whether a step injects a fault or acts on the cluster.
@@ -247,7 +274,13 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
         }
         StepKind::Drill(part) => drill::begin(step, part, player),
         StepKind::Do(action, ending) => act(step, action, *ending, player),
-        StepKind::Expect(expectations) => Task::Watches(watches(expectations, name, player)),
+        StepKind::Expect(expectations) => {
+            let first = player.rows.len();
+            Task::Watches(
+                watches(expectations, name, player),
+                first..player.rows.len(),
+            )
+        }
     }
 }
 
@@ -394,6 +427,7 @@ impl<'s> Asked<'s> {
             Err(why) => player.decide(self.row, Verdict::Inconclusive, Some(why.to_string())),
             Ok(answered) => {
                 player.decide(self.row, Verdict::Passed, None);
+                player.note_check(true);
                 player.pupil.hear(&answered, self.step.explain.as_deref());
                 if let Some(row) = player.rows.get_mut(self.row) {
                     row.answer = Some(answered);

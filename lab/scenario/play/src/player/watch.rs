@@ -2,20 +2,24 @@
 //! expectation's claim is the condition that must hold. The cluster has settled when it has
 //! finished reacting to all faults.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Claim, Expectation};
+use file::model::{Claim, Expectation, Mode, Timing};
 
 use super::claim::{self, Found};
-use super::claim_kind::{awaits_settling, needs_view};
+use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
+use super::leftover::may_be_leftover;
 use crate::session::Session;
-use crate::settling::is_regrouping;
+use crate::settling::Rest;
 use crate::workload::Record;
 
 /// How long after `within` the success of a command still counts.
 const LAST_RUN: Duration = Duration::from_secs(1);
+/// The interval at which an unknown claim is checked while nothing changes.
+const REGROUP_POLL: Duration = Duration::from_secs(1);
 
 /// The state that claims are checked against.
 pub(super) struct Facts<'a> {
@@ -24,6 +28,19 @@ pub(super) struct Facts<'a> {
 }
 
 impl Facts<'_> {
+    /// Returns when to ask again whether the cluster has reached `rest`, and its clients have
+    /// connected again; `None` if that is so.
+    pub(super) fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
+        self.session.unsettled_until(rest).or_else(|| {
+            let world = self.session.world();
+            let is_awaited = self
+                .clients
+                .iter()
+                .any(|it| it.is_reconnecting(world, rest == Rest::Final));
+            is_awaited.then(|| world.now() + CLIENT_POLL)
+        })
+    }
+
     /// Checks a claim; an error describes what was found instead.
     fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
         let Claim::Workload {
@@ -35,16 +52,26 @@ impl Facts<'_> {
             return claim::evaluate(claim, self.session, blocker);
         };
         match self.clients.iter().find(|it| it.name() == name) {
-            Some(client) => check_pause(client, *pause_min, *pause_max),
+            Some(client) => check_pause(
+                client,
+                Timestamp::ZERO..Timestamp::NEVER,
+                *pause_min,
+                *pause_max,
+            ),
             None => Err(format!("{name} has had no answer at all")),
         }
     }
 }
 
-/// Checks that the longest outage of a client so far is within these bounds.
-pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duration>) -> Found {
+/// Checks that the longest outage of a client in a period is within these bounds.
+pub(super) fn check_pause(
+    client: &Record,
+    period: Range<Timestamp>,
+    least: Duration,
+    most: Option<Duration>,
+) -> Found {
     let name = client.name();
-    let pause = client.longest();
+    let pause = client.longest_in(period);
     let pause = pause.ok_or_else(|| format!("{name} has had no answer at all"))?;
     let wanted = match most.filter(|it| pause > *it) {
         Some(most) => format!("{:.3}", most.as_secs_f64()),
@@ -77,6 +104,17 @@ pub(super) struct Watch {
     began: Timestamp,
     /// When the time of `within` starts.
     counted_from: Timestamp,
+    /// The deadline of a claim that has no `within` and waits for the cluster. It moves on until
+    /// the cluster has recovered.
+    open_deadline: Option<Timestamp>,
+    /// The claim has been found to be false.
+    was_false: bool,
+    /// It has held after that.
+    came_true: bool,
+    /// While the claim is unknown: when to check it again.
+    unknown_until: Option<Timestamp>,
+    /// The command of an `exec` without `within` does not run before the cluster has settled.
+    is_postponed: bool,
     holds_since: Option<Timestamp>,
     evidence: Evidence,
     /// When a provisional claim stopped holding.
@@ -101,14 +139,22 @@ impl Watch {
             } => Some(Probe::new(command, nodes, *exit, *timeout)),
             _ => None,
         };
-        let evidence = match expectation.timing.within {
-            Some(_) => Evidence::Unchecked,
-            None => Evidence::Immediate,
+        let Timing { within, mode, .. } = expectation.timing;
+        let evidence = match mode {
+            Mode::Settled => Evidence::Provisional(None),
+            Mode::SettledIf(_) => Evidence::Unchecked,
+            Mode::Once | Mode::Immediate => Evidence::Immediate,
         };
+        let is_open = within.is_none() && matches!(mode, Mode::Settled | Mode::Once);
         Self {
             expectation,
             began: now,
             counted_from: now,
+            open_deadline: is_open.then_some(now),
+            was_false: false,
+            came_true: false,
+            unknown_until: None,
+            is_postponed: is_open && mode == Mode::Settled && probe.is_some(),
             evidence,
             lost_at: None,
             holds_since: None,
@@ -116,12 +162,6 @@ impl Watch {
             awaits_write: false,
             blocker: GroupId(0),
         }
-    }
-
-    /// Lets the claim count as soon as it holds, without waiting for the cluster to settle. A
-    /// step's `when` condition is checked this way.
-    pub(super) fn count_at_once(&mut self) {
-        self.evidence = Evidence::Immediate;
     }
 
     /// Counts `within` from an earlier time.
@@ -163,14 +203,23 @@ impl Watch {
     /// During a regroup, a claim about state that the members must agree on is not failed.
     pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
         let found = facts.check(&self.expectation.claim, &mut self.blocker);
-        found.or_else(|why| match self.is_unknown(facts.session) {
-            true => Ok(()),
-            false => Err(why),
+        found.or_else(|why| {
+            match self.expectation.timing.mode != Mode::Once
+                && claim::is_unknown(self.claim(), facts.session)
+            {
+                true => Ok(()),
+                false => Err(why),
+            }
         })
     }
 
     pub(super) fn claim(&self) -> &Claim {
         &self.expectation.claim
+    }
+
+    /// Returns whether the claim has come true, rather than held from before.
+    pub(super) fn has_seen_effect(&self) -> bool {
+        self.came_true || self.claim().is_event()
     }
 
     pub(super) fn holds(&self) -> bool {
@@ -194,8 +243,11 @@ impl Watch {
     /// Returns when the expectation has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match &self.probe {
-            Some(probe) => probe.deadline(self.schedule()),
-            None => self.decided_at().filter(|_| !self.awaits_write),
+            Some(probe) if !self.is_postponed => probe.deadline(self.schedule()),
+            _ => self
+                .unknown_until
+                .or(self.decided_at())
+                .filter(|_| !self.awaits_write),
         }
     }
 
@@ -203,7 +255,9 @@ impl Watch {
     pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let result = self.collect(facts);
         let schedule = self.schedule();
-        if let (None, Some(probe)) = (&result, &mut self.probe) {
+        if let (None, Some(probe)) = (&result, &mut self.probe)
+            && !self.is_postponed
+        {
             probe.start_if_due(facts.session, schedule);
         }
         result
@@ -212,6 +266,11 @@ impl Watch {
     /// Polls like [`Self::poll`], but starts no command.
     pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let now = facts.session.world().now();
+        if self.open_deadline.is_some_and(|it| it <= now) {
+            self.open_deadline = facts.unsettled_until(Rest::Recovered).or(Some(now));
+            self.is_postponed &= self.first_by() > now;
+        }
+        self.unknown_until = None;
         if self.holds() || now >= self.first_by() {
             // A failure may be final now, so check the groups from the start: the message should
             // name the first group that fails.
@@ -240,15 +299,18 @@ impl Watch {
         if found.is_ok() {
             // Success counts even after the deadline: had the claim been false at the deadline, the
             // poll at that time would have failed it.
-            return self.note_holding(facts.session).then_some(found);
+            return self.note_holding(facts).then_some(found);
         }
-        if self.only_awaits_settling() && self.is_unknown(facts.session) {
-            let reaction = facts.session.reaction();
-            self.evidence = Evidence::Provisional(reaction.map(|it| it.next_check));
-            if reaction.is_some() {
-                return None;
-            }
+        // While a claim is unknown, it counts as what it was before.
+        let timing = self.expectation.timing;
+        let is_lasting = timing.mode == Mode::Settled || timing.always;
+        if (self.holds() || (is_lasting && !self.was_false))
+            && claim::is_unknown(self.claim(), facts.session)
+        {
+            self.unknown_until = Some(now + REGROUP_POLL);
+            return None;
         }
+        self.was_false = true;
         let has_held = self.holds_since.take().is_some();
         self.evidence = match self.evidence {
             Evidence::Unchecked => Evidence::Own,
@@ -264,11 +326,16 @@ impl Watch {
     }
 
     /// Records that the claim holds now; returns whether the expectation has passed.
-    fn note_holding(&mut self, session: &mut Session) -> bool {
-        let now = session.world().now();
+    fn note_holding(&mut self, facts: &mut Facts<'_>) -> bool {
+        let now = facts.session.world().now();
+        self.came_true = self.was_false;
         let is_first_check = self.evidence == Evidence::Unchecked;
-        if !self.holds() && (is_first_check || self.evidence == Evidence::Own) {
-            self.evidence = match awaits_settling(self.claim(), is_first_check, session) {
+        if let Mode::SettledIf(when) = self.expectation.timing.mode
+            && !self.holds()
+            && (is_first_check || self.evidence == Evidence::Own)
+        {
+            self.evidence = match may_be_leftover(when, self.claim(), is_first_check, facts.session)
+            {
                 true => Evidence::Provisional(None),
                 false => Evidence::Own,
             };
@@ -283,19 +350,19 @@ impl Watch {
         if let Evidence::Provisional(next_check) = &mut self.evidence
             && next_check.is_none_or(|it| it <= now)
         {
-            *next_check = session.reaction().map(|it| it.next_check);
+            *next_check = facts.unsettled_until(Rest::Settled);
         }
         !self.only_awaits_settling()
     }
 
-    fn is_unknown(&self, session: &Session) -> bool {
-        needs_view(self.claim()) && is_regrouping(session.world())
-    }
-
     fn explain(&self, found: String) -> String {
+        let hint = match self.expectation.timing.mode {
+            Mode::Settled if self.came_true => "; for a passing state add `once: true`",
+            _ => "",
+        };
         match self.lost_at {
             Some(at) => format!(
-                "{found}; it held only until the cluster had reacted, at {:.1} s",
+                "{found}; it held only until the cluster had reacted, at {:.1} s{hint}",
                 at.since(Timestamp::ZERO).as_secs_f64()
             ),
             None => found,
@@ -316,7 +383,8 @@ impl Watch {
 
     /// Returns the time by which the claim must begin to hold.
     fn first_by(&self) -> Timestamp {
-        self.counted_from + self.expectation.timing.within.unwrap_or_default()
+        self.open_deadline
+            .unwrap_or(self.counted_from + self.expectation.timing.within.unwrap_or_default())
     }
 
     /// Returns when the expectation is decided if nothing changes.

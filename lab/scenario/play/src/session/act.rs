@@ -22,6 +22,8 @@ impl Session {
         ) = action.operation()
         {
             self.mark_move(group);
+        } else if self.lab.judges_when_settled && crate::player::is_disruptive(action) {
+            self.mark.moved_from = self.owners();
         }
         let operations = match action {
             Action::Request {

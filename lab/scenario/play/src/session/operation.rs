@@ -35,6 +35,7 @@ impl Session {
                 self.start(&nodes, option)
             }
             Operation::StopNodes { nodes } => self.stop(nodes),
+            Operation::ClearNodes { nodes } => self.clear(nodes),
             Operation::UpgradeNodes { nodes, release } => self.upgrade(nodes, release),
             read if read.is_read() => {
                 let request = self.read(self.command(read)?)?;
@@ -53,10 +54,10 @@ impl Session {
         operation: &Operation,
         node: &str,
     ) -> Result<Underway, Unfit> {
-        use Operation::{StartNodes, StopNodes, UpgradeNodes};
+        use Operation::{ClearNodes, StartNodes, StopNodes, UpgradeNodes};
         if matches!(
             operation,
-            StartNodes { .. } | StopNodes { .. } | UpgradeNodes { .. }
+            StartNodes { .. } | StopNodes { .. } | ClearNodes { .. } | UpgradeNodes { .. }
         ) {
             return self.operate(operation);
         }
@@ -64,7 +65,7 @@ impl Session {
         if !self.world.live().contains(at) {
             return Err(Unfit::NobodyToAsk);
         }
-        Ok(Underway::begin(&mut self.world, at, commands))
+        Ok(self.begin(at, commands))
     }
 
     pub(super) fn send(&mut self, commands: Vec<AdminCommand>) -> Result<Underway, Unfit> {
@@ -81,7 +82,7 @@ impl Session {
         let staying = quorate.difference(leaving.collect());
         let at = staying.first().or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;
-        Ok(Underway::begin(&mut self.world, at, commands))
+        Ok(self.begin(at, commands))
     }
 
     pub(super) fn commands(&mut self, operation: &Operation) -> Result<Vec<AdminCommand>, Unfit> {
@@ -297,6 +298,7 @@ impl Session {
             Operation::SetQuorum { witness, disk_only } => self.set_quorum(witness, *disk_only)?,
             Operation::StartNodes { .. }
             | Operation::StopNodes { .. }
+            | Operation::ClearNodes { .. }
             | Operation::UpgradeNodes { .. }
             | Operation::EvictNodes { .. }
             | Operation::AddNodes { .. }

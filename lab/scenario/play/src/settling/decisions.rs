@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
+use base::{GroupId, NodeId, Notice, ProductEvent, ResourceId, ResourceState, Timestamp};
 
 use crate::backend::Backend;
 use crate::log::{Entry, What};
@@ -13,6 +13,8 @@ use crate::log::{Entry, What};
 /// How long a role counts as about to move after its next owner was chosen. The time is bounded
 /// because the move may be abandoned without a log entry.
 const DEPARTURE_MAX: Duration = Duration::from_secs(30);
+/// The same bound for a live migration, above the longest `migration-time`.
+const MIGRATION_MAX: Duration = Duration::from_secs(90);
 
 /// The pending restarts and moves.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +22,8 @@ pub(super) struct Decisions {
     restarts: BTreeSet<(NodeId, ResourceId)>,
     /// The groups that are to move, each with the time at which its next owner was chosen.
     moves: BTreeMap<GroupId, Timestamp>,
+    /// The guests whose memory is being copied, each with the time at which that began.
+    migrations: BTreeMap<ResourceId, Timestamp>,
 }
 
 impl Decisions {
@@ -41,8 +45,22 @@ impl Decisions {
             Notice::GroupMoved { group, .. } => {
                 self.moves.remove(&group);
             }
+            Notice::OfProduct {
+                resource,
+                event: ProductEvent::LiveMigrationStarted,
+            } => {
+                self.migrations.insert(resource, entry.at);
+            }
+            Notice::OfProduct { resource, event } if event != ProductEvent::GuestReady => {
+                self.migrations.remove(&resource);
+            }
             _ => {}
         }
+    }
+
+    /// Returns whether a live migration is under way.
+    pub(super) fn has_migration(&self, now: Timestamp) -> bool {
+        self.migrations.values().any(|at| now < *at + MIGRATION_MAX)
     }
 
     /// Returns whether a restart or a move is still to begin.

@@ -7,16 +7,20 @@
 
 mod decisions;
 mod detection;
+mod returns;
 
 use std::time::Duration;
 
 use base::{NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
+use file::model::VirtualDiskState;
 
 use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::log::{Entry, What, WorldEvent};
+use crate::observation::Observer;
 use decisions::Decisions;
 use detection::Detection;
+use returns::Returns;
 
 /// The time after the latest fault or action at which a cluster counts as settled in any case. A
 /// limit is needed because a resource can be restarted for ever. The slowest reaction at default
@@ -38,6 +42,17 @@ pub(crate) struct Reaction {
     pub(crate) follows_repair: bool,
 }
 
+/// How far a cluster has come to rest. Each stage includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rest {
+    /// It has finished reacting to all faults and actions.
+    Settled,
+    /// Nodes that were rebooted are back, and virtual disks are repaired.
+    Recovered,
+    /// Timed faults have healed, and nodes that restart by themselves have had their time.
+    Final,
+}
+
 /// Follows the log of a lab for the reactions of its cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settling {
@@ -53,9 +68,29 @@ pub(crate) struct Settling {
     stopped: NodeSet,
     detection: Detection,
     decisions: Decisions,
+    returns: Returns,
+    /// Whether guests, databases and replicas have to be ready too.
+    includes_products: bool,
 }
 
 impl Settling {
+    pub(crate) fn new(includes_products: bool) -> Self {
+        Self {
+            includes_products,
+            ..Self::default()
+        }
+    }
+
+    /// Returns when to ask again whether the cluster has reached `rest`; `None` if it has.
+    pub(crate) fn until(&mut self, rest: Rest, world: &dyn Backend) -> Option<Timestamp> {
+        if let Some(reaction) = self.reaction(world) {
+            return Some(reaction.next_check);
+        }
+        let is_open =
+            world.now() < self.disturbed_at? + SETTLING_MAX && self.returns.is_open(rest, world);
+        (is_open || (rest >= Rest::Recovered && is_repairing(world))).then(|| world.now() + QUIET)
+    }
+
     /// Returns the reaction that is pending; `None` if the cluster has settled.
     pub(crate) fn reaction(&mut self, world: &dyn Backend) -> Option<Reaction> {
         self.read_log(world);
@@ -74,8 +109,12 @@ impl Settling {
             self.joins_by(world),
         ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
-        let is_pending =
-            is_undetected || timer.is_some() || self.decisions.is_open(world) || is_busy(world);
+        let is_pending = is_undetected
+            || timer.is_some()
+            || self.decisions.is_open(world)
+            || (self.includes_products
+                && (world.outside.products().is_busy() || self.decisions.has_migration(now)))
+            || is_busy(world);
         is_pending.then(|| Reaction {
             next_check: timer.unwrap_or(Timestamp::NEVER).min(now + QUIET),
             is_undetected,
@@ -90,9 +129,8 @@ impl Settling {
     }
 
     fn read_log(&mut self, world: &dyn Backend) {
-        let entries = world.log.entries();
-        let first = std::mem::replace(&mut self.read, entries.len());
-        for entry in entries.iter().skip(first) {
+        for entry in world.log.unread(&mut self.read) {
+            self.returns.read(entry, self.stopped, world);
             self.detection.read(entry, world);
             self.decisions.read(entry);
             self.read_entry(entry, world);
@@ -146,10 +184,17 @@ impl Settling {
         let machines = world.machines.iter();
         let absent = machines.filter(|it| {
             let is_member = world.snapshot(it.id).is_some_and(is_active);
-            it.powered && !it.frozen && !it.evicted && !self.stopped.contains(it.id) && !is_member
+            let is_kept_out =
+                self.includes_products && Observer::of(world).node(it.id).is_kept_out();
+            it.powered
+                && !it.frozen
+                && !it.evicted
+                && !self.stopped.contains(it.id)
+                && !is_member
+                && !is_kept_out
         });
         let start = absent.map(|it| it.service_restart).max()?;
-        Some(repaired_at + world.info.boot_time + start + JOIN_TIME)
+        Some(repaired_at + world.plan.times.boot + start + JOIN_TIME)
     }
 }
 
@@ -157,6 +202,16 @@ impl Settling {
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
     snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
+}
+
+fn is_repairing(world: &dyn Backend) -> bool {
+    let mut disks = world
+        .plan
+        .products
+        .pools
+        .iter()
+        .flat_map(|it| it.disks.keys());
+    disks.any(|it| world.outside.products().spaces().disk(*it) == VirtualDiskState::InService)
 }
 
 /// Returns whether the cluster regroups, or is starting, stopping or moving something.

@@ -77,6 +77,7 @@ fn product_text(fault: ProductFault, names: &Names) -> String {
         ProductFault::Sql(resource, node, fault) => {
             let what = match fault {
                 SqlFault::ServiceDown => "is down".to_owned(),
+                SqlFault::DatabaseDiskLost => "loses the disk of a database".to_owned(),
                 SqlFault::Unresponsive => "sends no health reports".to_owned(),
                 SqlFault::Stalled => "stalls".to_owned(),
                 SqlFault::Error(it) => format!("reports an error in {}", it.label()),

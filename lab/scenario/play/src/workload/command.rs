@@ -209,17 +209,26 @@ impl CommandClient {
         matches!(self.phase, Phase::Done { .. })
     }
 
-    /// Returns the longest wait for an acknowledgement, those of running writes included.
-    pub(super) fn longest_wait(&self, now: Timestamp) -> Duration {
+    /// Returns the longest wait of the writes that began at `from` or later, running ones included.
+    pub(super) fn longest_wait(&self, from: Timestamp, now: Timestamp) -> Duration {
         let running = self
             .writing
             .iter()
             .filter_map(|it| self.history.write(it.1));
-        let waits = running.map(|it| now.since(it.started));
-        waits
-            .chain(self.acknowledged.map(|it| it.1))
-            .max()
-            .unwrap_or_default()
+        let waits = running.map(|it| now.since(it.started.max(from)));
+        let later = self
+            .history
+            .writes
+            .iter()
+            .rev()
+            .take_while(|it| it.started >= from);
+        let ended = match from {
+            Timestamp::ZERO => self.acknowledged.map(|it| it.1),
+            _ => later
+                .filter_map(|it| Some(it.acknowledged()?.since(it.started)))
+                .max(),
+        };
+        waits.chain(ended).max().unwrap_or_default()
     }
 
     /// Returns the median latency of the latest acknowledged writes, or zero if there is none. The

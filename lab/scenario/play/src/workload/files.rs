@@ -3,25 +3,20 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use base::{NodeId, ResourceId, Timestamp};
+use base::{NodeId, ResourceId};
 use file::model::{Verify, Workload};
-use plan::{Plan, WrittenShare};
-use surroundings::files::{FileIo, SLOTS};
-use surroundings::net::Station;
 
-use super::resolver::Resolver;
-use super::{Findings, Look, server_at};
+use surroundings::files::{FileIo, SLOTS};
+
+use super::path::Path;
+use super::{Findings, Look};
 use crate::backend::Backend;
-use crate::serving;
 
 /// A client of a share.
 #[derive(Clone, Debug)]
 pub(super) struct Writer {
-    station: Station,
-    share: WrittenShare,
-    every: Duration,
-    pub(super) next: Timestamp,
-    resolver: Resolver,
+    pub(super) path: Path,
+    share: ResourceId,
     /// How many requests have been answered.
     answered: u64,
     /// The latest acknowledged value of each slot of the file.
@@ -31,24 +26,15 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    pub(super) fn new(
-        workload: &Workload,
-        station: Station,
-        share: ResourceId,
-        plan: &Plan,
-    ) -> Option<Self> {
-        let share = plan.written_shares.iter().find(|it| it.share == share)?;
-        Some(Self {
-            station,
-            share: share.clone(),
-            every: workload.every,
-            next: Timestamp::ZERO,
-            resolver: Resolver::new(station, &share.server, share.ttl_seconds),
+    pub(super) fn new(workload: &Workload, path: Path, share: ResourceId) -> Self {
+        Self {
+            path,
+            share,
             answered: 0,
             acknowledged: vec![0; SLOTS],
             lost: Findings::new(Verify::NoLostAck, workload),
             stale: Findings::new(Verify::NoStaleRead, workload),
-        })
+        }
     }
 
     pub(super) fn findings(&self) -> impl Iterator<Item = &Findings> {
@@ -57,42 +43,47 @@ impl Writer {
 
     /// Makes the request that is due.
     pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
-        let now = backend.now();
-        if now < self.next {
+        if backend.now() < self.path.next {
             return Vec::new();
         }
-        self.next = now + self.every;
+        let Some((at, delay)) = self.path.send(backend) else {
+            return self.path.finish(backend, None);
+        };
         let io = self.request();
         // Read the slot first, because overwriting it would hide the loss of its previous value.
         if let FileIo::Write { slot, .. } = io {
-            self.read_back(backend, slot..slot + 1);
+            self.read_back(backend, at, slot..slot + 1);
         }
-        let Some(took) = self.send(backend, io) else {
-            return vec![(now, false)];
-        };
-        self.answered += 1;
-        self.next = self.next.max(now + took);
-        let wait = (took > self.every).then_some((now, false));
-        wait.into_iter().chain([(now + took, true)]).collect()
+        let took = self.send(backend, at, io);
+        self.answered += u64::from(took.is_some());
+        self.path.finish(backend, took.map(|it| it + delay))
     }
 
     /// Reads all acknowledged values once more, at the end of the run.
     pub(super) fn finish(&mut self, backend: &mut dyn Backend) -> Look {
-        (backend.now(), self.read_back(backend, 0..SLOTS))
+        let server = self.path.server(backend);
+        (
+            backend.now(),
+            server.is_some_and(|(at, _)| self.read_back(backend, at, 0..SLOTS)),
+        )
     }
 
     /// Verifies the values in these slots; returns whether all could be read.
-    fn read_back(&mut self, backend: &mut dyn Backend, mut slots: Range<usize>) -> bool {
+    fn read_back(
+        &mut self,
+        backend: &mut dyn Backend,
+        at: NodeId,
+        mut slots: Range<usize>,
+    ) -> bool {
         slots.all(|slot| {
-            self.acknowledged[slot] == 0 || self.send(backend, FileIo::Read { slot }).is_some()
+            self.acknowledged[slot] == 0 || self.send(backend, at, FileIo::Read { slot }).is_some()
         })
     }
 
     /// Makes a request and checks its answer; returns the latency, or `None` without an answer.
-    fn send(&mut self, backend: &mut dyn Backend, io: FileIo) -> Option<Duration> {
-        let (now, share, at) = (backend.now(), self.share.share, self.server(backend)?);
-        serving::resource(backend, at, share).ok()?;
-        let answer = backend.file_io(share, at, io).ok()??;
+    fn send(&mut self, backend: &mut dyn Backend, at: NodeId, io: FileIo) -> Option<Duration> {
+        let now = backend.now();
+        let answer = backend.file_io(self.share, at, io).ok()??;
         match io {
             FileIo::Write { slot, value } => self.acknowledged[slot] = value,
             FileIo::Read { slot } if answer.value < self.acknowledged[slot] => {
@@ -128,11 +119,5 @@ impl Writer {
                 slot: place(count / 4),
             },
         }
-    }
-
-    /// Returns the node that answers at an address of the server's name.
-    fn server(&mut self, backend: &dyn Backend) -> Option<NodeId> {
-        let mut addresses = self.resolver.addresses(backend).iter();
-        addresses.find_map(|address| server_at(backend, self.station, address))
     }
 }

@@ -30,15 +30,27 @@ impl Resolver {
         }
     }
 
+    /// Returns the addresses in the cache.
+    pub(super) fn cached(&self) -> &[String] {
+        &self.addresses
+    }
+
+    /// Returns the addresses that DNS has now; empty if it does not answer.
+    pub(super) fn resolve(&self, backend: &dyn Backend) -> Vec<String> {
+        let reach = backend
+            .outside
+            .names()
+            .reached(self.station, &backend.networks);
+        match reach.directory {
+            true => backend.outside.resolve(&self.name),
+            false => Vec::new(),
+        }
+    }
+
     /// Returns the cached addresses, resolving them again if expired; empty if DNS does not answer.
     pub(super) fn addresses(&mut self, backend: &dyn Backend) -> &[String] {
         if self.addresses.is_empty() || self.until <= backend.now() {
-            let outside = &backend.outside;
-            let reach = outside.names().reached(self.station, &backend.networks);
-            self.addresses = match reach.directory {
-                true => outside.resolve(&self.name),
-                false => Vec::new(),
-            };
+            self.addresses = self.resolve(backend);
             // An administrator may have set another HostRecordTTL.
             let mut resources = backend.plan.model.resources.values();
             let ttl = resources.find_map(|resource| match &resource.parameters {

@@ -1,68 +1,66 @@
-//! A client that commits numbered writes to the primary replica of an availability group.
+//! A client that commits numbered writes to a SQL Server instance or availability group.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp};
-use plan::Plan;
-use surroundings::net::Station;
 use surroundings::products::Commit;
+use surroundings::storage::Rule;
 
+use super::Look;
 use super::lost::{Lost, Suspects};
-use super::{Look, address_of, answering};
+use super::path::Path;
 use crate::backend::Backend;
 use crate::report::writes::{LostWrites, Writes};
 use crate::serving;
 
-/// A client of an availability group. Each write is acknowledged at once, or not stored at all.
+/// A client of SQL Server. Each write is acknowledged at once, or not stored at all.
 #[derive(Clone, Debug)]
 pub(super) struct SqlClient {
-    station: Station,
-    group: ResourceId,
-    every: Duration,
-    pub(super) next: Timestamp,
+    pub(super) path: Path,
+    server: ResourceId,
     /// The acknowledged writes; their numbers begin at 1.
     commits: Vec<Commit>,
 }
 
 impl SqlClient {
-    pub(super) fn new(station: Station, group: ResourceId, every: Duration) -> Self {
+    pub(super) fn new(path: Path, server: ResourceId) -> Self {
         Self {
-            station,
-            group,
-            every,
-            next: Timestamp::ZERO,
+            path,
+            server,
             commits: Vec::new(),
         }
     }
 
     pub(super) fn work(&mut self, backend: &dyn Backend) -> Vec<Look> {
-        let now = backend.now();
-        if now < self.next {
+        if backend.now() < self.path.next {
             return Vec::new();
         }
-        self.next = now + self.every;
-        let model = backend.outside.products().availability_group(self.group);
-        let commit = self
-            .server(backend)
-            .and_then(|node| model?.commit(node, now));
-        self.commits.extend(commit);
-        vec![(now, commit.is_some())]
+        let took = self
+            .path
+            .send(backend)
+            .and_then(|(node, delay)| Some(delay + self.commit(backend, node)?));
+        self.path.finish(backend, took)
     }
 
-    /// Returns the primary that the client reaches, through a listener address if there is one.
-    fn server(&self, backend: &dyn Backend) -> Option<NodeId> {
-        let model = backend.outside.products().availability_group(self.group)?;
-        let addresses = listener(&backend.plan, self.group);
-        let works = |node: &NodeId| serving::resource(backend, *node, self.group).is_ok();
-        model.primaries().iter().filter(works).find(|node| {
-            let answers =
-                |address: &ResourceId| answering(backend, self.station, *address) == Some(*node);
-            match addresses.is_empty() {
-                true => backend.networks.exchange(self.station, (*node).into()),
-                false => addresses.iter().any(answers),
-            }
-        })
+    /// Commits a write on a node; returns the time that its disks take.
+    fn commit(&mut self, backend: &dyn Backend, node: NodeId) -> Option<Duration> {
+        let (at, paths) = (backend.now(), &backend.disk_paths);
+        if let Some(group) = backend.outside.products().availability_group(self.server) {
+            self.commits.push(group.commit(node, at)?);
+            return Some(Duration::ZERO);
+        }
+        let disks = || serving::data_disks(&backend.plan, self.server);
+        if disks().any(|it| paths.has(Rule::Full(it)) || paths.has(Rule::all_blocks_bad(it))) {
+            return None;
+        }
+        self.commits.push(Commit { term: 0, at });
+        Some(
+            disks()
+                .map(|it| paths.latency(it))
+                .max()
+                .unwrap_or_default(),
+        )
     }
 
     pub(super) fn has_written_within(&self, time: &Range<Timestamp>) -> bool {
@@ -72,11 +70,17 @@ impl SqlClient {
 
     /// Checks which acknowledged writes the primary replica still has, and returns the result.
     pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
-        let model = backend.outside.products().availability_group(self.group);
-        let read = model.zip(self.server(backend));
-        let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), suspects));
+        let model = backend.outside.products().availability_group(self.server);
+        // An instance writes its log through to the disk before it acknowledges.
+        let has = |node, commit| model.is_none_or(|it| it.has(node, commit));
+        let lost = self
+            .path
+            .clone()
+            .server(backend)
+            .map(|(node, _)| self.lost(|it| has(node, it), suspects));
         let why = match (self.commits.is_empty(), &lost) {
             (true, _) => Some("no write was acknowledged"),
+            (_, None) if model.is_none() => Some("the instance did not answer at the end"),
             (_, None) => Some("no primary replica answered at the end, so nothing was read back"),
             _ => None,
         };
@@ -102,13 +106,4 @@ impl SqlClient {
         });
         suspects.ranges(&lost.collect::<Vec<_>>())
     }
-}
-
-/// Returns the address resources in the role of an availability group.
-fn listener(plan: &Plan, resource: ResourceId) -> Vec<ResourceId> {
-    let group = plan.model.resources.get(&resource).map(|it| it.group);
-    let resources = group.into_iter().flat_map(|it| plan.model.of_group(it));
-    resources
-        .filter_map(|(id, it)| address_of(&it.parameters).map(|_| id))
-        .collect()
 }

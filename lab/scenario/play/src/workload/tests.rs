@@ -14,17 +14,13 @@ fn record(looks: &[(u64, bool)]) -> Record {
         kind: file::model::WorkloadKind::Ping,
         target: Some(("app".to_owned(), "ip".to_owned())),
         every: Duration::from_millis(100),
+        multi_subnet_failover: false,
         mix: (9, 1),
         verify: Vec::new(),
         commands: None,
     };
-    let client = Client {
-        workload: workload.clone(),
-        station: Station(3),
-        resource: ResourceId(0),
-        target: (NetworkId(0), "10.0.0.1".to_owned()),
-    };
-    let mut record = Record::new(workload, Worker::Looking(Box::new(client)));
+
+    let mut record = Record::new(workload, Worker::Unable);
     for (millis, answers) in looks {
         record.see((at(*millis), *answers));
     }

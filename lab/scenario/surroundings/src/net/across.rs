@@ -24,6 +24,36 @@ impl Networks {
         Stations(all.0 & !Stations::one(station).0)
     }
 
+    /// Returns the impairments that a request and its reply meet together. The server's address is
+    /// on `network`, or else on the first of its networks that the client reaches.
+    #[must_use]
+    pub fn round_trip(
+        &self,
+        client: Station,
+        server: Station,
+        network: Option<NetworkId>,
+    ) -> Impairment {
+        let reached = || {
+            self.of(server)
+                .find(|it| self.exchange_at(client, server, *it))
+        };
+        let Some(far) = network.or_else(reached) else {
+            return Impairment::default();
+        };
+        let on = |it| {
+            self.impairment(it, client, server)
+                .and(self.impairment(it, server, client))
+        };
+        if self.attached(far).contains(client) {
+            return on(far);
+        }
+        let near = self.of(client).find(|it| self.reaches(*it, client, server));
+        near.map_or(on(far), |near| {
+            let router = self.router_link(near, far);
+            on(near).and(on(far)).and(router).and(router)
+        })
+    }
+
     /// Returns whether `from` reaches `to` from the segment `network` through a router.
     pub(super) fn is_across(&self, network: NetworkId, from: Station, to: Station) -> bool {
         let there = self.segments[usize::from(network.0)].attached.contains(to);

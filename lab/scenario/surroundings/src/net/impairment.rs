@@ -96,6 +96,14 @@ impl Impairment {
         }
     }
 
+    /// Draws the delay of one packet of `bytes`; `None` if it is lost or corrupted. `in_burst` is
+    /// the state of burst losses.
+    pub fn delay_of(self, bytes: u64, in_burst: &mut bool, rng: &mut Rng) -> Option<Duration> {
+        let way = self.draw(in_burst, rng).find(|it| it.damage.is_none())?;
+        let sending = self.rate.map_or(0, |rate| bytes * 8_000_000 / rate);
+        Some(way.after + Duration::from_micros(sending))
+    }
+
     /// Draws the deliveries of one datagram: none, one or two.
     pub(super) fn draw(self, bad_time: &mut bool, rng: &mut Rng) -> impl Iterator<Item = Way> {
         let copies = match self.loses(bad_time, rng) {

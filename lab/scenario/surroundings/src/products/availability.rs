@@ -114,6 +114,20 @@ impl AvailabilityGroup {
         (!self.replicas.get(node)?.log.includes(promised)).then_some(*node)
     }
 
+    /// Returns the secondaries that a commit on `primary` waits for.
+    #[must_use]
+    pub fn awaited_by(&self, primary: NodeId) -> NodeSet {
+        self.primaries
+            .get(&primary)
+            .and_then(|it| it.synchronized)
+            .unwrap_or_default()
+    }
+
+    pub(super) fn is_catching_up(&self) -> bool {
+        let mut sessions = self.primaries.values().flat_map(|it| it.sessions.values());
+        sessions.any(|it| matches!(it, Session::CatchingUp(_)))
+    }
+
     pub(super) fn has_lost_lease(&self, node: NodeId) -> bool {
         self.replicas.get(&node).is_some_and(|it| it.has_lost_lease)
     }
@@ -303,7 +317,10 @@ impl AvailabilityGroup {
     /// Returns the primary that a secondary receives its log from: the latest primary on its own
     /// side of any split brain.
     fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
-        let secondary = self.replicas.get(&node).filter(|it| it.works)?;
+        let secondary = self
+            .replicas
+            .get(&node)
+            .filter(|it| it.works && !it.lacks_database)?;
         turn.inputs
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;

@@ -39,7 +39,9 @@ impl Health {
         self.silent_after = is_silent.then(|| self.silent_after.unwrap_or(last_report));
         self.healthy_until = has_error.then(|| self.healthy_until.unwrap_or(last_report));
         let lost = self.silent_after.zip(timeout(of));
+        let lacks_database = of.db_failover && has(SqlFault::DatabaseDiskLost);
         let troubles = [
+            lacks_database.then_some((turn.now, ProductEvent::DatabaseOffline)),
             is_down.then_some((turn.now, ProductEvent::ServiceDown)),
             lost.map(|(last, timeout)| (last + timeout, ProductEvent::DiagnosticsLost)),
             self.healthy_until

@@ -18,12 +18,13 @@ mod replica;
 mod request;
 mod spaces;
 mod starts;
+mod warm_up;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::migration::Migration;
 use base::{DiskId, NodeId, ProductEvent, RequestId, ResourceId, Timestamp, code};
-use file::model::SqlFault;
+use file::model::{AssumedTimes, SqlFault};
 use plan::products::Pool;
 use top::api::AdminCommand;
 
@@ -79,6 +80,8 @@ pub struct Products {
     /// The node on which each SQL Server resource was started last, while it runs there.
     servers: BTreeMap<ResourceId, NodeId>,
     starts: starts::Starts,
+    warm_ups: warm_up::WarmUps,
+    times: AssumedTimes,
     guests: Guests,
     spaces: Spaces,
     /// Events that are not logged yet, such as those of frozen machines.
@@ -151,7 +154,19 @@ impl Products {
     #[must_use]
     pub fn is_sql_silent(&self, node: NodeId, resource: ResourceId) -> bool {
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
-        has(SqlFault::Stalled) || has(SqlFault::ServiceDown)
+        has(SqlFault::Stalled) || has(SqlFault::ServiceDown) || has(SqlFault::DatabaseDiskLost)
+    }
+
+    /// Returns whether a resource's guest still boots, or its databases still recover.
+    #[must_use]
+    pub fn is_warming_up(&self, resource: ResourceId) -> bool {
+        self.warm_ups.has(resource)
+    }
+
+    /// Returns whether any guest boots, any database recovers, or any replica catches up.
+    #[must_use]
+    pub fn is_busy(&self) -> bool {
+        !self.warm_ups.is_empty() || self.groups.values().any(AvailabilityGroup::is_catching_up)
     }
 
     /// Returns whether the primary replica on a node has fewer synchronized secondaries than it
@@ -230,6 +245,7 @@ impl Products {
         self.update_sql(&mut turn);
         self.guests.update(&mut turn);
         self.spaces.update(&mut turn);
+        self.update_warm_ups(&mut turn);
         let events = &mut turn.effects.events;
         events.retain(|it| inputs.powered.contains(it.0));
         self.held = events
@@ -237,6 +253,17 @@ impl Products {
             .collect();
         (self.deadline, self.seen) = (turn.deadline, Some(inputs.changes));
         turn.effects
+    }
+
+    fn update_warm_ups(&mut self, turn: &mut Turn<'_>) {
+        self.times = turn.inputs.plan.times;
+        for resource in self.warm_ups.update(turn) {
+            if let Some(host) = self.guest(resource).and_then(Guest::host) {
+                turn.log(host, resource, ProductEvent::GuestReady);
+            } else if let Some(host) = self.sql_host(resource) {
+                turn.log(host, resource, ProductEvent::DatabasesRecovered);
+            }
+        }
     }
 
     fn update_sql(&mut self, turn: &mut Turn<'_>) {
@@ -300,12 +327,19 @@ impl Products {
             self.servers
                 .retain(|id, host| (*id, *host) != (resource, node));
             self.servers.extend(runs.then_some((resource, node)));
+            if runs {
+                self.warm_ups.begin(resource, self.times.database_recovery);
+            }
         }
         if let Some(group) = self.groups.get_mut(&resource) {
             group.set_hosted(node, runs);
         }
         if let Some(guest) = self.guests.change(resource) {
+            let boots = guest.boots();
             guest.set_running(node, runs);
+            if guest.boots() > boots {
+                self.warm_ups.begin(resource, self.times.guest_boot);
+            }
         }
     }
 

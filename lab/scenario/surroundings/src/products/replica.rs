@@ -22,6 +22,8 @@ pub(super) struct Replica {
     pub known_term: u32,
     /// Its SQL Server runs and answers.
     pub works: bool,
+    /// One of its databases has lost its disk.
+    pub lacks_database: bool,
     /// The reason why it would refuse to come online, if any.
     pub refusal: Option<ProductEvent>,
     /// It is in a failover cluster instance that runs on no node, so its Online has to wait.
@@ -54,6 +56,7 @@ impl Replica {
         }
         let runs = turn.inputs.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
         self.works = runs && turn.is_up(id, node);
+        self.lacks_database = turn.has(id, node, SqlFault::DatabaseDiskLost);
         let host = of
             .instances
             .get(&node)
@@ -61,6 +64,7 @@ impl Replica {
         self.awaits_instance = host == Some(None);
         self.refusal = match host {
             Some(Some(host)) if *host != node => Some(ProductEvent::ServiceDown),
+            _ if self.lacks_database && of.db_failover => Some(ProductEvent::DatabaseOffline),
             _ => self.why_not_primary(node, of),
         };
     }

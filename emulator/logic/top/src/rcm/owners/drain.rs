@@ -9,6 +9,7 @@
 use base::{GroupId, NodeId, NodeSet, Notice, StateChangeCause};
 use middle::database::{Change, HiveChange, Value};
 use middle::object::StateChange;
+use middle::settings::{NodeSettings, PAUSED};
 
 use crate::api::{DrainFailback, SPACE_DEGRADED, code};
 use crate::rcm::groups::Groups;
@@ -105,15 +106,11 @@ impl Groups {
         drain: bool,
     ) -> Result<Vec<Change>, Refusal> {
         let (node, mut changes) = (turn.me(), Vec::new());
-        if !turn.middle().objects.paused.contains(node) {
+        if !turn.middle().settings.paused.contains(node) {
             refuse_degraded(turn)?;
-            // A restart of the whole cluster ends all pauses but keeps the groups' drain marks.
-            // Remove such old marks.
-            changes.extend(drained(turn).map(|it| unmark(it, node)));
-            changes.push(Change::State(StateChange::NodePaused {
-                node,
-                paused: true,
-            }));
+            let (key, name) = (NodeSettings::key(node), PAUSED.to_owned());
+            let value = Value::Dword(1);
+            changes.push(Change::Hive(HiveChange::Set { key, name, value }));
         }
         let owned = self.records.iter().filter(|(_, it)| drain && !it.foreign);
         changes.extend(owned.map(|(group, _)| mark(*group, node)));
@@ -127,15 +124,16 @@ impl Groups {
         turn: &Turn<'_, '_>,
         failback: Option<DrainFailback>,
     ) -> Result<Vec<Change>, Refusal> {
-        let (node, paused) = (turn.me(), false);
+        let node = turn.me();
         if failback.is_some() && matches!(self.drain, DrainStatus::InProgress { .. }) {
             let name = turn.middle().settings.node_name(node);
             let reason = format!("{name} is still being drained; try again when that has ended");
             return Err(Refusal(code::GROUP_MOVING, reason));
         }
         let mut changes = Vec::new();
-        if turn.middle().objects.paused.contains(node) {
-            changes.push(Change::State(StateChange::NodePaused { node, paused }));
+        if turn.middle().settings.paused.contains(node) {
+            let (key, name) = (NodeSettings::key(node), PAUSED.to_owned());
+            changes.push(Change::Hive(HiveChange::Unset { key, name }));
         }
         for group in drained(turn) {
             changes.push(unmark(group, node));
@@ -167,7 +165,7 @@ impl Groups {
     /// paused nodes and not by the resume command, because a regroup may complete the update that
     /// resumes the node.
     pub(crate) fn end_drain_if_resumed(&mut self, turn: &Turn<'_, '_>) {
-        if !turn.middle().objects.paused.contains(turn.me()) {
+        if !turn.middle().settings.paused.contains(turn.me()) {
             self.drain = DrainStatus::NotInitiated;
         }
     }

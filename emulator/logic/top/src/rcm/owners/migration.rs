@@ -129,14 +129,18 @@ impl Supervisor {
         );
     }
 
-    /// Returns the kind of migration for a move that the cluster initiates: from 2012 on, live if
-    /// the group's priority is at least the MoveTypeThreshold of the resource type.
+    /// Returns the kind of migration for a move that the cluster initiates. DefaultMoveType decides
+    /// if it is set. Otherwise the move is live from 2012 on, if the group's priority is at least
+    /// the MoveTypeThreshold of the resource type.
     fn default_migration(&self, turn: &Turn<'_, '_>, group: GroupId) -> Migration {
         let facts = turn.middle();
         let machine = self
             .resources
             .running_machine(turn.model, &self.groups, group)
             .map(|it| it.1);
+        if let Some(kind) = machine.and_then(Hosted::default_move) {
+            return kind;
+        }
         let threshold = machine.map(|it| {
             let key = [&types::key(&it.type_name), private::SUBKEY, private::NAMED].join("\\");
             let given = facts.hive.dword(&key, "MoveTypeThreshold");

@@ -193,7 +193,7 @@ impl Groups {
     pub(crate) fn available(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
         let unfit = turn
             .middle()
-            .objects
+            .settings
             .paused
             .union(self.shutdown.stopping_members());
         let mut up = members(turn).difference(unfit);

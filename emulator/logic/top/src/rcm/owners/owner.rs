@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use base::{Feature, GroupId, NodeId, NodeSet, Notice, QuorumModel, ResourceId, StateChangeCause};
 use middle::database::{Change, HiveChange, Update};
 use middle::object::{FailoverCount, GroupRow, StateChange};
+use middle::settings::PAUSED;
 
 use super::arrival::Arrival;
 use super::drain::DrainStatus;
@@ -146,7 +147,11 @@ impl Supervisor {
                 self.groups.log_unmonitored(turn);
                 return true;
             }
-            Change::State(StateChange::NodePaused { .. }) => return true,
+            Change::Hive(HiveChange::Set { name, .. } | HiveChange::Unset { name, .. })
+                if name == PAUSED =>
+            {
+                return true;
+            }
             Change::State(StateChange::GroupFailovers { group, count }) => {
                 let window = Window::resumed(turn.now(), count.count, count.age);
                 self.groups.ownership.set_failovers(*group, window);
@@ -250,7 +255,7 @@ impl Supervisor {
         }
         // Nodes that are drained together must not end up with each other's groups.
         let drains = matches!(self.groups.drain, DrainStatus::InProgress { .. });
-        let is_paused = |to| drains && turn.middle().objects.paused.contains(to);
+        let is_paused = |to| drains && turn.middle().settings.paused.contains(to);
         match leaving
             .to
             .filter(|to| can_host(turn, id, *to) && !is_paused(*to))

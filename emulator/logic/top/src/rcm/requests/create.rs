@@ -188,7 +188,7 @@ fn first_owner(
     turn: &Turn<'_, '_>,
     resources: &BTreeMap<ResourceId, ResourceSettings>,
 ) -> Result<NodeId, Refusal> {
-    let up = members(turn).difference(turn.middle().objects.paused);
+    let up = members(turn).difference(turn.middle().settings.paused);
     let possible = resources.values().filter_map(|it| it.possible_owners);
     let possible: NodeSet = possible.fold(up, NodeSet::intersection);
     let here = Some(turn.me()).filter(|me| possible.contains(*me));

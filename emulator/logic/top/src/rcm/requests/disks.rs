@@ -50,7 +50,7 @@ pub(crate) fn place_available_storage(
         let reason = format!("{AVAILABLE_STORAGE} has just been created; try again");
         return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
     }
-    let up = members(turn).difference(turn.middle().objects.paused);
+    let up = members(turn).difference(turn.middle().settings.paused);
     let others = up.without(core_group_owner(turn));
     let nobody = || Refusal(code::NODE_CANNOT_HOST, "no other node is up".to_owned());
     let owner = to.or(others.first()).ok_or_else(nobody)?;

@@ -95,11 +95,7 @@ pub(crate) fn validate_evict(
             network: *network,
             row: InterfaceRow::SOUND,
         });
-    let paused = StateChange::NodePaused {
-        node,
-        paused: false,
-    };
-    let states = rows.chain([paused]).map(Change::State);
+    let states = rows.map(Change::State);
     Ok(facts
         .hive
         .changes_to(&hive)

@@ -136,7 +136,13 @@ fn move_outcome(
         &meant_to_run(turn.model, &supervisor.resources, group),
     );
     let me = turn.me();
-    let is_paused = turn.middle().objects.paused.contains(me);
+    let is_paused = turn.middle().settings.paused.contains(me);
+    let has_left = from.is_some_and(|it| it != me);
+    if to == Some(me) && has_left && group.arrived == StateChangeCause::Failover {
+        let (name, here) = (turn.model.group_name(id), own_name(turn));
+        let reason = format!("group {name} came to {here} by a failover, not by this move");
+        return Err(Refusal(code::RESOURCE_FAILED, reason));
+    }
     let has_arrived = match to {
         Some(to) => to == me,
         None if is_paused => false,

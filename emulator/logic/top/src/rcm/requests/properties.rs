@@ -283,7 +283,7 @@ pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
     let mut entries = Vec::new();
     for (node, known) in &settings.nodes {
         let state = match members(turn).contains(*node) {
-            true if facts.objects.paused.contains(*node) => "Paused",
+            true if facts.settings.paused.contains(*node) => "Paused",
             true => "Up",
             false => match facts.objects.standing(*node) {
                 NodeStanding::Normal => "Down",

@@ -307,7 +307,7 @@ pub(crate) fn validate_target(
 /// Refuses a node that is not a member or is paused, and so cannot take a group.
 pub(super) fn refuse_absent(turn: &Turn<'_, '_>, node: NodeId) -> Result<(), Refusal> {
     live_member(turn, node)?;
-    if turn.middle().objects.paused.contains(node) {
+    if turn.middle().settings.paused.contains(node) {
         let name = turn.middle().settings.node_name(node);
         return Err(Refusal(code::NODE_PAUSED, format!("{name} is paused")));
     }

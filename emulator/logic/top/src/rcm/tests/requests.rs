@@ -202,7 +202,10 @@ fn a_command_whose_owner_is_lost_on_the_way_is_answered_as_uncertain() {
 }
 
 fn paused(world: &World) -> Vec<NodeId> {
-    world.objects.paused.iter().collect()
+    middle::settings::Settings::read(world.hive())
+        .paused
+        .iter()
+        .collect()
 }
 
 #[test]

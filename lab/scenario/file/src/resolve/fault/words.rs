@@ -257,6 +257,11 @@ forms! {
             /// The nodes; left out: where the resource runs.
             optional on: SelectorSpec,
         } => Some(sql(SqlFault::Unresponsive, on, cx, decoder));
+        /// SQL Server: a database loses its disk on a node, until it is healed; see `db-failover`.
+        "lose-database-disk" {
+            /// The nodes; left out: where the resource runs.
+            optional on: SelectorSpec,
+        } => Some(sql(SqlFault::DatabaseDiskLost, on, cx, decoder));
         /// SQL Server: it stands still on a node, as during a dump, until it is healed.
         "stall" {
             /// The nodes; left out: where the resource runs.

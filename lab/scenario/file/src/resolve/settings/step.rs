@@ -57,7 +57,15 @@ pub(in crate::resolve) fn of_step(
                  names the object with `role`, `resource`, `type`, `node` or `network`"
             ),
         };
-        return validator.refuse_name(name, span("property"), &advice);
+        if owner
+            .declared()
+            .any(|it| it.name.eq_ignore_ascii_case(name))
+        {
+            return validator.refuse_name(name, span("property"), &advice);
+        }
+        // Windows has more properties than our tables.
+        let message = format!("looksalive knows no property `{name}` of this object");
+        return validator.report(Rule::Generation, message, span("property"), &advice);
     };
     let (text, is_strict) = (value.to_string(), validator.decoder.validates_settings);
     let number = match first.form {

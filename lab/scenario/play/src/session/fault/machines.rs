@@ -75,7 +75,7 @@ impl Session {
             Some(_) => {
                 let id = faults::next_id(&mut self.world);
                 faults::add_network_rules(&mut self.world, id, &[off]);
-                let heals_at = Some(self.world.now() + self.world.info.boot_time);
+                let heals_at = Some(self.world.now() + self.world.plan.times.boot);
                 self.open.push(Open { id, heals_at });
             }
         }

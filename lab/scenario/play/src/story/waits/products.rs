@@ -74,6 +74,15 @@ impl Products {
                     session_ended(timers, resource, plan);
                 }
             }
+            ProductEvent::GuestReady => {
+                timers.add(subject, reasons::GUEST_BOOT, Expired, plan.times.guest_boot)
+            }
+            ProductEvent::DatabasesRecovered => timers.add(
+                subject,
+                reasons::RECOVERY,
+                Expired,
+                plan.times.database_recovery,
+            ),
             ProductEvent::GuestPausedCritical => timers.begin(here, reasons::PAUSED_GUEST),
             ProductEvent::GuestTurnedOff => drop(timers.end(here, Expired)),
             ProductEvent::GuestResumed | ProductEvent::GuestSaved | ProductEvent::GuestBooted => {

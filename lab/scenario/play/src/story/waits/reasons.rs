@@ -76,6 +76,8 @@ reasons! {
     CATCH_UP: "a secondary of ", " to catch up", Property "catch-up";
     PAUSED_GUEST: "the volume of ", " to return", Property "AutomaticCriticalErrorActionTimeout";
     MIGRATION: "the live migration of ", "", Other "the time to copy memory";
+    GUEST_BOOT: "the guest of ", " to boot", Other "assumed: times.guest-boot";
+    RECOVERY: "the databases of ", " to recover", Other "assumed: times.database-recovery";
     REPAIR: "the repair of ", "", Property "repair-time";
 }
 

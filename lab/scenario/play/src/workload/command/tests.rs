@@ -82,7 +82,12 @@ fn the_final_read_waits_for_a_write_in_flight() {
         .with(|it| it.latency = Duration::from_secs(2));
     let writes = test.run(500).finish().result();
     assert_eq!((writes.lost, writes.inconclusive), (Some(0), None));
-    assert_eq!(test.client.longest_wait(test.server.now).as_secs(), 2);
+    assert_eq!(
+        test.client
+            .longest_wait(base::Timestamp::ZERO, test.server.now)
+            .as_secs(),
+        2
+    );
 }
 
 #[test]
@@ -272,7 +277,11 @@ fn the_write_latency_follows_the_client_and_ignores_one_delayed_write() {
     assert_eq!(test.client.write_latency(), Duration::ZERO);
     test.run(1_000).with(|it| it.latency = slow).run(200);
     test.with(|it| it.latency = LATENCY).run(900);
-    assert_eq!(test.client.longest_wait(test.server.now), slow);
+    assert_eq!(
+        test.client
+            .longest_wait(base::Timestamp::ZERO, test.server.now),
+        slow
+    );
     assert_eq!(test.client.write_latency(), LATENCY);
     test.with(|it| it.latency = slow).run(3_500);
     assert_eq!(test.client.write_latency(), slow);

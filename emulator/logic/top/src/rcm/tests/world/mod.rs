@@ -409,6 +409,7 @@ impl World {
             }
         }
         if in_hive {
+            Arc::make_mut(&mut self.settings).paused = Settings::read(&self.hive).paused;
             let model = Model::read(&self.hive).expect("groups and resources make sense");
             // A deleted resource may still log its last state changes.
             self.model.groups = model.groups;

@@ -66,7 +66,9 @@ impl Damage {
             }
             Fault::Product(ProductFault::Sql(of, on, fault)) if (of, on) == (resource, node) => {
                 match fault {
-                    SqlFault::Stalled | SqlFault::ServiceDown => Answer::No(Cause::Stalled),
+                    SqlFault::Stalled | SqlFault::ServiceDown | SqlFault::DatabaseDiskLost => {
+                        Answer::No(Cause::Stalled)
+                    }
                     SqlFault::Unresponsive | SqlFault::Error(_) => Answer::Unsure,
                 }
             }

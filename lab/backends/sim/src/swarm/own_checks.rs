@@ -1,0 +1,130 @@
+//! Judges a lab file's own `verify` rules, limits and `always` under the faults of a seed.
+//!
+//! The plan is played a second time as an ordinary lab, with its clients. Operations that
+//! reconfigure the cluster or give up data are left out, because they are not the design's fault.
+
+use std::time::Duration;
+
+use file::edit::{Document, lasting_expectations, without_scenario};
+use file::model::Operation;
+use play::report::{FailureKind, Millis, RunReport, StepType, Verdict};
+
+use super::text::{run_step, tried_steps};
+use super::{Act, Failure, SwarmPlan};
+use crate::world::Options;
+
+/// How long the cluster gets to recover, before clients read their data back.
+const RECOVERY: Duration = Duration::from_secs(300);
+
+/// The result of a lab's own checks.
+#[derive(Debug, Default)]
+pub(super) struct OwnChecks {
+    pub(super) failure: Option<Failure>,
+    /// A client with `verify` could not read its data back.
+    pub(super) is_unverified: bool,
+    /// The lab file that was played.
+    pub(super) lab_file: String,
+}
+
+impl SwarmPlan {
+    /// Plays the lab's own checks, if it has any.
+    ///
+    /// # Errors
+    /// The lab cannot be built.
+    pub(super) fn own_checks(&self) -> Result<OwnChecks, String> {
+        let lasting = lasting_expectations(&self.lab.text)?;
+        let verifies = self
+            .lab
+            .workloads
+            .iter()
+            .any(|it| it.commands.is_none() && !it.verify.is_empty());
+        if lasting.is_empty() && !verifies && self.lab.invariants.failover_max.is_none() {
+            return Ok(OwnChecks::default());
+        }
+        let lab_file = self.with_own_checks(&lasting)?;
+        let checked = file::check("swarm", lab_file.as_bytes());
+        let lab = checked
+            .lab
+            .as_ref()
+            .ok_or_else(|| file::render::render(&checked, false))?;
+        let options = Options {
+            by_bytes: false,
+            ..Options::new(self.seed)
+        };
+        let report = crate::play(lab, options).map_err(|why| why.to_string())?;
+        let is_unread = |it: &play::report::Unchecked| it.why.starts_with("workload ");
+        Ok(OwnChecks {
+            failure: failure(&report),
+            is_unverified: verifies && report.unchecked_invariants.iter().any(is_unread),
+            lab_file,
+        })
+    }
+
+    fn with_own_checks(&self, lasting: &str) -> Result<String, String> {
+        let mut document: Document = self.with_options()?;
+        document.set(&["start"], "settled")?;
+        let mut acts: Vec<_> = self
+            .acts
+            .iter()
+            .filter(|it| is_routine(&it.1))
+            .cloned()
+            .collect();
+        acts.sort_by_key(|it| it.0);
+        acts.push((self.length, Act::heal()));
+        let roles = self
+            .lab
+            .cluster
+            .groups
+            .iter()
+            .map(|it| Operation::OnlineGroup {
+                group: it.name.clone(),
+            });
+        acts.extend(roles.map(|it| (self.length + RECOVERY, it.into())));
+        let (head, steps) = (without_scenario(&document.text())?, tried_steps(&acts));
+        Ok(format!(
+            "{head}scenario:\n{lasting}{steps}{}",
+            run_step(RECOVERY)
+        ))
+    }
+}
+
+/// Returns whether an act is a fault, or a planned move.
+fn is_routine(act: &Act) -> bool {
+    matches!(
+        act.as_operation(),
+        None | Some(
+            Operation::MoveGroup { .. }
+                | Operation::FailOverAvailabilityGroup {
+                    allow_data_loss: false,
+                    ..
+                }
+        )
+    )
+}
+
+fn failure(report: &RunReport) -> Option<Failure> {
+    if let Some(broken) = report.violations.first() {
+        return Some(Failure {
+            kind: FailureKind::Safety,
+            invariant: Some(broken.invariant.clone()),
+            clause: Some(broken.clause.clone()),
+            at: Millis::from(Duration::from_micros(broken.at_us)),
+            what: broken.what.clone(),
+        });
+    }
+    let step = report
+        .steps
+        .iter()
+        .find(|it| it.step == StepType::Expect && it.verdict == Verdict::Failed)?;
+    Some(Failure {
+        kind: FailureKind::Expectation,
+        invariant: None,
+        clause: None,
+        at: step.until,
+        what: format!(
+            "`{}`: {}",
+            step.text,
+            step.detail.as_deref().unwrap_or_default()
+        ),
+    })
+}

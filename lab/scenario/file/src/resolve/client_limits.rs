@@ -1,0 +1,42 @@
+//! Moves a limit on a client's outages to the end of the step whose outages it covers.
+
+use crate::model::{Backends, Claim, Expectation, Step, StepKind};
+
+/// Returns whether an expectation limits the outages of a client, other than for the whole run.
+pub(super) fn is_limit(expectation: &Expectation) -> bool {
+    matches!(expectation.claim, Claim::Workload { .. }) && !expectation.timing.always
+}
+
+/// Removes and returns the limits among these steps, but not those of nested steps.
+pub(super) fn take(steps: &mut [Step]) -> Vec<Expectation> {
+    let mut limits = Vec::new();
+    for step in steps.iter_mut().filter(|it| it.backends == Backends::All) {
+        if let StepKind::Expect(all) = &mut step.kind {
+            limits.extend(all.extract_if(.., |it| is_limit(it)));
+        }
+    }
+    limits
+}
+
+/// Appends the limits that stand before or beside the nested steps which end `parts`, the parts
+/// of one step.
+pub(super) fn move_to_end(parts: &mut Vec<Step>) {
+    let Some((last, before)) = parts.split_last_mut().filter(|it| it.0.kind.disturbs()) else {
+        return;
+    };
+    let mut limits = take(before);
+    if let StepKind::Parallel(branches) = &mut last.kind {
+        limits.extend(take(branches));
+    }
+    limits.iter_mut().for_each(|it| it.follows_action = true);
+    if let Some(first) = limits.first() {
+        parts.push(Step {
+            name: None,
+            position: first.position,
+            text: first.text.clone(),
+            explain: None,
+            backends: Backends::All,
+            kind: StepKind::Expect(limits),
+        });
+    }
+}

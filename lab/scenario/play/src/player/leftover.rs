@@ -1,0 +1,45 @@
+//! Decides the condition of [`Mode::SettledIf`](file::model::Mode::SettledIf), the `within` of
+//! files before `lab: 5`.
+
+use file::model::{Claim, GroupClaim, Leftover, NodeChange};
+
+use crate::session::Session;
+
+/// Returns whether a claim that has just been found to hold may do so only because the cluster has
+/// not finished reacting. `is_first_check` means that the claim was never found to be false.
+pub(super) fn may_be_leftover(
+    when: Leftover,
+    claim: &Claim,
+    is_first_check: bool,
+    session: &mut Session,
+) -> bool {
+    let Some(reaction) = session.reaction() else {
+        return false;
+    };
+    let held_at_first =
+        is_first_check && (reaction.follows_repair || !has_new_owner(claim, session));
+    match when {
+        Leftover::HeldAtFirst => held_at_first,
+        Leftover::HeldAtFirstOrUndetected => held_at_first || reaction.is_undetected,
+        Leftover::HeldAtFirstAfterRepair => is_first_check && reaction.follows_repair,
+    }
+}
+
+/// Returns whether a claim names an owner, and all of its roles have changed owner since the latest
+/// fault.
+fn has_new_owner(claim: &Claim, session: &mut Session) -> bool {
+    let Claim::Group(GroupClaim {
+        groups,
+        node: Some(NodeChange::Changed | NodeChange::Is(_)),
+        ..
+    }) = claim
+    else {
+        return false;
+    };
+    let groups = session.groups(groups).unwrap_or_default();
+    let (mark, observer) = (session.mark(), session.observer());
+    groups.iter().all(|group| {
+        let before = mark.moved_from.get(group).or(mark.owners.get(group));
+        before.is_some_and(|it| observer.group(*group).owner() != Some(*it))
+    })
+}
