@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
-lab: 4
+lab: 5
 name: availability-group
 about:
   title: A SQL Server availability group fails over by itself, as planned, and by force

@@ -3,7 +3,7 @@
 # A clustered file server that real clients use. On backend `local`, as root, each machine is a
 # network namespace: smbclient on `cli` reaches FS1 at its address and finds the files that stand on
 # the clustered disk, whichever node owns it. Takes about half a minute of real time.
-lab: 4
+lab: 5
 name: file-server
 about:
   title: A file server whose share and files survive their node (half a minute on the wall clock, root)
@@ -77,4 +77,4 @@ scenario:
     fault: { node: owner-of(fs1), do: power-off }
   - expect: { role: fs1, is: online, node: changed, within: 30s }
   - do: heal
-  - expect: { node: "n*", is: up, within: 60s }
+  - expect: { node: "n*", is: up, within: 2m }

@@ -1,4 +1,4 @@
-lab: 4
+lab: 5
 name: isolated-node
 about:
   title: A node that loses its networks keeps its virtual machines for a while
@@ -33,8 +33,8 @@ scenario:
   - name: a short loss
     fault: { partition: { between: [[n1, n2], n3] }, for: 2m }
     expect:
-      - { node: n3, is: isolated, within: 60s }
-      - { role: app, is: online, node: changed, within: 60s }
+      - { node: n3, is: isolated, once: true, within: 60s }
+      - { role: app, is: online, node: changed, once: true, within: 60s }
       - { role: vm1, is: online, node: n3, for: 90s }
       - { event: 1673, node: n1, within: 60s }
       - { event: 1681, node: n1, within: 60s }
@@ -49,7 +49,7 @@ scenario:
     fault: { partition: { between: [[n1, n2], n3] }, for: 20m }
     then:
       - run: 4m
-      - expect: { role: vm1, is: online, node: n3 }
+      - expect: { role: vm1, is: online, node: n3, once: true }
       - expect: { role: vm1, is: online, node: changed, within: 60s }
   - name: the end
     run: 20m

@@ -3,7 +3,7 @@
 # Three nodes with everything short, for backends on the wall clock: heartbeats find a lost node
 # within half a second, checks find a dead program within one. `looksalive up` makes it in less than
 # a second, a failover takes two to three, and the scenario about ten of real time.
-lab: 4
+lab: 5
 name: real-time
 about:
   title: Three nodes that fail over while you watch (ten seconds on the wall clock)
@@ -59,11 +59,11 @@ scenario:
 
   - name: a-program-dies
     fault: { resource: app/prog, do: fail }
-  - expect: { resource: app/prog, is: failed, within: 5s }
+  - expect: { resource: app/prog, is: failed, once: true, within: 5s }
   - expect: { role: app, is: online, node: unchanged, within: 10s }
 
   - name: a-node-dies
     fault: { node: owner-of(app), do: power-off, for: 5s }
   - expect: { role: app, is: online, node: changed, within: 10s }
   - expect: { role: fs1, is: online, within: 20s }
-  - expect: { node: all, is: up, within: 60s }
+  - expect: { node: all, is: up, within: 2m }

@@ -3,7 +3,7 @@
 # Nearly every word that a lab file knows, in one lab that could be somebody's: two sites with a
 # domain controller each, file servers that a client writes to, a shared volume, a witness in a cloud
 # and a node that still runs the older release. The last step draws faults for hours of the lab.
-lab: 4
+lab: 5
 name: stretch-${var.env}
 about:
   title: Stretched file-server cluster, two sites and a cloud witness

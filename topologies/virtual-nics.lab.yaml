@@ -3,7 +3,7 @@
 # Machines with adapters of their own. On backend `local`, as root, each is a network namespace with
 # TAP devices and the cluster's virtual adapter; addresses of roles can be pinged from the client:
 # `looksalive exec cli -- ping 10.70.1.101`. The scenario takes about ten seconds of real time.
-lab: 4
+lab: 5
 name: virtual-nics
 about:
   title: An address moves while a client watches it (ten seconds on the wall clock, root)
@@ -61,7 +61,7 @@ scenario:
   - name: a-node-dies
     fault: { node: owner-of(app), do: power-off, for: 5s }
   - expect: { role: app, is: online, node: changed, within: 15s }
-  - expect: { node: "n*", is: up, within: 60s }
+  - expect: { node: "n*", is: up, within: 2m }
   # Detection, regroup, and what survivors wait before they take over what nobody fences.
   - expect: { workload: pings, pause: { at-most: 12s } }
   - expect: { workload: calls, pause: { at-most: 12s } }

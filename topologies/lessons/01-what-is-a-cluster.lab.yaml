@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 4
+lab: 5
 name: what-is-a-cluster
 about:
   title: "1. What is a cluster?"

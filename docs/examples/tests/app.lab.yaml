@@ -1,4 +1,4 @@
-lab: 4
+lab: 5
 name: app
 vars:
   command: { default: sleep 3600 }

@@ -914,6 +914,13 @@ internal sealed class Operation(JsonNode json)
             ["nodes"] = Wire.Array(nodes, it0 => it0),
         });
 
+    internal static Operation ClearNodes(IReadOnlyList<string> nodes) =>
+        new(new JsonObject
+        {
+            ["action"] = "clear-nodes",
+            ["nodes"] = Wire.Array(nodes, it0 => it0),
+        });
+
     internal static Operation AddNodes(IReadOnlyList<string> nodes) =>
         new(new JsonObject
         {

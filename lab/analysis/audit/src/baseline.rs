@@ -13,6 +13,7 @@ use play::Backend;
 use play::report::{Step, Verdict};
 use play::serving;
 use sim::{Options, Session, World};
+use top::rcm::ResourceParameters;
 
 use crate::Error;
 use crate::remedy::{Effect, Remedy};
@@ -46,6 +47,31 @@ pub(crate) struct Role {
 }
 
 impl Role {
+    /// Returns how long DNS caches may lead clients to an address that the role has left: the TTL of
+    /// a name that registers only its online addresses.
+    pub(crate) fn stale_address_time(&self, world: &World) -> Duration {
+        let (mut ttl, mut has_address, mut keeps_address) = (0, false, false);
+        for id in &self.needs {
+            match world.plan.model.resources.get(id).map(|it| &it.parameters) {
+                Some(ResourceParameters::NetworkName { settings, .. })
+                    if !settings.all_providers =>
+                {
+                    ttl = ttl.max(settings.host_record_ttl)
+                }
+                Some(ResourceParameters::IpAddress { .. }) => {
+                    has_address = true;
+                    keeps_address |= !world.outside.runs(*id).is_empty();
+                }
+                _ => {}
+            }
+        }
+        Duration::from_secs(if has_address && !keeps_address {
+            ttl.into()
+        } else {
+            0
+        })
+    }
+
     /// Returns whether the role serves clients with all resources that were online before the
     /// failure.
     pub(crate) fn is_up(&self, id: GroupId, world: &World) -> bool {

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use base::counted;
 use html::{Cell, Page, Text, Tone};
 
-use crate::report::{Finding, Played, Report, Verdict};
+use crate::report::{Finding, Outage, Played, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
 
 /// The maximum number of replays (timelines of simulated failures) in a page. Failures with
@@ -95,11 +95,8 @@ impl Report {
                 count => Cell::toned(&format!("in {count} of {} cases", all.len()), Tone::Bad),
             };
             let outages = survived().flat_map(|it| it.outages.values());
-            let outage = match outages.map(|it| it.seconds).reduce(f64::max) {
-                Some(seconds) => format!("{:.0} s", seconds.ceil()),
-                None if survived().next().is_some() => "none".to_owned(),
-                None => "until somebody acts".to_owned(),
-            };
+            let outage =
+                Outage::longest(outages).unwrap_or_else(|| "until somebody acts".to_owned());
             vec![
                 Cell::plain(&capitalized(kind.phrase())),
                 answer,

@@ -153,8 +153,29 @@ pub struct Outage {
     /// The role's total downtime, to a tenth of a second. If the role stays down, the time counts
     /// until the run ends.
     pub seconds: f64,
+    /// The part of `seconds` that rests on assumed times for boots, service starts and database
+    /// recovery. The rest is the cluster's.
+    pub assumed_seconds: f64,
+    /// How much longer a client may wait that has the role's former address in its DNS cache.
+    pub dns_seconds: u64,
     /// Whether it is still down ten minutes after the cluster has given up the failed part.
     pub stays_down: bool,
+}
+
+impl Outage {
+    /// Describes the longest of some outages with its parts, such as `42 s (20 s assumed)`.
+    pub(crate) fn longest<'a>(all: impl Iterator<Item = &'a Self> + Clone) -> Option<String> {
+        let dns = all.clone().map(|it| it.dns_seconds).max()?;
+        let longest = all.max_by(|one, other| one.seconds.total_cmp(&other.seconds))?;
+        let mut text = format!("{:.0} s", longest.seconds.ceil());
+        if longest.assumed_seconds >= 0.5 {
+            text += &format!(" ({:.0} s assumed)", longest.assumed_seconds);
+        }
+        if dns > 0 {
+            text += &format!(" plus {dns} s of DNS caching");
+        }
+        Some(text)
+    }
 }
 
 impl Played {
@@ -233,6 +254,8 @@ impl Report {
         };
         let outage = |it: &Downtime| Outage {
             seconds: (it.total.as_secs_f64() * 10.0).round() / 10.0,
+            assumed_seconds: (it.assumed.as_secs_f64() * 10.0).round() / 10.0,
+            dns_seconds: it.cached.as_secs(),
             stays_down: it.stays_down,
         };
         for (at, damage) in damages.iter().enumerate() {

@@ -8,7 +8,7 @@ use base::counted;
 use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
-use crate::report::{Finding, Played, Report, Verdict};
+use crate::report::{Finding, Outage, Played, Report, Verdict};
 
 /// The number of differences that are listed before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
@@ -309,12 +309,11 @@ impl Report {
                 .rev()
                 .max_by(|one, other| longest(one).total_cmp(&longest(other)))?;
             let of = self.failures.iter().filter(|it| it.kind == kind).count();
-            let outage = match worst.outages.len() {
-                0 => "no outage".to_owned(),
-                roles => format!(
-                    "up to {:.0} s, for {} when {}",
-                    longest(worst).ceil(),
-                    counted(roles, "role"),
+            let outage = match Outage::longest(all.iter().flat_map(|it| it.outages.values())) {
+                None => "no outage".to_owned(),
+                Some(time) => format!(
+                    "up to {time}, for {} when {}",
+                    counted(worst.outages.len(), "role"),
                     worst.failure
                 ),
             };

@@ -155,6 +155,8 @@ pub struct Plan {
     pub times: AssumedTimes,
     /// See [`Lab::has_whole_client_path`].
     pub has_whole_client_path: bool,
+    /// The machines of the modelled clients whose requests meet loss and delay.
+    pub clients: Vec<String>,
     /// The services in which the cluster's name is registered.
     pub access_point: AccessPoint,
     /// The domain controllers, as indices into `others`.
@@ -226,6 +228,10 @@ impl Plan {
             tolerates_leases: lab.cluster.tolerates_leases,
             times: lab.times,
             has_whole_client_path: lab.has_whole_client_path,
+            clients: (lab.workloads.iter())
+                .filter(|it| lab.has_whole_client_path && it.target.is_some())
+                .map(|it| it.from.clone())
+                .collect(),
             has_computer_objects: lab.cluster.access_point != AccessPoint::Dns,
             access_point: lab.cluster.access_point,
             controllers: cluster::controllers(lab, &names, directory(|it| &it.controllers))?,
@@ -337,6 +343,7 @@ impl Plan {
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
         (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
+
         self.defaults.quorum_arbitration_time_max = now.quorum_arbitration_time_max;
         self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
         for (id, network) in &mut settings.networks {

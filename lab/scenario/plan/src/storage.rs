@@ -64,10 +64,10 @@ pub struct Mount {
 }
 
 impl Disk {
-    /// Returns whether it is large enough for a disk witness.
+    /// Returns whether it is large enough for a disk witness of a release.
     #[must_use]
-    pub fn can_be_witness(&self) -> bool {
-        self.blocks * u64::from(self.block_bytes) >= model::WITNESS_DISK_BYTES_MIN
+    pub fn can_be_witness(&self, release: base::Generation) -> bool {
+        self.blocks * u64::from(self.block_bytes) >= model::witness_disk_min(release).0
     }
 }
 

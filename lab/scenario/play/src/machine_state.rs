@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, NodeId, NodeSet, StartMode};
+use base::{Generation, NodeId, NodeSet, StartMode, Timestamp};
 use plan::Member;
 use surroundings::RunState;
 
@@ -24,6 +24,8 @@ pub struct MachineState {
     pub powered: bool,
     /// The number of times that it was powered on again since the lab began.
     pub boots: u32,
+    /// When its latest boot ends or has ended; `None` before the first restart.
+    pub(crate) booted_at: Option<Timestamp>,
     /// Whether the whole machine is paused or, with `hung`, only its cluster service.
     pub frozen: bool,
     /// Whether only the cluster service is paused.
@@ -65,6 +67,7 @@ impl MachineState {
             start: StartMode::Normal,
             powered: true,
             boots: 0,
+            booted_at: None,
             frozen: false,
             hung: false,
             runs: false,

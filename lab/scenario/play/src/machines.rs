@@ -91,6 +91,7 @@ fn go_off(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
 
 /// Powers a machine on; it boots, and its cluster service starts.
 pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
+    let (now, boot_time) = (lab.now(), lab.plan.times.boot);
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
@@ -99,10 +100,10 @@ pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
         return;
     }
     machine.boots = machine.boots.wrapping_add(1);
+    machine.booted_at = Some(now + boot_time);
     let starts = !machine.evicted;
     control(lab, node, MachineCommand::PowerOn);
     if starts {
-        let boot_time = lab.plan.times.boot;
         start_after(lab, node, boot_time);
     }
     lab.record(WorldEvent::PowerOn(node));

@@ -143,7 +143,7 @@ impl<W: Backend> Session<W> {
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
-            settling: Settling::new(lab.judges_when_settled),
+            settling: Settling::new(lab.checks_when_settled),
             lab,
             context: OnceCell::new(),
             world,

@@ -20,7 +20,7 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     let label = name.map_or("", |name| name.lun.as_str());
     // Reserve space in the volume, since any disk may later become a shared volume, and a large
     // disk may become the witness.
-    let reserve = match disk.can_be_witness() {
+    let reserve = match disk.can_be_witness(plan.generation) {
         _ if disk.mount.is_some() => volume::Reserve::Linux,
         true => volume::Reserve::Both,
         false => volume::Reserve::SharedFile,

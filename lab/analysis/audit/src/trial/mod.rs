@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
 use play::report::Finding as Overlap;
-use play::{Backend, Stop};
+use play::{Backend, Rest, Stop};
 use sim::Session;
 use top::api::AdminReply;
 
@@ -38,6 +38,10 @@ const STABLE: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Downtime {
     pub(crate) total: Duration,
+    /// The part of `total` that rests on assumed start times.
+    pub(crate) assumed: Duration,
+    /// How long clients may still have the role's former address in their DNS cache.
+    pub(crate) cached: Duration,
     pub(crate) stays_down: bool,
 }
 
@@ -252,23 +256,24 @@ impl<'a> Trial<'a> {
             .map_err(Error::Lab)?;
         self.changed_at = self.now();
         let end = self.now() + horizon(self.baseline);
-        // Stop early once quorum and all roles have been stable for a while.
-        while self.now() < end && (!self.is_well() || self.now() < self.quiet_at()) {
-            self.advance(if self.is_well() {
-                self.quiet_at().min(end)
-            } else {
-                end
-            });
+        while self.now() < end
+            && let Some(next) = self.next_check()
+        {
+            self.advance(next.min(end));
         }
         Ok(self.conclude(drained))
     }
 
-    fn is_well(&self) -> bool {
-        self.down.is_empty() && self.quorum_lost_at.is_none()
-    }
-
-    fn quiet_at(&self) -> Timestamp {
-        self.changed_at + self.baseline.detection + LATENCY
+    /// Returns the time to run to; `None` once the cluster has settled, and quorum and all roles have
+    /// been stable for a while.
+    fn next_check(&mut self) -> Option<Timestamp> {
+        let unsettled = self.session.unsettled_until(Rest::Final);
+        if !self.down.is_empty() || self.quorum_lost_at.is_some() {
+            return Some(Timestamp::NEVER);
+        }
+        Some(self.changed_at + STABLE)
+            .filter(|it| self.now() < *it)
+            .max(unsettled)
     }
 
     fn step(&mut self, step: &Step) -> Result<(), String> {
@@ -324,7 +329,14 @@ impl<'a> Trial<'a> {
                     events.push(Event::Down(*id));
                 }
                 (true, Some(since)) => {
-                    self.outcome.roles.entry(*id).or_default().total += now.since(since);
+                    let (world, downtime) = (
+                        self.session.world(),
+                        self.outcome.roles.entry(*id).or_default(),
+                    );
+                    downtime.total += now.since(since);
+                    downtime.assumed +=
+                        play::assumed_part(&world.log, &world.plan, *id, since..now);
+                    downtime.cached = role.stale_address_time(world);
                     self.down.remove(id);
                     self.back.insert(*id, now);
                     events.push(Event::Up(*id, observer.group(*id).owner()));

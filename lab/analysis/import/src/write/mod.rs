@@ -116,7 +116,7 @@ impl Model {
     fn surroundings(&self, setter: &mut Setter) -> Yaml {
         let (snapshot, name) = (&self.snapshot, &self.snapshot.cluster.name);
         let mut lab = map([
-            ("lab", raw(4)),
+            ("lab", raw(file::SCHEMA_VERSION)),
             ("name", text(&name.to_lowercase())),
             (
                 "about",

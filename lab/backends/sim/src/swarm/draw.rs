@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use base::Rng;
-use file::model::Lab;
+use file::model::{Lab, Operation};
 use file::words::Context;
 use plan::Plan;
 use play::random::Generator;
@@ -59,6 +59,7 @@ const CLASSES: [(Class, u32); 31] = [
 /// Expands a seed to a plan for `lab`, or for a lab that the seed generates.
 #[must_use]
 pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
+    let is_given = lab.is_some();
     let lab = lab.cloned().unwrap_or_else(|| outline::lab(seed));
     let mut rng = Rng::new(seed, STREAM);
     // Clocks must not drift in a lab with an Active Directory domain, or logons would fail.
@@ -71,7 +72,9 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     };
     // If the lab cannot be built, the plan stays empty and `run` reports the reason.
     let drawer = Drawer::new(&lab, rng);
-    let acts = drawer.map(|it| it.acts(length)).unwrap_or_default();
+    let acts = drawer
+        .map(|it| it.acts(length, is_given))
+        .unwrap_or_default();
     SwarmPlan {
         seed,
         lab,
@@ -124,7 +127,7 @@ impl<'a> Drawer<'a> {
         times.zip(acts).collect()
     }
 
-    fn acts(mut self, length: Duration) -> Vec<(Duration, Act)> {
+    fn acts(mut self, length: Duration, keeps_design: bool) -> Vec<(Duration, Act)> {
         let classes = self.classes();
         let kinds = |class: &Class| -> Vec<&Kind> {
             let all = catalog::FAULTS.iter().chain(catalog::OPERATIONS);
@@ -141,8 +144,32 @@ impl<'a> Drawer<'a> {
             let kind = self.rng.pick(&kinds).and_then(|it| self.rng.pick(it));
             acts.extend(kind.and_then(|it| Some((at, self.act(it.template)?))));
         }
-        acts.retain(|(at, _)| *at < length);
+        let needed = self.needed_nodes();
+        let evicts_needed = |act: &Act| match act.as_operation() {
+            Some(Operation::EvictNodes { nodes }) => nodes.iter().any(|it| needed.contains(it)),
+            _ => false,
+        };
+        acts.retain(|(at, act)| *at < length && !(keeps_design && evicts_needed(act)));
         acts
+    }
+
+    /// Returns one replica's node of each availability group, and one owner of each role that is
+    /// limited to some. A node that is added again does not get these back.
+    fn needed_nodes(&self) -> Vec<String> {
+        let (plan, all) = (&self.plan, self.plan.all());
+        let owners = plan
+            .model
+            .groups
+            .keys()
+            .filter(|it| {
+                plan.model
+                    .of_group(**it)
+                    .any(|it| it.1.possible_owners.is_some())
+            })
+            .map(|it| plan.model.possible_owners(*it, all));
+        let replicas = plan.products.sql.values().map(|it| it.nodes());
+        let firsts = owners.chain(replicas).filter_map(|it| it.first());
+        firsts.map(|it| plan.names.of_node(it)).collect()
     }
 
     fn classes(&mut self) -> Vec<Class> {

@@ -11,7 +11,7 @@ use play::Backend;
 use play::observation::{NodeSeen, Observation, ResourceSeen};
 use play::report::FailureKind;
 use surroundings::RunState;
-use top::rcm::model::{CORE_GROUP, Model};
+use top::rcm::model::CORE_GROUP;
 use top::restype::ResourceKind;
 
 use super::phases::Run;
@@ -54,7 +54,6 @@ impl Run<'_> {
             if seen.quorate().is_empty() {
                 stop_evicted(self.world(), &mut operations);
             } else {
-                operations.extend(lost_owners(self.world(), unknown));
                 operations.extend(addition(
                     self.world(),
                     &seen,
@@ -136,32 +135,6 @@ fn stop_evicted(world: &World, operations: &mut Vec<Operation>) {
             nodes: vec![world.plan.names.of_node(node)],
         });
     }
-}
-
-/// Returns the operations that give resources their first possible owners back, if evictions have
-/// taken all of them.
-fn lost_owners(world: &World, unknown: NodeSet) -> Vec<Operation> {
-    let (plan, names) = (&world.plan, &world.plan.names);
-    let orphans = plan
-        .model
-        .resources
-        .iter()
-        .filter(|it| it.1.possible_owners == Some(NodeSet::EMPTY));
-    orphans
-        .filter_map(|(id, _)| {
-            let first = Model::read(&plan.hive)
-                .ok()?
-                .resources
-                .get(id)?
-                .possible_owners;
-            let nodes = first.unwrap_or(plan.all()).difference(unknown).iter();
-            Some(Operation::SetPossibleOwners {
-                resource: names.of_resource(*id),
-                nodes: nodes.map(|it| names.of_node(it)).collect(),
-                remove: false,
-            })
-        })
-        .collect()
 }
 
 /// Returns the nodes that the members of the cluster do not have in their configuration.

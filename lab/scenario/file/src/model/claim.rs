@@ -247,6 +247,16 @@ pub enum Claim {
 }
 
 impl Claim {
+    /// Returns whether it says that a role or resource is not online.
+    #[must_use]
+    pub fn is_about_failure(&self) -> bool {
+        match self {
+            Self::Group(it) => it.is.is_some_and(|it| it != GroupState::Online),
+            Self::Resource { is, .. } => is.is_some_and(|it| !it.holds_in(ResourceState::Online)),
+            _ => false,
+        }
+    }
+
     /// Returns whether it is about something that happens, rather than about a state.
     #[must_use]
     pub fn is_event(&self) -> bool {

@@ -9,7 +9,7 @@ use super::{LunRef, RegisteredType, Resource};
 use crate::position::Position;
 
 /// The smallest disk witness (`conformance/reference.toml`, section 4.1, "Disk witness needs").
-pub const WITNESS_DISK_BYTES_MIN: u64 = 512 << 20;
+const WITNESS_DISK_BYTES_MIN: u64 = 512 << 20;
 
 /// Returns the size of the smallest witness disk of a release, in bytes and in words. For the
 /// quorum disk of 2003 that is the recommended size (KB 280345).

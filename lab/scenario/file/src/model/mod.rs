@@ -37,8 +37,8 @@ pub use claim::{
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
-    HeartbeatPath, Owners, Priority, Protection, Quorum, Regroup, Resiliency,
-    WITNESS_DISK_BYTES_MIN, Witness, witness_disk_min,
+    HeartbeatPath, Owners, Priority, Protection, Quorum, Regroup, Resiliency, Witness,
+    witness_disk_min,
 };
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
@@ -146,7 +146,7 @@ pub struct Lab {
     pub checks_durability: bool,
     /// From `lab: 5`: expectations default to [`Mode::Settled`], and a run goes on until timed
     /// faults have healed and the cluster has settled.
-    pub judges_when_settled: bool,
+    pub checks_when_settled: bool,
     /// From `lab: 5`: clients meet DNS, loss, delay and the service behind an address, and a
     /// guest needs its network.
     pub has_whole_client_path: bool,

@@ -98,7 +98,11 @@ pub(super) fn warn_of_early_checks(steps: &[Step], decoder: &mut Decoder<'_>) {
     for step in flatten(steps) {
         match &step.kind {
             StepKind::Expect(all) => {
-                for it in all.iter().filter(|it| it.timing == Timing::default()) {
+                for it in all {
+                    follows_fault &= it.timing.within.or(it.timing.held_for).is_none();
+                    if it.timing != Timing::default() {
+                        continue;
+                    }
                     match it.claim {
                         Claim::Workload { .. } if will_disturb && !has_disturbed => warn(
                             it,
@@ -118,9 +122,6 @@ pub(super) fn warn_of_early_checks(steps: &[Step], decoder: &mut Decoder<'_>) {
                         _ => {}
                     }
                 }
-                follows_fault &= all
-                    .iter()
-                    .all(|it| it.timing.within.or(it.timing.held_for).is_none());
             }
             StepKind::Parallel(branches)
                 if branches

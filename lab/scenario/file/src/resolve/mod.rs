@@ -141,7 +141,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         within_includes_action: defaults.within_includes_action,
         waits_to_settle: defaults.waits_to_settle,
         checks_durability: defaults.checks_durability,
-        judges_when_settled: defaults.judges_when_settled,
+        checks_when_settled: defaults.checks_when_settled,
         has_whole_client_path: defaults.has_whole_client_path,
         needs_clearing: defaults.needs_clearing,
         start: file.start.as_ref().map_or(defaults.start, |it| it.value),

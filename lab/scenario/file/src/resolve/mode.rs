@@ -37,7 +37,7 @@ pub(super) fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timin
 /// Returns the mode of an expectation.
 pub(super) fn of(spec: &ExpectationSpec, claim: &Claim, lab: &Lab) -> Mode {
     let is_throughout = spec.always.is_some() || spec.r#for.is_some();
-    match (lab.judges_when_settled, spec.within.is_some()) {
+    match (lab.checks_when_settled, spec.within.is_some()) {
         _ if spec.once.as_ref().is_some_and(|it| it.value) => Mode::Once,
         (true, false) if is_throughout => Mode::Immediate,
         (true, _) if claim.is_event() => Mode::Once,

@@ -65,14 +65,14 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
             .collect();
         for claim in &mut claims {
             // Beside a mere `run`, a client's limit is about the faults of earlier steps.
-            let stands_alone = selecting.lab.judges_when_settled && client_limits::is_limit(claim);
+            let stands_alone = selecting.lab.checks_when_settled && client_limits::is_limit(claim);
             claim.follows_action = acts || (spec.run.is_some() && !stands_alone);
         }
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }
     if let Some(kind) = group_of_steps(spec, selecting, decoder) {
         parts.push(frame(spec.span, kind, decoder));
-        if selecting.lab.judges_when_settled {
+        if selecting.lab.checks_when_settled {
             client_limits::move_to_end(&mut parts);
         }
     }

@@ -32,7 +32,7 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     .steps(steps);
     check_vacuous(steps, lab, decoder);
-    if !lab.judges_when_settled && !decoder.sink.has_errors() {
+    if !lab.checks_when_settled && !decoder.sink.has_errors() {
         super::legacy::warn_of_early_checks(steps, decoder);
     }
 }
@@ -312,7 +312,10 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
         };
         for expectation in claims {
             let at_end = expectation.timing.always && last.is_some_and(|it| std::ptr::eq(it, step));
-            let reason = if at_end && !follows_change {
+            let reason = if at_end
+                && !follows_change
+                && !(lab.checks_when_settled && steps.iter().any(|it| it.kind.disturbs()))
+            {
                 Some("`always` is in the last step, so it is checked for no time at all".to_owned())
             } else {
                 why_unaffected(&expectation.claim, &known, lab)

@@ -36,7 +36,7 @@ pub(super) struct Defaults {
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
     pub(super) checks_durability: bool,
-    pub(super) judges_when_settled: bool,
+    pub(super) checks_when_settled: bool,
     pub(super) has_whole_client_path: bool,
     pub(super) needs_clearing: bool,
     pub(super) start: Start,
@@ -61,7 +61,7 @@ const VERSION_1: Defaults = Defaults {
     waits_for_sql_server: false,
     tolerates_leases: false,
     checks_durability: false,
-    judges_when_settled: false,
+    checks_when_settled: false,
     has_whole_client_path: false,
     needs_clearing: false,
     start: Start::Cold,
@@ -97,7 +97,7 @@ const VERSION_4: Defaults = Defaults {
 };
 
 const VERSION_5: Defaults = Defaults {
-    judges_when_settled: true,
+    checks_when_settled: true,
     has_whole_client_path: true,
     needs_clearing: true,
     start: Start::Settled,

@@ -31,7 +31,7 @@ fn skipped_expectations_are_inconclusive_from_version_2_unless_the_file_says_oth
     assert_eq!(strict.skipped, Skipped::Inconclusive);
     assert_eq!(lab(2, "skipped: pass").skipped, Skipped::Pass);
     assert_eq!(broken(0, ""), [Rule::BadNumber]);
-    assert_eq!(broken(5, ""), [Rule::BadNumber]);
+    assert_eq!(broken(6, ""), [Rule::BadNumber]);
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn version_1_gets_one_line_about_the_defaults_that_differ_on_its_backend() {
     let line = |what: &str| {
         [format!(
             "x:1:6: with `lab: 1`, SameSubnetThreshold is 10, not 20{what}; \
-             write `lab: 4` for the current defaults"
+             write `lab: 5` for the current defaults"
         )]
     };
     assert_eq!(old.advice(BackendKind::Sim), line(""));

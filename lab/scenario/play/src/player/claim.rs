@@ -257,7 +257,7 @@ impl Evaluator<'_> {
     /// Observes a role. From `lab: 5` one whose guest migrates live counts as online on its host.
     fn observe(&self, group: GroupId, claim: &GroupClaim) -> GroupSeen {
         let mut seen = self.session.observer().group(group);
-        if self.session.lab().judges_when_settled
+        if self.session.lab().checks_when_settled
             && claim.is == Some(GroupState::Online)
             && seen.state != claim.is
             && let Some(host) = serving::migrating(self.session.world(), group)

@@ -87,7 +87,7 @@ impl Player<'_> {
         else {
             return false;
         };
-        let applies = self.session.lab().judges_when_settled && timing.mode != Mode::Once;
+        let applies = self.session.lab().checks_when_settled && timing.mode != Mode::Once;
         let Some(client) = self
             .clients
             .iter()

@@ -54,7 +54,7 @@ impl Player<'_> {
         if let Some(downtime) = &mut self.downtime {
             downtime.check(self.session.world());
         }
-        if self.session.lab().judges_when_settled {
+        if self.session.lab().checks_when_settled {
             self.watch_while(|player| {
                 player
                     .is_open()
@@ -67,7 +67,7 @@ impl Player<'_> {
     /// Gives the modelled clients a turn on the settled cluster, and decides their limits. Before
     /// `lab: 5` only a verified client without an answer gets one.
     fn await_clients(&mut self) {
-        let awaits_all = self.session.lab().judges_when_settled;
+        let awaits_all = self.session.lab().checks_when_settled;
         let needs_turn = |it: &Record| it.is_modelled() && (awaits_all || it.is_unverified());
         if self.is_open() && self.clients.iter().any(needs_turn) {
             self.watch_while(|player| player.session.unsettled_until(Rest::Settled));

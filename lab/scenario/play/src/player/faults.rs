@@ -22,8 +22,8 @@ impl Player<'_> {
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
         let injection = self.session.inject(fault)?;
-        if self.session.lab().judges_when_settled && !fault.kind.is_repair() && !self.taken_over {
-            self.unjudged_fault = Some(row);
+        if self.session.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
+            self.unchecked_fault = Some(row);
         }
         Ok(injection)
     }

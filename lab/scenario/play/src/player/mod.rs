@@ -153,7 +153,7 @@ struct Player<'p> {
     always: Vec<Check>,
     client_limits: Vec<client_limit::ClientLimit>,
     /// The row of the latest fault, until a check has seen what came of it.
-    unjudged_fault: Option<usize>,
+    unchecked_fault: Option<usize>,
     /// Set while the faults and actions of parallel steps begin, before their expectations.
     defers_checks: bool,
     /// The expectations that passed before the cluster had finished reacting to faults, and so are
@@ -193,7 +193,7 @@ impl<'p> Player<'p> {
             rows: Vec::new(),
             always: Vec::new(),
             client_limits: Vec::new(),
-            unjudged_fault: None,
+            unchecked_fault: None,
             defers_checks: false,
             unconfirmed: Vec::new(),
             step_limits: Vec::new(),
@@ -225,7 +225,7 @@ impl<'p> Player<'p> {
             return self.close();
         }
         let mut task = Task::serial(&lab.scenario);
-        if lab.judges_when_settled || lab.start == Start::Settled {
+        if lab.checks_when_settled || lab.start == Start::Settled {
             self.session.note_start();
         }
         if lab.start == Start::Settled {
@@ -422,7 +422,7 @@ impl<'p> Player<'p> {
     /// effect, or if the cluster has noticed every fault.
     fn note_check(&mut self, has_seen_effect: bool) {
         let session = &mut self.session;
-        self.unjudged_fault
+        self.unchecked_fault
             .take_if(|_| has_seen_effect || session.reaction().is_none_or(|it| !it.is_undetected));
     }
 

@@ -1,7 +1,7 @@
 //! Evaluates claims (the conditions in a scenario's expectations) about nodes: their states and
 //! their votes.
 
-use base::{NodeSet, NodeStanding, NodeState};
+use base::{NodeId, NodeSet, NodeStanding, NodeState};
 use file::model::{NodeClaim, Selector};
 use middle::settings::Settings;
 use middle::settings::votes::Configuration;
@@ -79,6 +79,10 @@ impl Evaluator<'_> {
                 let how = match seen.run_state {
                     RunState::Running => seen.state.label().to_lowercase(),
                     RunState::Off => "off".to_owned(),
+                    RunState::Stopped if self.is_booting(node) => format!(
+                        "still booting, which takes {} (times.boot)",
+                        file::span_text(self.session.world().plan.times.boot)
+                    ),
                     RunState::Stopped => "without its cluster service".to_owned(),
                     RunState::Frozen => "frozen".to_owned(),
                 };
@@ -91,6 +95,14 @@ impl Evaluator<'_> {
             }
         }
         Ok(())
+    }
+
+    fn is_booting(&self, node: NodeId) -> bool {
+        let world = self.session.world();
+        world
+            .machine(node)
+            .and_then(|it| it.booted_at)
+            .is_some_and(|at| world.now() <= at)
     }
 
     /// Checks whether nodes have a vote, according to the database of the newest active view.

@@ -100,11 +100,11 @@ impl Player<'_> {
         }
         let has_rule = lab.invariants.failover_max.is_some()
             || lab.workloads.iter().any(|it| !it.verify.is_empty());
-        let is_judged_at_end = lab.judges_when_settled && has_rule && !self.disruptions.is_empty();
-        if self.expectations(Verdict::Passed) == 0 && !is_judged_at_end {
+        let is_checked_at_end = lab.checks_when_settled && has_rule && !self.disruptions.is_empty();
+        if self.expectations(Verdict::Passed) == 0 && !is_checked_at_end {
             return Some("no expectation was checked".to_owned());
         }
-        if let Some(row) = self.unjudged_fault.filter(|_| !is_judged_at_end) {
+        if let Some(row) = self.unchecked_fault.filter(|_| !is_checked_at_end) {
             return Some(format!(
                 "every check ended before the cluster noticed the fault in {}; add an `expect` \
                  after it",

@@ -199,7 +199,7 @@ fn poll_parallel(tasks: &mut Vec<Task<'_>>, player: &mut Player<'_>) -> bool {
 /// one without `within` is about its moment.
 fn waits_for_faults(step: &Step, player: &Player<'_>) -> bool {
     let waits = |it: &Expectation| {
-        player.session.lab().judges_when_settled || it.timing.mode != Mode::Immediate
+        player.session.lab().checks_when_settled || it.timing.mode != Mode::Immediate
     };
     matches!(&step.kind, StepKind::Expect(all) if all.iter().any(waits))
 }

@@ -357,7 +357,9 @@ impl Watch {
 
     fn explain(&self, found: String) -> String {
         let hint = match self.expectation.timing.mode {
-            Mode::Settled if self.came_true => "; for a passing state add `once: true`",
+            Mode::Settled if self.came_true || self.claim().is_about_failure() => {
+                "; for a passing state add `once: true`"
+            }
             _ => "",
         };
         match self.lost_at {

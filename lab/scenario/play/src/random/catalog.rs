@@ -219,6 +219,7 @@ pub const OPERATIONS: &[Kind] = &[
         "action: set-quorum, witness: { kind: disk, disk: <witness-lun> }, disk-only: <flag>"),
     named("endpoint-witness", Class::Quorum, "action: set-quorum, witness: <endpoint>"),
     named("evict", Class::Members, "action: evict-nodes, nodes: [<node>]"),
+    kind(Class::Members, "action: clear-nodes, nodes: [<server>]"),
     kind(Class::Members, "action: add-nodes, nodes: [<server>]"),
     kind(Class::Members, "action: add-nodes, nodes: [<node>]"),
     kind(Class::Upgrade, "action: upgrade-nodes, nodes: [<node>], release: <next-release>"),

@@ -200,7 +200,7 @@ impl<'a> Generator<'a> {
             }
             "lun" => disks.map(|it| names.of_disk(it.id)).collect(),
             "witness-lun" => {
-                let fitting = disks.filter(|it| it.can_be_witness());
+                let fitting = disks.filter(|it| it.can_be_witness(self.lab.cluster.generation));
                 fitting.map(|it| names.of_disk(it.id)).collect()
             }
             "role-lun" => declared

@@ -48,6 +48,7 @@ const TIMERS: Table = &[
     ("ClusSvcRegroupOpeningTimeout", &["3", "5", "10"]),
     ("ClusSvcRegroupStageTimeout", &["3", "5", "10"]),
     ("ClusSvcRegroupTickInMilliseconds", &["200", "300", "500"]),
+    ("QuorumArbitrationTimeMax", &["20", "90"]),
     ("CrossSiteDelay", &["1000", "2000"]),
     ("CrossSiteThreshold", &["10", "20"]),
     ("CrossSubnetDelay", &["1000", "2000"]),

@@ -198,7 +198,7 @@ impl Sign {
 
 /// Returns whether a resource has stopped working while its node still has it online, and the
 /// health check that would notice may still come.
-pub(super) fn has_failure(world: &dyn Backend, disturbed_at: Timestamp) -> bool {
+pub(super) fn has_failure(world: &dyn Backend, failed_by: Timestamp) -> bool {
     let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
     snapshots.any(|snapshot| {
         let online = snapshot.running.iter();
@@ -206,7 +206,7 @@ pub(super) fn has_failure(world: &dyn Backend, disturbed_at: Timestamp) -> bool 
         online.any(|(id, _)| {
             let node = snapshot.node;
             (has_failed(world, node, *id) || !really_on(world, *id).contains(node))
-                && world.now() < disturbed_at + node_time(world) + poll_time(world, *id)
+                && world.now() < failed_by + node_time(world) + poll_time(world, *id)
         })
     })
 }
@@ -323,7 +323,7 @@ fn resources<'w>(
 }
 
 /// Returns how long a node can be silent before the others report it lost.
-fn node_time(world: &dyn Backend) -> Duration {
+pub(super) fn node_time(world: &dyn Backend) -> Duration {
     world.plan.detection_max + heartbeat(world) * 2
 }
 

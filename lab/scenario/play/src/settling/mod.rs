@@ -11,7 +11,7 @@ mod returns;
 
 use std::time::Duration;
 
-use base::{NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
+use base::{InterfaceState, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
 use file::model::VirtualDiskState;
 
 use crate::backend::Backend;
@@ -69,14 +69,15 @@ pub(crate) struct Settling {
     detection: Detection,
     decisions: Decisions,
     returns: Returns,
-    /// Whether guests, databases and replicas have to be ready too.
-    includes_products: bool,
+    /// From `lab: 5`: guests, databases and replicas have to be ready too, and nodes that no client
+    /// waits for do not count.
+    follows_clients: bool,
 }
 
 impl Settling {
-    pub(crate) fn new(includes_products: bool) -> Self {
+    pub(crate) fn new(follows_clients: bool) -> Self {
         Self {
-            includes_products,
+            follows_clients,
             ..Self::default()
         }
     }
@@ -99,22 +100,33 @@ impl Settling {
             return None;
         }
         let undetected = self.detection.until(world);
+        // A reaction can leave a failure behind, such as a guest that is off under an online resource.
+        let failed_by = if self.follows_clients {
+            self.active_until
+        } else {
+            disturbed_at
+        };
         let is_undetected = undetected.is_some()
             || world.outside.products().has_waiting_guest()
-            || detection::has_failure(world, disturbed_at);
+            || detection::has_failure(world, failed_by);
         let timers = [
             undetected,
             self.detection.recurs_until(world),
             Some(self.active_until),
             self.joins_by(world),
+            self.reconnects_by(world),
         ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
         let is_pending = is_undetected
             || timer.is_some()
             || self.decisions.is_open(world)
-            || (self.includes_products
+            || (self.follows_clients
                 && (world.outside.products().is_busy() || self.decisions.has_migration(now)))
+            || self.awaits_isolated_node(world)
             || is_busy(world);
+        // The nodes that a later fault takes away are not awaited for this repair.
+        self.repaired_at
+            .take_if(|_| self.follows_clients && !is_pending);
         is_pending.then(|| Reaction {
             next_check: timer.unwrap_or(Timestamp::NEVER).min(now + QUIET),
             is_undetected,
@@ -126,6 +138,29 @@ impl Settling {
     pub(crate) fn note_repair(&mut self, world: &dyn Backend) {
         self.read_log(world);
         self.repair(world.now(), world);
+    }
+
+    /// Returns whether the cluster waits for an isolated node. From `lab: 5` that counts only if
+    /// the node still owns a virtual machine.
+    fn awaits_isolated_node(&self, world: &dyn Backend) -> bool {
+        let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+        snapshots.filter(|it| is_active(it)).any(|member| {
+            let mut isolated = member
+                .standings
+                .iter()
+                .filter(|it| *it.1 == NodeStanding::Isolated);
+            isolated.any(|(node, _)| {
+                !self.follows_clients
+                    || member.groups.iter().any(|(id, row)| {
+                        row.owner == *node
+                            && world
+                                .plan
+                                .model
+                                .of_group(*id)
+                                .any(|it| it.1.kind().is_machine())
+                    })
+            })
+        })
     }
 
     fn read_log(&mut self, world: &dyn Backend) {
@@ -177,6 +212,17 @@ impl Settling {
         self.active_until = self.active_until.max(until + QUIET + world.info.lateness);
     }
 
+    /// Returns the time by which the cluster has noticed a repaired interface; `None` if it counts
+    /// all as up.
+    fn reconnects_by(&self, world: &dyn Backend) -> Option<Timestamp> {
+        let repaired_at = self.repaired_at.filter(|_| self.follows_clients)?;
+        let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+        let mut states = snapshots.flat_map(|it| it.interfaces.values());
+        let is_down =
+            states.any(|it| matches!(it, InterfaceState::Failed | InterfaceState::Unreachable));
+        is_down.then(|| repaired_at + detection::node_time(world) + QUIET)
+    }
+
     /// Returns the time by which the nodes that a repair may bring back must have joined; `None` if
     /// all have.
     fn joins_by(&self, world: &dyn Backend) -> Option<Timestamp> {
@@ -184,8 +230,7 @@ impl Settling {
         let machines = world.machines.iter();
         let absent = machines.filter(|it| {
             let is_member = world.snapshot(it.id).is_some_and(is_active);
-            let is_kept_out =
-                self.includes_products && Observer::of(world).node(it.id).is_kept_out();
+            let is_kept_out = self.follows_clients && Observer::of(world).node(it.id).is_kept_out();
             it.powered
                 && !it.frozen
                 && !it.evicted
@@ -218,7 +263,7 @@ fn is_repairing(world: &dyn Backend) -> bool {
 fn is_busy(world: &dyn Backend) -> bool {
     let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
     let is_pending = |it: &ResourceState| it.is_pending();
-    let is_isolated = |it: &NodeStanding| *it == NodeStanding::Isolated;
+
     is_regrouping(world)
         || world.machines.iter().any(|it| it.stopping && !it.frozen)
         || world.outside.products().has_migrating_guest()
@@ -227,9 +272,7 @@ fn is_busy(world: &dyn Backend) -> bool {
             let misses_member = it
                 .view
                 .is_some_and(|(_, all)| !all.difference(it.reachable).is_empty());
-            it.running.values().any(is_pending)
-                || (is_active(it) && misses_member)
-                || (is_active(it) && it.standings.values().any(is_isolated))
+            it.running.values().any(is_pending) || (is_active(it) && misses_member)
         })
 }
 

@@ -28,8 +28,12 @@ const FORBIDDEN: [&str; 12] = [
 #[test]
 fn the_oracle_uses_nothing_of_the_evaluator() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/sim/oracle/reference");
-    let files = std::fs::read_dir(folder).unwrap();
-    let files: Vec<_> = files.map(|it| it.unwrap().path()).collect();
+    let folders = [folder.join("expectations"), folder];
+    let files = folders.iter().flat_map(|it| std::fs::read_dir(it).unwrap());
+    let files: Vec<_> = files
+        .map(|it| it.unwrap().path())
+        .filter(|it| it.is_file())
+        .collect();
     assert!(files.iter().any(|it| it.ends_with("client.rs")));
     for file in files {
         let source = std::fs::read_to_string(&file).unwrap();

@@ -1,8 +1,7 @@
-//! Searches for labs that pass wrongly: plays drawn labs, and holds each "passed" to an independent
-//! oracle.
+//! Searches for wrong verdicts: plays drawn labs, and holds each verdict to an independent oracle.
 //!
-//! `ORACLE_SEEDS=1-20000` chooses the seeds. One seed, such as `ORACLE_SEEDS=17`, also prints a lab
-//! that fails although the oracle is content.
+//! `ORACLE_SEEDS=1-20000` chooses the seeds. One seed, such as `ORACLE_SEEDS=17`, also prints its
+//! lab if that is refused or violates an invariant.
 
 mod completeness;
 mod generator;
@@ -11,6 +10,7 @@ mod planted;
 mod reference;
 mod tally;
 mod trial;
+mod variants;
 
 use std::io::Write;
 use std::ops::RangeInclusive;
@@ -28,10 +28,16 @@ fn no_lab_passes_against_the_oracle() {
     let seeds = chosen.as_deref().map_or(QUICK, parse_seeds);
     let tally = search(seeds.clone());
     let is_single = seeds.start() == seeds.end();
-    let examples = tally.examples(|it| is_single || it >= Class::FalsePass);
+    let examples = tally.examples(|it| is_single || it >= Class::FalseAlarm);
     // Unlike `eprintln!`, this is shown also when the test passes.
     writeln!(std::io::stderr(), "{examples}seeds {seeds:?}\n{tally}").unwrap();
     assert_eq!(tally.count(Class::FalsePass), 0, "labs have passed wrongly");
+    assert_eq!(
+        tally.count(Class::FalseAlarm),
+        0,
+        "labs have failed wrongly"
+    );
+    assert_eq!(tally.count(Class::Inconsistent), 0, "variants disagree");
     assert_eq!(tally.count(Class::Panicked), 0, "labs have panicked");
     if chosen.is_none() {
         assert!(tally.percent(Class::Passed) >= 25, "too few labs pass");
@@ -46,7 +52,10 @@ fn search(seeds: RangeInclusive<u64>) -> Tally {
     let work = || {
         while let Some(seed) = next() {
             let lab = generator::lab(seed);
-            let outcome = std::panic::catch_unwind(|| trial::compare(&lab));
+            let outcome = std::panic::catch_unwind(|| {
+                let outcome = trial::compare(&lab);
+                variants::inconsistency(&lab, outcome.class, seed).unwrap_or(outcome)
+            });
             let outcome = outcome.unwrap_or_else(|_| {
                 Outcome::unplayed(Class::Panicked, "panic".to_owned(), "see above".to_owned())
             });

@@ -61,8 +61,9 @@ impl fmt::Display for Tally {
                 Class::Inconclusive => "inconclusive",
                 Class::Refused => "refused by `check`",
                 Class::Violation => "violated an invariant",
-                Class::FalseAlarm => "failed although the oracle is content",
+                Class::FalseAlarm => "FAILED ALTHOUGH THE ORACLE IS CONTENT",
                 Class::FalsePass => "PASSED ALTHOUGH THE ORACLE OBJECTS",
+                Class::Inconsistent => "HAS A VARIANT WITH ANOTHER VERDICT",
                 Class::Panicked => "PANICKED",
             };
             writeln!(f, "{count:6} {:3}% {label}", self.percent(*class))?;

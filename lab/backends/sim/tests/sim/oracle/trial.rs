@@ -32,6 +32,8 @@ pub(crate) enum Class {
     Violation,
     FalseAlarm,
     FalsePass,
+    /// Idle time or a stricter expectation changes its verdict.
+    Inconsistent,
     Panicked,
 }
 
@@ -94,7 +96,7 @@ pub(crate) fn compare(text: &str) -> Outcome {
                 false => (Class::FalsePass, findings.collect()),
             }
         }
-        Verdict::Failed => failure(&run),
+        Verdict::Failed => failure(&run, text),
         Verdict::Inconclusive | Verdict::NotApplicable => (Class::Inconclusive, Vec::new()),
     };
     Outcome {
@@ -119,9 +121,15 @@ fn watch(lab: &Lab) -> Watched {
     let report = play::play_watched(
         &mut session,
         options.seed,
-        &mut |step| record.borrow_mut().begin_item(step.at.duration()),
+        &mut |step| {
+            record.borrow_mut().begin_item(
+                step.at.duration(),
+                (step.line, step.column),
+                step.step.label(),
+            )
+        },
         &mut |world| {
-            if world.now() >= Timestamp::ZERO + FORMED {
+            if world.now() >= Timestamp::ZERO + FORMED || lab.checks_when_settled {
                 record.borrow_mut().look(world);
             }
             true
@@ -132,8 +140,10 @@ fn watch(lab: &Lab) -> Watched {
     record.end_run();
     let stays = match report.verdict {
         Verdict::Inconclusive => Duration::ZERO,
-        // Only an older file can fail by what happens after its run.
-        Verdict::Failed if lab.within_includes_action => Duration::from_secs(1),
+        // An older file can fail by what happens after its run, and a newer one too early.
+        Verdict::Failed if lab.within_includes_action && !lab.checks_when_settled => {
+            Duration::from_secs(1)
+        }
         _ => AFTER_RUN_MAX,
     };
     let end = session.world().now() + stays;
@@ -156,7 +166,9 @@ fn watch(lab: &Lab) -> Watched {
 /// the lab again without what follows such a step, and returns the objections of that kind.
 fn cut_short(lab: &Lab, report: &RunReport) -> Vec<Objection> {
     let disturbs = |it: &&Step| matches!(it.step, StepType::Fault | StepType::Do);
-    let waits = |it: &&Step| it.step == StepType::Expect && it.text.contains("within:");
+    let waits = |it: &&Step| {
+        it.step == StepType::Expect && (lab.checks_when_settled || it.text.contains("within:"))
+    };
     let mut rest = report.steps.iter().skip_while(|it| !waits(it));
     let Some(next) = rest.find(disturbs).filter(|_| lab.within_includes_action) else {
         return Vec::new();
@@ -169,17 +181,27 @@ fn cut_short(lab: &Lab, report: &RunReport) -> Vec<Objection> {
 }
 
 /// Finds out whether the oracle is content with all that has failed a run.
-fn failure(run: &Watched) -> (Class, Vec<(String, String)>) {
+fn failure(run: &Watched, text: &str) -> (Class, Vec<(String, String)>) {
     let is_objected = |item| run.strict.iter().any(|it| it.item == item);
     // The client does not use the core group.
     let mut failovers = run.report.failovers.iter();
-    let is_slow = is_objected(None) || failovers.any(|it| it.group == "Cluster Group");
+    // Nor does it see a hanging call, from which a failover counts.
+    let is_slow = is_objected(None)
+        || text.contains("do: hang")
+        || failovers.any(|it| it.group == "Cluster Group");
+    let is_cached = text.contains("smb-io") && !text.contains("continuously-available");
+    let may_lose_writes = is_cached
+        || ["allow-data-loss", "corrupt", "torn-writes"]
+            .iter()
+            .any(|it| text.contains(it));
     let mut alarms = Vec::new();
     for violation in &run.report.violations {
         let finding = (format!("`{}`", violation.invariant), violation.what.clone());
         match violation.invariant.as_str() {
             "failover-p99" if is_slow => return (Class::Failed, Vec::new()),
             "failover-p99" => alarms.push(finding),
+            "no-lost-ack" if may_lose_writes => return (Class::Failed, Vec::new()),
+            "no-lost-ack" => alarms.push(finding),
             _ => return (Class::Violation, vec![finding]),
         }
     }

@@ -147,7 +147,7 @@ const WAITS: &[(&str, &str, &str, &str)] = &[
         "for the preferred owner of web (ClusterGroupWaitDelay)"),
     (WEB, "", "{ do: evict, node: n3 }, { do: add, node: n3 }", "(AddEvictDelay)"),
     (WEB, "witness: { disk: san/data },", "fault: { lun: san/data, do: offline }",
-        "a check of the reservation of san/data (DiskArbInterval"),
+        "a check of the reservation of san/data (disk-arbitration.every"),
     (MACHINES, "", "fault: { node: n1, do: power-off }", "(ResiliencyDefaultPeriod)"),
     (MACHINES, "resiliency: { quarantine: { after: 1, for: 10m } },",
         "fault: { link: [n1, [n2, n3]], do: down, for: 40s }", "(QuarantineDuration)"),
@@ -156,7 +156,7 @@ const WAITS: &[(&str, &str, &str, &str)] = &[
     (GROUP, "", "fault: { link: [n2, [n1, n3]], do: down }", "(SESSION_TIMEOUT)"),
     ("roles: { db: { resources: { disk: { type: physical-disk, lun: san/data } } } }", "",
         "fault: { node: owner-of(db), do: power-off }",
-        "6.0 s for the owner of san/data to defend its reservation (2 × DiskArbInterval)"),
+        "6.0 s for the owner of san/data to defend its reservation (2 × disk-arbitration.every)"),
 ];
 
 #[test]

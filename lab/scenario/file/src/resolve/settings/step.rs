@@ -50,22 +50,12 @@ pub(in crate::resolve) fn of_step(
         .filter(|it| it.name.eq_ignore_ascii_case(name))
         .collect();
     let Some(first) = rows.first() else {
-        let advice = match nearest(name, known.iter().map(|it| it.name)) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None => format!(
-                "`looksalive explain {name}` says which objects and releases have it; a step \
-                 names the object with `role`, `resource`, `type`, `node` or `network`"
-            ),
-        };
-        if owner
-            .declared()
-            .any(|it| it.name.eq_ignore_ascii_case(name))
-        {
-            return validator.refuse_name(name, span("property"), &advice);
-        }
-        // Windows has more properties than our tables.
-        let message = format!("looksalive knows no property `{name}` of this object");
-        return validator.report(Rule::Generation, message, span("property"), &advice);
+        return validator.refuse_unknown(
+            owner,
+            name,
+            nearest(name, known.iter().map(|it| it.name)),
+            span("property"),
+        );
     };
     let (text, is_strict) = (value.to_string(), validator.decoder.validates_settings);
     let number = match first.form {
@@ -95,6 +85,26 @@ pub(in crate::resolve) fn of_step(
 }
 
 impl Validator<'_, '_> {
+    /// Reports a property that the object lacks; `near` is a similar one that it has.
+    fn refuse_unknown(&mut self, owner: Owner, name: &str, near: Option<&str>, span: Span) {
+        let advice = match near {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => format!(
+                "`looksalive explain {name}` says which objects and releases have it; a step \
+                 names the object with `role`, `resource`, `type`, `node` or `network`"
+            ),
+        };
+        if owner
+            .declared()
+            .any(|it| it.name.eq_ignore_ascii_case(name))
+        {
+            return self.refuse_name(name, span, &advice);
+        }
+        // Windows has more properties than our tables.
+        let message = format!("looksalive knows no property `{name}` of this object");
+        self.report(Rule::Generation, message, span, &advice);
+    }
+
     /// Reports that a step's value is invalid. For a timer that is too short, the hint names the
     /// timer's key in the lab file, because keys allow shorter times than a running cluster does.
     fn refuse_step(

@@ -106,8 +106,7 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) 
     ends.any(|it| linked(it, network).0 & senders.0 != 0)
 }
 
-/// Returns the machines whose traffic on a network is real packets, which can be delayed, damaged
-/// or partly lost.
+/// Returns the machines whose traffic on a network can be delayed, damaged or partly lost.
 fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
     let plan = &world.plan;
     if world.info.has_virtual_nics {
@@ -117,6 +116,14 @@ fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
             machine.is_none_or(|it| it.kind.is_none())
         };
         return Stations(!witnesses.filter(is_witness_only).collect::<Stations>().0);
+    }
+    let machines = plan.machines().enumerate();
+    let clients: Stations = machines
+        .filter(|it| plan.clients.contains(&it.1.name))
+        .map(|it| Station::at(it.0))
+        .collect();
+    if clients.0 & world.networks.attached(network).0 != 0 {
+        return clients.union(plan.servers().into());
     }
     let role = plan.settings.networks.get(&network).map(|it| it.role);
     match role {

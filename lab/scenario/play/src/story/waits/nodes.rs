@@ -208,10 +208,12 @@ fn of_quorum(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, 
 /// holder to defend its reservation.
 fn witness_delay(plan: &Plan) -> Option<Reason> {
     match plan.settings.witness {
-        Witness::Share | Witness::Cloud => Some(reasons::WITNESS.by("ArbitrationDelay")),
+        Witness::Share | Witness::Cloud => {
+            Some(reasons::WITNESS.fixed("ArbitrationDelay, always 6 s here"))
+        }
         Witness::Disk(_) | Witness::None => {
             let least = plan.defaults.quorum_arbitration_time_min;
-            least.map(|_| reasons::WITNESS.by("QuorumArbitrationTimeMin"))
+            least.map(|_| reasons::WITNESS.fixed("QuorumArbitrationTimeMin, always 7 s here"))
         }
     }
 }

@@ -20,6 +20,14 @@ pub(in crate::story) struct Reason {
 }
 
 impl Reason {
+    /// Returns the same wait with a limit that no setting changes.
+    pub(super) const fn fixed(self, limit: &'static str) -> Self {
+        Self {
+            limit: Limit::Other(limit),
+            ..self
+        }
+    }
+
     /// Returns the same wait with another property.
     pub(super) const fn by(self, property: &'static str) -> Self {
         Self {
@@ -53,8 +61,9 @@ reasons! {
     HOST_END: "a resource host on ", " to end", Property "4 × DeadlockTimeout";
     QUARANTINE: "the quarantine of ", " to end", Property "QuarantineDuration";
     ADDITION: "", " to be added after an eviction", Property "AddEvictDelay";
-    CHALLENGE: "the owner of ", " to defend its reservation", Property "2 × DiskArbInterval";
-    RESERVATION: "a check of the reservation of ", "", Property "DiskArbInterval + timeout";
+    CHALLENGE: "the owner of ", " to defend its reservation",
+        Property "2 × disk-arbitration.every";
+    RESERVATION: "a check of the reservation of ", "", Property "disk-arbitration.every + timeout";
     COORDINATOR: "a coordinator of ", "", Other "I/O is paused for a minute at most";
     PREFERRED: "the preferred owner of ", "", Property "ClusterGroupWaitDelay";
     ISOLATED: "the isolated host of ", "", Property "ResiliencyDefaultPeriod";

@@ -253,7 +253,7 @@ fn await_check(timers: &mut Timers, node: NodeId, resource: ResourceId, fault: F
 fn await_retry(timers: &mut Timers, node: NodeId, resource: ResourceId, plan: &Plan) {
     let is_witness = plan.witness_resource == Some(resource);
     let (reason, period) = if is_witness && plan.generation.has(Feature::WitnessRestartInterval) {
-        let reason = reasons::RETRY.by("WitnessRestartInterval");
+        let reason = reasons::RETRY.fixed("WitnessRestartInterval, always 15 min here");
         (reason, Some(plan.defaults.witness_restart_interval))
     } else {
         let settings = plan.model.resources.get(&resource);

@@ -26,13 +26,17 @@ const WORKLOADS: Table = &[
     (2, "kind: <ping|connect>, target: <address>"),
     (1, "kind: connect-by-name, target: app/name<name>"),
     (8, "kind: smb-io, target: //APP/data<share>"),
+    (4, "kind: smb-io, target: //APP/data, verify: no-lost-ack<share><lab5>"),
+    (6, "kind: sql-writes, target: app/main<|, verify: no-lost-ack><sql><lab5>"),
+    (8, "kind: <ping|connect>, target: app/main<vm><lab5>"),
     (8, "kind: sql-writes, target: app/main<replicas>"),
     (1, "kind: management-calls"),
 ];
 
 /// Draws a lab file without its scenario.
 pub(super) fn draw(words: &mut Words) -> String {
-    let version = words.weighted(&[(15, 4), (3, 3), (1, 2), (1, 1)]);
+    let version = words.weighted(&[(26, 5), (9, 4), (3, 3), (1, 2), (1, 1)]);
+    words.mark("lab5", version == 5);
     let has_limit = version >= 3 && words.chance(10);
     words.mark("limit", has_limit);
     let machines = machines(words);
@@ -128,7 +132,9 @@ fn roles(words: &mut Words) -> String {
     ]);
     let ip = resource("ip", "type: ip-address, address: 10.0.1.102", words);
     let prog = resource("prog", "type: generic-application, command: demo", words);
-    let mut text = role("app", "preferred: [n1]", &own) + &role("other", &owners, &(ip + &prog));
+    let failback = words.draw(&[(3, ""), (1, "      AutoFailbackType: 1\n")]);
+    let mut text =
+        role("app", "preferred: [n1]", &own) + &failback + &role("other", &owners, &(ip + &prog));
     if words.has("volume") {
         let csv = resource("csv", "type: cluster-shared-volume, lun: <data>", words);
         text += &role("vol", "preferred: [<n1|n2>]", &csv);
@@ -254,7 +260,7 @@ fn storage(words: &Words) -> String {
 }
 
 fn workload(words: &mut Words) -> String {
-    let has_own_kind = words.has("share") || words.has("replicas");
+    let has_own_kind = words.has("share") || words.has("sql");
     let has_workload = words.chance(if has_own_kind { 60 } else { 20 });
     if !words.mark("workload", has_workload) {
         return String::new();

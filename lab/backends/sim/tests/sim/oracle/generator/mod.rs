@@ -30,6 +30,8 @@ const TIMINGS: Table = &[
     (2, ", for: <2s|30s>"),
     (1, ", within: <5s|1m>, for: <2s|30s>"),
     (1, ", always: true"),
+    (3, "<lab5>"),
+    (2, ", once: true<|, within: 5s|, within: 1m><lab5>"),
 ];
 
 /// Draws the lab file of a seed.
@@ -71,8 +73,21 @@ fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
         let (claim, timing) = (words.draw(table), words.draw(TIMINGS));
         format!("expect: {{ {claim}{timing} }}")
     });
+    if let (None, Some(expectation), Some(step)) = (&run, &expectation, steps.last_mut())
+        && words.has("lab5")
+        && !step.contains("run:")
+        && words.chance(20)
+    {
+        let mut branches = [step.as_str(), expectation];
+        branches.rotate_left(words.weighted(&[(1, 0), (1, 1)]));
+        *step = format!("parallel: [{{ {} }}]", branches.join(" }, { "));
+        return;
+    }
     for key in run.into_iter().chain(expectation) {
-        match steps.last_mut().filter(|_| words.chance(60)) {
+        match steps
+            .last_mut()
+            .filter(|it| words.chance(60) && !it.starts_with("random"))
+        {
             Some(step) => *step = format!("{step}, {key}"),
             None => steps.push(key),
         }

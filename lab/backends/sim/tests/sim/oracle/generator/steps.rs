@@ -2,8 +2,8 @@
 
 use super::template::Table;
 
-/// Faults of machines, networks, storage and the directory. The loss of some packets is left out:
-/// it may cost a node at any time, so the cluster never settles.
+/// Faults of machines, networks, storage and the directory. The loss of some packets always ends:
+/// it may cost a node at any time.
 #[rustfmt::skip]
 pub(super) const FAULTS: Table = &[
     (16, "fault: { node: <nodes>, do: power-off<lasting> }"),
@@ -27,6 +27,9 @@ pub(super) const FAULTS: Table = &[
     (12, "fault: { <way>, do: down<lasting> }"),
     (3, "fault: { <way>, do: down }, run: <2s|30s>; fault: { <way>, do: up }"),
     (4, "fault: { <way>, impair: { <loss: 100%|duplicate: 10%|delay: 300ms> }<lasting> }"),
+    (8, "fault: { <way>, impair: { loss: <1|30|90>% }, for: <15s|100s> }<lab5>"),
+    (10, "random: { for: 3m, every: { between: [40s, 1m] }, lasts: { between: [10s, 40s] }, \
+          pick: { <crash|partition|resource-fail>: 1 } }<lab5>"),
     (5, "fault: { partition: { between: [n1, <peers>] }<lasting> }"),
     (1, "fault: { partition: { shape: <one|minority|bridge> }<lasting> }<n3>"),
     (3, "fault: { witness: <nodes>, do: unreachable<lasting> }<witness>"),
@@ -66,6 +69,7 @@ pub(super) const RESOURCE_FAULTS: Table = &[
     (5, "fault: { resource: app/main, do: <remove-share|corrupt-first-file> }<share>"),
     (16, "fault: { resource: app/main, do: <stall|stall|service-down|unresponsive><on>\
           <lasting> }<sql>"),
+    (3, "fault: { resource: app/main, do: lose-database-disk<on><lasting> }<sql>"),
     (2, "fault: { resource: app/main, do: health-error, component: <system|events><on> }<sql>"),
     (2, "fault: { resource: app/main, do: fail-migration<lasting> }<vm>"),
 ];
@@ -93,6 +97,7 @@ pub(super) const OPERATIONS: Table = &[
     (3, "do: stop, node: <node>; do: start, node: <node><ending>"),
     (2, "fault: { node: <peers>, do: power-off }, run: 1m; \
          do: start, node: n1, force-quorum: true"),
+    (1, "do: evict, node: <peer>; do: clear, node: <peer>"),
     (8, "do: add, node: <spare><ending>"),
     (2, "do: upgrade, node: <node>, to: <next-release><ending>"),
     (1, "do: update-functional-level<|, refused: true><2016>"),

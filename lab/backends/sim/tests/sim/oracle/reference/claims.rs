@@ -187,6 +187,14 @@ impl Client<'_> {
         let offline = Answer::all(offline.map(|it| self.resource_is(it, ResourceState::Offline)));
         let pending = any(ResourceState::OnlinePending).max(any(ResourceState::OfflinePending));
         match is {
+            // Between the two hosts of a live migration no resource has the guest.
+            GroupState::Online
+                if self
+                    .resources(role)
+                    .any(|it| self.hosts(it).is_empty() && self.guest_runs(it)) =>
+            {
+                Answer::Unsure
+            }
             GroupState::Online => serves,
             GroupState::Offline => offline,
             GroupState::Failed => any(ResourceState::Failed),
@@ -204,8 +212,10 @@ impl Client<'_> {
         match is {
             ResourceState::Online => serves,
             ResourceState::Offline => Answer::from(states.is_empty()).min(!serves),
-            // One that is online and does not work counts as failed.
-            ResourceState::Failed if states.contains(&ResourceState::Online) => !serves,
+            // One that is online and does not work may count as failed.
+            ResourceState::Failed if states.contains(&ResourceState::Online) => {
+                (!serves).min(Answer::Unsure)
+            }
             ResourceState::Failed if states.is_empty() && !self.hosts(resource).is_empty() => {
                 Answer::Unsure
             }

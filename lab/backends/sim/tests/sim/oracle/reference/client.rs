@@ -1,6 +1,9 @@
 //! The client: uses addresses, disks, programs, replicas and guests, and asks members as an
 //! administrator does.
 
+use std::time::Duration;
+
+use base::restype::Runner;
 use base::{DiskId, GroupId, NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState};
 use file::model::{GuestState, ReplicaRole, Workload, WorkloadKind};
 use node::NodeSnapshot;
@@ -10,6 +13,9 @@ use top::rcm::ResourceParameters;
 
 use super::answer::{Answer, Cause, NO};
 use super::damage::{Damage, reported};
+
+/// The longest time after which a client sends a lost request again.
+const RESEND_MAX: Duration = Duration::from_secs(10);
 
 /// The client at one moment.
 pub(super) struct Client<'a> {
@@ -78,6 +84,18 @@ impl Client<'_> {
         let client = self.station(&workload.from);
         let target = plan.names.resource(role, target).expect("it was checked");
         let role = plan.names.group(role).expect("it was checked");
+        let is_whole = plan.has_whole_client_path;
+        let connects = is_whole
+            && matches!(
+                workload.kind,
+                WorkloadKind::Connect | WorkloadKind::ConnectByName
+            );
+        let named = |it| plan.names.resource(&plan.names.of_group(role), it);
+        let service = ["server", "main", "prog"].into_iter().find_map(named);
+        let service = service.filter(|it| {
+            self.parameters(*it)
+                .is_some_and(|it| it.runner() != Runner::Network)
+        });
         let on = |node: NodeId| {
             let needed = self.resources(role).map(|id| match self.parameters(id) {
                 Some(ResourceParameters::IpAddress { network, .. }) => {
@@ -89,6 +107,18 @@ impl Client<'_> {
                 Some(it) if workload.kind == WorkloadKind::SmbIo && it.disk().is_some() => {
                     self.request(id, node)
                 }
+                Some(it) if id == target && it.kind().is_machine() => {
+                    let is_cut = !self.world.networks.exchange(client, node.into());
+                    // Between the two hosts of a live migration no resource has the guest.
+                    let is_moving = self.hosts(id).is_empty() && self.guest_runs(id);
+                    let answer = if is_moving {
+                        Answer::Unsure
+                    } else {
+                        self.request(id, node)
+                    };
+                    answer.min(Answer::unless(is_cut, Answer::No(Cause::Unreachable)))
+                }
+                Some(_) if connects && Some(id) == service => self.request(id, node),
                 _ if id == target => match workload.kind {
                     WorkloadKind::SqlWrites => self.request(id, node).min(self.commit(id, node)),
                     // The client knows the address, whatever becomes of the name.
@@ -99,7 +129,13 @@ impl Client<'_> {
             });
             Answer::all(needed)
         };
-        Answer::any(self.nodes().map(on))
+        let is_resending = self
+            .damage
+            .impaired_at
+            .is_some_and(|at| self.world.now() < at + RESEND_MAX);
+        let may_fail =
+            self.damage.doubts_names || (is_whole && (self.damage.is_impaired() || is_resending));
+        Answer::any(self.nodes().map(on)).min(Answer::unless(may_fail, Answer::Unsure))
     }
 
     /// Sends a request to what a resource stands for on a node.
@@ -113,6 +149,9 @@ impl Client<'_> {
         }
         if !self.is_awake(node) {
             return Answer::No(Cause::Asleep);
+        }
+        if self.damage.ready_at.get(&resource) > Some(&world.now()) {
+            return NO;
         }
         let unreachable = Answer::No(Cause::Unreachable);
         let own = match parameters {
@@ -180,6 +219,7 @@ impl Client<'_> {
         let group = products.availability_group(resource);
         match group.and_then(|it| it.commit(node, now)) {
             Some(_) => Answer::Yes,
+            None if group.is_none() => Answer::Yes,
             // SQL Server has yet to react to this instant, and does so without a change in the lab.
             None if products.is_due(now, self.world.changes) => Answer::Unsure,
             None => NO,
@@ -211,6 +251,14 @@ impl Client<'_> {
             }
         };
         holder.into_iter().collect()
+    }
+
+    pub(super) fn guest_runs(&self, resource: ResourceId) -> bool {
+        self.world
+            .outside
+            .products()
+            .guest(resource)
+            .is_some_and(|it| it.state() == GuestState::Running)
     }
 
     fn is_awake(&self, node: NodeId) -> bool {

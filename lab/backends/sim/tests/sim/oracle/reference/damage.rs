@@ -1,9 +1,15 @@
 //! Keeps the oracle's own account of what is broken, from the faults that were injected.
 
-use base::{EntryName, NodeId, Notice, ResourceId, ResourceState};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{
+    EntryName, NodeId, NodeSet, Notice, ProductEvent, ResourceId, ResourceState, Timestamp,
+};
 use file::model::SqlFault;
 use play::LabState;
 use play::log::{What, WorldEvent};
+use surroundings::net::Rule;
 use surroundings::products::ProductFault;
 use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, FaultId};
@@ -16,6 +22,17 @@ pub(super) struct Damage {
     pub(super) read: usize,
     /// How often a fault has healed or a cluster service has started.
     pub(super) recoveries: u32,
+    /// How often a fault has healed, or a service has started that nobody has switched on.
+    pub(super) returns: u32,
+    /// When each machine last went off, and those that were switched on later.
+    off_at: BTreeMap<NodeId, Timestamp>,
+    switched_on: NodeSet,
+    /// When each guest will have booted, and each database will have recovered.
+    pub(super) ready_at: BTreeMap<ResourceId, Timestamp>,
+    /// The directory has had a fault, so a name may not resolve.
+    pub(super) doubts_names: bool,
+    /// When the latest loss or delay of packets was seen.
+    pub(super) impaired_at: Option<Timestamp>,
     /// The faults of entry points that no call has met.
     pub(super) uncalled: Vec<(FaultId, ResourceId, Scope)>,
     in_force: Vec<(FaultId, Fault)>,
@@ -27,13 +44,53 @@ impl Damage {
     /// Reads what has happened since the last call.
     pub(super) fn follow(&mut self, world: &LabState) {
         for entry in &world.log.entries()[self.read..] {
+            if self.is_impaired() {
+                self.impaired_at = Some(entry.at);
+            }
             match &entry.what {
                 What::World(WorldEvent::Fault(id, fault)) => self.begin(*id, *fault, world),
                 What::World(WorldEvent::Healed(id)) => {
                     self.in_force.retain(|it| it.0 != *id);
                     self.recoveries += 1;
+                    self.returns += 1;
                 }
-                What::World(WorldEvent::ServiceStarted(_)) => self.recoveries += 1,
+                What::World(WorldEvent::ServiceStarted(node)) => {
+                    self.recoveries += 1;
+                    self.returns += u32::from(!self.switched_on.contains(*node));
+                    self.switched_on.remove(*node);
+                }
+                What::World(WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) => {
+                    self.off_at.insert(*node, entry.at);
+                }
+                What::World(WorldEvent::PowerOn(node))
+                    if self.off_at.get(node) < Some(&entry.at) =>
+                {
+                    self.switched_on.insert(*node)
+                }
+                What::Notice(
+                    _,
+                    Notice::OfProduct {
+                        resource,
+                        event: ProductEvent::GuestBooted,
+                    },
+                ) => {
+                    self.ready_at
+                        .insert(*resource, entry.at + world.plan.times.guest_boot);
+                }
+                What::Notice(
+                    _,
+                    Notice::ResourceState {
+                        resource,
+                        to: ResourceState::Online,
+                        ..
+                    },
+                ) if world.plan.products.sql.contains_key(resource) => {
+                    // The server runs a moment before its node hears of it.
+                    self.ready_at.insert(
+                        *resource,
+                        entry.at + world.plan.times.database_recovery - Duration::from_millis(1),
+                    );
+                }
                 What::World(_) => {}
                 What::Notice(node, notice) => self.note_call(*node, notice),
             }
@@ -45,6 +102,12 @@ impl Damage {
             let is_online = reported(world, resource, node) == ResourceState::Online;
             world.outside.runs(resource).contains(node) && (is_online || !is_guest)
         });
+    }
+
+    pub(super) fn is_impaired(&self) -> bool {
+        self.in_force
+            .iter()
+            .any(|it| matches!(it.1, Fault::Network(Rule::Impair { .. })))
     }
 
     /// Tells whether the faults in force leave a resource working on a node.
@@ -85,6 +148,7 @@ impl Damage {
 
     fn begin(&mut self, id: FaultId, fault: Fault, world: &LabState) {
         self.in_force.push((id, fault));
+        self.doubts_names |= matches!(fault, Fault::Directory(_));
         let (resource, cause) = match fault {
             Fault::BreakOnce(resource) => (resource, Cause::Broken),
             Fault::ShareRemoved(resource) => (resource, Cause::Removed),

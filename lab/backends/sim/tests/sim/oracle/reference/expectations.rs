@@ -1,5 +1,7 @@
 //! Holds an expectation to the record: its moment, `for`, `always` and `within`.
 
+mod one_rule;
+
 use std::time::Duration;
 
 use base::{GroupState, ResourceState};
@@ -38,21 +40,42 @@ impl<'a> Expected<'a> {
             item,
             expectation,
             reading,
-            answers: record.samples.iter().map(|it| it.answers[item]).collect(),
+            answers: record
+                .samples
+                .iter()
+                .map(|it| it.answers[record.sources[item].1.unwrap()])
+                .collect(),
         };
         if let Claim::Workload {
             pause_min,
             pause_max,
             ..
         } = expectation.claim
+            && (record.version() < 5 || expectation.text.contains("once:"))
         {
             expected.answers = expected.pauses(pause_min, pause_max);
+        }
+        if matches!(
+            expectation.claim,
+            Claim::Cluster {
+                is: ClusterState::Quorate,
+                ..
+            }
+        ) && record.version() >= 5
+        {
+            expected.bridge_regroups();
         }
         expected
     }
 
     /// Returns why the expectation must not pass.
-    pub(super) fn objection(&self) -> Option<Objection> {
+    pub(super) fn objection(&self, ended: Duration) -> Option<Objection> {
+        if let Some(objection) = self.later_outage(ended) {
+            return Some(objection);
+        }
+        if self.record.version() >= 5 {
+            return self.by_one_rule(ended);
+        }
         let (record, timing) = (self.record, self.expectation.timing);
         let Some(within) = timing.within else {
             return self.without_within();
@@ -67,6 +90,19 @@ impl<'a> Expected<'a> {
             cause: None,
             ..found
         }))
+    }
+
+    /// Objects, in the strict reading, to a limit that an outage exceeds by the time of its verdict.
+    /// A limit without the mode of `lab: 5` waits for an outage that a fault has made certain.
+    fn later_outage(&self, ended: Duration) -> Option<Objection> {
+        let is_limit = matches!(self.expectation.claim, Claim::Workload { .. })
+            && (self.record.version() < 5 || self.expectation.text.contains("once:"));
+        if !is_limit || self.reading == Reading::Lenient {
+            return None;
+        }
+        let is_tool = self.record.lab.workloads[0].kind == WorkloadKind::ManagementCalls;
+        (is_tool || self.answers.last() != Some(&Answer::Yes))
+            .then(|| self.object(Rule::NotSo, None, ended))
     }
 
     fn without_within(&self) -> Option<Objection> {
@@ -97,6 +133,8 @@ impl<'a> Expected<'a> {
         let record = self.record;
         let (begin, deadline) = (record.begins[self.item], record.begins[start] + within);
         let next = (self.item..record.begins.len()).find(|it| record.items[*it].1.disturbs());
+        // Before `lab: 4` the claim is watched beside the later steps.
+        let next = next.filter(|_| record.version() >= 4 || self.reading == Reading::Lenient);
         let end = next.map_or(record.samples.len(), |it| record.first_sample(it));
         let periods = self.periods(record.first_sample(start)..end);
         let held_for = self.expectation.timing.held_for.unwrap_or_default();

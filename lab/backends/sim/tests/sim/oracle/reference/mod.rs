@@ -87,7 +87,7 @@ impl Record<'_> {
     ) -> Vec<Objection> {
         let items = self.items.iter().zip(ends).enumerate();
         let of_items = items.filter_map(|(place, ((_, item), ended))| match *item {
-            Item::Expect(it) => Expected::new(self, (place, it), reading).objection(),
+            Item::Expect(it) => Expected::new(self, (place, it), reading).objection(*ended),
             Item::Do(action, Ending::Succeeds) => {
                 operations::objection(self, names, (place, action), *ended)
             }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, ResourceState, Timestamp};
+use file::Position;
 use file::model::{Action, Claim, Ending, Expectation, Lab, Step, StepKind};
 use play::Backend;
 
@@ -25,6 +26,15 @@ pub(super) enum Item<'a> {
 }
 
 impl Item<'_> {
+    fn key(self) -> &'static str {
+        match self {
+            Self::Fault => "fault",
+            Self::Do(..) => "do",
+            Self::Run => "run",
+            Self::Expect(_) => "expect",
+        }
+    }
+
     pub(super) fn disturbs(self) -> bool {
         matches!(self, Self::Fault | Self::Do(..))
     }
@@ -47,7 +57,8 @@ pub(super) struct Sample {
     /// How many items had begun.
     pub(super) begun: usize,
     pub(super) recoveries: u32,
-    /// The answer for each item that is an expectation. For a workload it is that of one request.
+    pub(super) returns: u32,
+    /// The answer for each written item that is an expectation; for a workload, to one request.
     pub(super) answers: Vec<Answer>,
     pub(super) roles: BTreeMap<GroupId, RoleSample>,
     /// Whether the lab's shared volume completes I/O, for each node by its index.
@@ -57,7 +68,11 @@ pub(super) struct Sample {
 /// What the client has seen of a run.
 pub(crate) struct Record<'a> {
     pub(super) lab: &'a Lab,
-    /// Each with the place of the first item of its step.
+    /// What the file has, each with its line and column.
+    written: Vec<((u32, u32), Item<'a>)>,
+    /// The line of each item that has begun, and its place in `written`; a drawn fault has none.
+    pub(super) sources: Vec<(u32, Option<usize>)>,
+    /// The items that have begun, each with the place of the first item of its step.
     pub(super) items: Vec<(usize, Item<'a>)>,
     pub(super) samples: Vec<Sample>,
     /// When each item began.
@@ -73,14 +88,11 @@ pub(crate) struct Record<'a> {
 
 impl<'a> Record<'a> {
     pub(crate) fn new(lab: &'a Lab) -> Self {
-        let mut items = Vec::new();
-        for step in &lab.scenario {
-            let first = items.len();
-            items.extend(items_of(step).into_iter().map(|it| (first, it)));
-        }
         Self {
             lab,
-            items,
+            written: lab.scenario.iter().flat_map(items_of).collect(),
+            sources: Vec::new(),
+            items: Vec::new(),
             samples: Vec::new(),
             begins: Vec::new(),
             has_uncalled_fault: false,
@@ -91,9 +103,19 @@ impl<'a> Record<'a> {
         }
     }
 
-    /// Notes that the next item begins.
-    pub(crate) fn begin_item(&mut self, at: Duration) {
-        match self.items[self.begins.len()].1 {
+    /// Notes that an item begins. `key` is `fault`, `do`, `run` or `expect`.
+    pub(crate) fn begin_item(&mut self, at: Duration, (line, column): (u32, u32), key: &str) {
+        let place = self
+            .written
+            .iter()
+            .position(|it| it.0 == (line, column) && it.1.key() == key);
+        let item = place.map_or(Item::Fault, |it| self.written[it].1);
+        assert_eq!(item.key(), key, "line {line}");
+        // Every step has a line of its own.
+        let first = self.sources.iter().position(|it| it.0 == line);
+        self.items.push((first.unwrap_or(self.items.len()), item));
+        self.sources.push((line, place));
+        match item {
             Item::Fault => {
                 // Faults of one instant count as one.
                 if self.latest_fault.replace(at) != Some(at) {
@@ -122,7 +144,10 @@ impl<'a> Record<'a> {
         let waits = items.any(|(_, item)| {
             matches!(item, Item::Expect(it) if it.timing.within.is_some() || it.timing.always)
         });
-        waits || self.lab.invariants.failover_max.is_some() || !self.lab.workloads.is_empty()
+        waits
+            || self.version() >= 5
+            || self.lab.invariants.failover_max.is_some()
+            || !self.lab.workloads.is_empty()
     }
 
     /// Uses every role and answers every claim.
@@ -142,7 +167,7 @@ impl<'a> Record<'a> {
                 .is_some_and(|it| it != owner);
             *self.memory.moves.entry(role).or_default() += u32::from(has_moved);
         }
-        let answer = |(_, item): &(usize, Item<'_>)| match item {
+        let answer = |(_, item): &(_, Item<'_>)| match item {
             Item::Expect(Expectation {
                 claim: Claim::Workload { name, .. },
                 ..
@@ -160,7 +185,8 @@ impl<'a> Record<'a> {
             at: world.now().since(Timestamp::ZERO),
             begun: self.begins.len(),
             recoveries: self.damage.recoveries,
-            answers: self.items.iter().map(answer).collect(),
+            returns: self.damage.returns,
+            answers: self.written.iter().map(answer).collect(),
             roles,
             volume: client.nodes().map(volume).collect(),
         });
@@ -188,13 +214,16 @@ fn role_sample(client: &Client<'_>, role: GroupId) -> RoleSample {
     }
 }
 
-fn items_of(step: &Step) -> Vec<Item<'_>> {
+fn items_of(step: &Step) -> Vec<((u32, u32), Item<'_>)> {
+    let at = |it: Position| (it.line, it.column);
     match &step.kind {
-        StepKind::Fault(_) => vec![Item::Fault],
-        StepKind::Do(action, ending) => vec![Item::Do(action, *ending)],
-        StepKind::Run(_) => vec![Item::Run],
-        StepKind::Expect(all) => all.iter().map(Item::Expect).collect(),
-        StepKind::Serial(steps) => steps.iter().flat_map(items_of).collect(),
-        _ => panic!("the oracle knows steps in sequence only: {}", step.text),
+        StepKind::Fault(fault) => vec![(at(fault.position), Item::Fault)],
+        StepKind::Do(action, ending) => vec![(at(step.position), Item::Do(action, *ending))],
+        StepKind::Run(_) => vec![(at(step.position), Item::Run)],
+        StepKind::Expect(all) => all
+            .iter()
+            .map(|it| (at(it.position), Item::Expect(it)))
+            .collect(),
+        other => other.inner().iter().flat_map(items_of).collect(),
     }
 }
