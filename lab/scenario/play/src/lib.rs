@@ -8,6 +8,7 @@ mod applications;
 mod assumed;
 pub mod backend;
 pub mod checkers;
+pub mod claims;
 pub mod cluster_log;
 pub mod crash;
 mod database_text;
@@ -33,6 +34,7 @@ pub mod shell;
 pub mod state_dump;
 pub mod statistics;
 pub mod story;
+mod target;
 pub mod words;
 pub mod workload;
 
@@ -43,13 +45,14 @@ pub use machine_state::MachineState;
 pub use machines::Due;
 pub use node::NodeSnapshot;
 pub use player::{
-    Act, Acts, Answered, Asking, Attempt, Downtime, Expecting, Nobody, Pupil, Watcher, ahead,
-    is_disruptive, picture, play_in, play_lesson, play_watched, play_with, prepare,
+    Act, Acts, Answered, Asking, Attempt, Downtime, Expecting, Nobody, Played, Pupil, Watcher,
+    ahead, is_disruptive, picture, play_in, play_lesson, play_on, play_watched, play_with, prepare,
     status_messages,
 };
 pub use products::update_products;
 pub use session::Session;
 pub use settling::Rest;
+pub use target::{Emulated, Target};
 pub use top::api::AdminCommand;
 pub use top::eventlog::EventRecord;
 pub use top::rcm::is_elsewhere;

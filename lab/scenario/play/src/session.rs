@@ -31,6 +31,7 @@ pub use describe::Inquiry;
 use file::model::Lab;
 pub use injection::Injection;
 pub use random::{Drawing, Drawn};
+pub(crate) use select::{groups_from, groups_of};
 pub use sides::Cut;
 use top::restype::Check;
 pub use tried::Tried;

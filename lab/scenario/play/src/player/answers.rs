@@ -8,9 +8,10 @@ use file::model::{Action, Ending, ReplicaState};
 use top::api::AdminReply;
 
 use super::Player;
+use crate::Target;
 use crate::operation::{OPERATION_MAX, Outcome, Underway};
 use crate::report::Verdict;
-use crate::session::{Session, Unfit};
+use crate::session::Unfit;
 
 /// The timeout for finding a member to ask and, if the step does not wait for the end of the
 /// operation, for the reply.
@@ -62,9 +63,9 @@ impl<'s> Answers<'s> {
 
     /// Advances the step; returns whether it is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let decision = self.decision(player.session);
+        let decision = self.decision(player.target);
         let is_late = player.now() >= self.since + self.timeout();
-        let late = || self.timed_out(player.session);
+        let late = || self.timed_out(player.target);
         let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
             return false;
         };
@@ -83,30 +84,30 @@ impl<'s> Answers<'s> {
         true
     }
 
-    fn decision(&mut self, session: &mut Session) -> Option<Decision> {
+    fn decision(&mut self, target: &mut dyn Target) -> Option<Decision> {
         if self.underway.is_none() {
-            if self.synchronizing(session).is_some() {
+            if self.synchronizing(target).is_some() {
                 return None;
             }
-            match session.act(self.action) {
+            match target.act(self.action) {
                 Ok(underway) => self.underway = Some(underway),
                 Err(Unfit::NobodyToAsk) => return None,
                 Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
             }
         }
         if !matches!(self.ending, Ending::Fails(_)) {
-            let replied = self.by_replies(session)?;
+            let replied = self.by_replies(target)?;
             if replied.0 != Verdict::Passed || !self.waits_for_end() {
                 return Some(replied);
             }
         }
-        let outcome = self.underway.as_mut()?.poll(session.world_mut())?;
+        let outcome = target.outcome(self.underway.as_mut()?)?;
         Some(match (self.ending, &outcome) {
             (Ending::Fails(_), Outcome::Succeeded) => failed("it has succeeded".to_owned()),
             (Ending::Fails(wanted), Outcome::Refused(it) | Outcome::Failed(it))
                 if wanted.is_none_or(|code| it.code == Some(code)) =>
             {
-                self.doubt(session).unwrap_or(PASSED)
+                self.doubt(target).unwrap_or(PASSED)
             }
             _ => outcome.error().map_or(PASSED, failed),
         })
@@ -115,7 +116,7 @@ impl<'s> Answers<'s> {
     /// Returns the target node of an availability group's planned failover, if the step expects
     /// success and the synchronous replica there is still catching up. SQL Server would refuse the
     /// failover until then.
-    fn synchronizing(&self, session: &Session) -> Option<&'s str> {
+    fn synchronizing(&self, target: &dyn Target) -> Option<&'s str> {
         let Operation::FailOverAvailabilityGroup {
             group,
             to,
@@ -127,6 +128,7 @@ impl<'s> Answers<'s> {
         else {
             return None;
         };
+        let session = target.session()?;
         let (group, node) = (session.group(group).ok()?, session.node(to).ok()?);
         let world = session.world();
         let catches_up = |id| {
@@ -141,15 +143,19 @@ impl<'s> Answers<'s> {
     }
 
     /// Returns the verdict from the replies alone, as soon as one reply is wrong or all have come.
-    fn by_replies(&self, session: &Session) -> Option<Decision> {
+    fn by_replies(&self, target: &dyn Target) -> Option<Decision> {
         let requests = self.underway.as_ref()?.requests();
-        let replies = || requests.iter().filter_map(|it| session.answer(*it));
+        let replies = || {
+            requests
+                .iter()
+                .filter_map(|it| target.session()?.answer(*it))
+        };
         let wrong = match requests {
             [] => self.wrong(&self.underway.as_ref()?.own_reply()),
             _ => replies().find_map(|it| self.wrong(it)),
         };
         let is_complete = replies().count() == requests.len();
-        let right = || self.doubt(session).unwrap_or(PASSED);
+        let right = || self.doubt(target).unwrap_or(PASSED);
         wrong.map(failed).or_else(|| is_complete.then(right))
     }
 
@@ -178,7 +184,7 @@ impl<'s> Answers<'s> {
 
     /// Returns an inconclusive verdict if the step expects any error, and the error leaves open
     /// whether the action was carried out.
-    fn doubt(&self, session: &Session) -> Option<Decision> {
+    fn doubt(&self, target: &dyn Target) -> Option<Decision> {
         let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
         let mut requests = self
             .underway
@@ -186,7 +192,7 @@ impl<'s> Answers<'s> {
             .filter(|_| takes_any)?
             .requests()
             .iter();
-        requests.find_map(|it| match session.answer(*it)? {
+        requests.find_map(|it| match target.session()?.answer(*it)? {
             AdminReply::Refused {
                 reason,
                 definite: false,
@@ -199,15 +205,15 @@ impl<'s> Answers<'s> {
         })
     }
 
-    fn timed_out(&self, session: &Session) -> Decision {
+    fn timed_out(&self, target: &dyn Target) -> Decision {
         let seconds = self.timeout().as_secs();
         let why = match &self.underway {
-            None if let Some(node) = self.synchronizing(session) => {
+            None if let Some(node) = self.synchronizing(target) => {
                 format!("the replica on {node} is still SYNCHRONIZING after {seconds} s")
             }
             None => Unfit::NobodyToAsk.to_string(),
             Some(underway) if self.waits_for_end() => {
-                let what = underway.waits_for(session.world());
+                let what = target.waits_for(underway);
                 format!("it has not ended within {seconds} s: still waiting for {what}")
             }
             Some(_) => format!("no answer came within {seconds} s"),
@@ -226,9 +232,9 @@ impl Player<'_> {
     /// Polls the operations whose steps passed without waiting for their end, and adds a warning to
     /// the step's report row if an operation fails.
     pub(super) fn watch_unawaited(&mut self) {
-        let (world, rows) = (self.session.world_mut(), &mut self.rows);
+        let rows = &mut self.rows;
         self.unawaited.retain_mut(|(row, underway)| {
-            let outcome = underway.poll(world);
+            let outcome = self.target.outcome(underway);
             if let Some((row, error)) = rows.get_mut(*row).zip(outcome.as_ref()) {
                 row.warning = error.error();
             }

@@ -5,9 +5,9 @@ use file::model::Expectation;
 use file::span_text;
 
 use super::Player;
-use super::claim::Found;
 use super::step_limit::StepLimit;
 use super::watch::Watch;
+use crate::claims::Truth;
 use crate::report::{StepType, Verdict};
 use crate::workload::Record;
 
@@ -56,7 +56,7 @@ impl Check {
         limit.take_if(|_| expectation.timing.within.is_none());
         let mut watch = Watch::new(expectation.clone(), player.now());
 
-        let includes_action = player.session.lab().within_includes_action;
+        let includes_action = player.target.lab().within_includes_action;
         if let Some(limit) = limit.take_if(|_| includes_action) {
             if let Some(found) = limit.missed {
                 let within = span_text(limit.limit.since(limit.began));
@@ -65,7 +65,7 @@ impl Check {
                     "{found}; `within: {within}` counts from the start of the step, whose fault, \
                      action and `run` took {took:.1} s"
                 );
-                player.decide(row, Verdict::Failed, Some(why));
+                player.decide(row, found.verdict(), Some(why));
                 return None;
             }
             watch.count_from(limit.began);
@@ -86,7 +86,7 @@ impl Check {
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let found = match self.watch.poll(&mut player.facts()) {
             Some(found) => found,
-            None if self.watch.only_awaits_settling() && !player.session.lab().waits_to_settle => {
+            None if self.watch.only_awaits_settling() && !player.target.lab().waits_to_settle => {
                 player.confirm_later(self.row, self.watch.hand_over());
                 Ok(())
             }
@@ -114,7 +114,7 @@ impl Check {
         true
     }
 
-    fn decide(&self, player: &mut Player<'_>, found: Found) {
+    fn decide(&self, player: &mut Player<'_>, found: Truth) {
         match found {
             Ok(()) => {
                 player.decide(self.row, Verdict::Passed, None);
@@ -130,7 +130,7 @@ impl Check {
                 let why = format!("the step is left out: {found}");
                 player.decide(self.row, Verdict::Inconclusive, Some(why));
             }
-            Err(found) => player.decide(self.row, Verdict::Failed, Some(found)),
+            Err(found) => player.decide(self.row, found.verdict(), Some(found.to_string())),
         }
     }
 

@@ -10,9 +10,9 @@ use base::Timestamp;
 use file::model::{Claim, Expectation, Mode};
 
 use super::Player;
-use super::claim::Found;
 use super::evidence::CLIENT_POLL;
 use super::watch::{Facts, check_pause};
+use crate::claims::Found;
 use crate::report::Verdict;
 use crate::settling::Rest;
 
@@ -44,7 +44,7 @@ pub(super) struct ClientLimit {
 
 impl ClientLimit {
     fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
-        let (now, client) = (facts.session.world().now(), &facts.clients[self.client]);
+        let (now, client) = (facts.target.now(), &facts.clients[self.client]);
         self.next_check.filter(|it| *it <= now)?;
         let longest = client.longest_in(self.period.clone());
         let found = check_pause(client, self.period.clone(), self.least, self.most);
@@ -87,7 +87,7 @@ impl Player<'_> {
         else {
             return false;
         };
-        let applies = self.session.lab().checks_when_settled && timing.mode != Mode::Once;
+        let applies = self.target.lab().checks_when_settled && timing.mode != Mode::Once;
         let Some(client) = self
             .clients
             .iter()

@@ -10,6 +10,8 @@ use base::Timestamp;
 
 use super::watch::Watch;
 use super::{Nobody, Player, Watcher};
+use crate::Emulated;
+use crate::claims::Mismatch;
 use crate::report::{Step, Verdict};
 
 /// An expectation whose row in the report has passed provisionally.
@@ -37,7 +39,7 @@ impl Player<'_> {
     pub(super) fn watch_unconfirmed(&mut self) {
         for (lost, found) in self.poll_unconfirmed() {
             match lost.is_overtaken {
-                false => self.decide(lost.row, Verdict::Failed, Some(found)),
+                false => self.decide(lost.row, found.verdict(), Some(found.to_string())),
                 true => {
                     let why = format!(
                         "{found}; a later step began before the cluster had reacted, and may be \
@@ -60,7 +62,7 @@ impl Player<'_> {
         if self.unconfirmed.is_empty() || self.look_ahead() {
             return;
         }
-        let is_undetected = self.session.reaction().is_some_and(|it| it.is_undetected);
+        let is_undetected = self.target.reaction().is_some_and(|it| it.is_undetected);
         // Once every fault is detected, a claim that still holds is confirmed.
         self.unconfirmed.retain_mut(|it| {
             let was_overtaken = std::mem::replace(&mut it.is_overtaken, true);
@@ -74,11 +76,15 @@ impl Player<'_> {
         if self.unconfirmed.is_empty() {
             return true;
         }
+        let Some(session) = self.target.session_mut() else {
+            return false;
+        };
         let (unconfirmed, clients) = (&mut self.unconfirmed, &self.clients);
-        let lost = self.session.with_copy(|copy| {
+        let lost = session.with_copy(|copy| {
             let (mut progress, mut pupil) = (|_: &Step| {}, Nobody);
             let watcher: &mut Watcher<'_> = &mut |_| true;
-            let mut player = Player::new(copy, (&mut progress, watcher, &mut pupil));
+            let mut copy = Emulated(copy);
+            let mut player = Player::new(&mut copy, (&mut progress, watcher, &mut pupil));
             player.unconfirmed = std::mem::take(unconfirmed);
             if player.unconfirmed.iter().any(|it| it.watch.needs_clients()) {
                 player.clients.clone_from(clients);
@@ -89,7 +95,7 @@ impl Player<'_> {
             return false;
         };
         for (row, found, at) in lost {
-            self.decide(row, Verdict::Failed, Some(found));
+            self.decide(row, found.verdict(), Some(found.to_string()));
             if let Some(row) = self.rows.get_mut(row) {
                 row.until = at.into();
             }
@@ -100,7 +106,7 @@ impl Player<'_> {
 
     /// Runs until all unconfirmed expectations are decided; returns the failed ones with row and
     /// time.
-    fn play_to_confirmation(&mut self) -> Vec<(usize, String, Timestamp)> {
+    fn play_to_confirmation(&mut self) -> Vec<(usize, Mismatch, Timestamp)> {
         let mut all = Vec::new();
         loop {
             self.run_clients();
@@ -114,7 +120,7 @@ impl Player<'_> {
     }
 
     /// Removes the decided expectations; returns the failed ones with what was found instead.
-    fn poll_unconfirmed(&mut self) -> Vec<(Unconfirmed, String)> {
+    fn poll_unconfirmed(&mut self) -> Vec<(Unconfirmed, Mismatch)> {
         let mut lost = Vec::new();
         for mut unconfirmed in std::mem::take(&mut self.unconfirmed) {
             match unconfirmed.watch.poll(&mut self.facts()) {

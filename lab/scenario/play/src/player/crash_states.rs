@@ -14,6 +14,8 @@ use base::Timestamp;
 use file::model::CrashStates;
 
 use super::Player;
+use crate::Target;
+use crate::backend::Backend;
 use crate::report::Verdict;
 use crate::report::crash::CrashState;
 use crate::workload::Record;
@@ -57,7 +59,7 @@ impl<'s> CrashTest<'s> {
         within: Duration,
         player: &mut Player<'_>,
     ) -> Option<Self> {
-        let server = Server::of(role, within, player.session.world());
+        let server = Server::of(role, within, player.target.world()?);
         let server =
             server.and_then(
                 |it| match player.clients.iter().any(|of| of.reads(it.role)) {
@@ -105,8 +107,10 @@ impl<'s> CrashTest<'s> {
     fn advance(&mut self, player: &mut Player<'_>) -> Result<Option<Phase>, Over> {
         let progress = match &mut self.phase {
             Phase::Pausing => Ok(self.set_paused(true, player)),
-            Phase::Stopping => self.server.stop(player.session.world_mut()),
-            Phase::Starting(_) | Phase::Restoring => self.server.start(player.session.world_mut()),
+            Phase::Stopping => world_of(player.target).and_then(|it| self.server.stop(it)),
+            Phase::Starting(_) | Phase::Restoring => {
+                world_of(player.target).and_then(|it| self.server.start(it))
+            }
             Phase::Reading(_, reading) => reading.poll(player),
         };
         if progress == Ok(false) {
@@ -146,7 +150,7 @@ impl<'s> CrashTest<'s> {
 
     /// Mounts the next state, or goes back to the real disks.
     fn next_state(&mut self, player: &mut Player<'_>) -> Phase {
-        if let Some(disks) = player.session.world_mut().crash_disks() {
+        if let Some(disks) = player.target.world_mut().and_then(|it| it.crash_disks()) {
             disks.unmount_state();
         }
         if self.outcome.is_some() {
@@ -162,7 +166,7 @@ impl<'s> CrashTest<'s> {
 
     fn fail(&mut self, mut state: CrashState, why: &str, player: &mut Player<'_>) {
         let mut detail = format!("on crash state {}, {why}\n{state}", self.passed + 1);
-        match self.source.keep(player.session.world_mut()) {
+        match world_of(player.target).and_then(|it| self.source.keep(it)) {
             Ok(images) => state.images = images,
             Err(why) => detail += &format!("\nit cannot be kept: {why}"),
         }
@@ -184,3 +188,8 @@ impl<'s> CrashTest<'s> {
 
 /// The marker that the step has ended.
 struct Over;
+
+fn world_of(target: &mut dyn Target) -> Result<&mut dyn Backend, String> {
+    let session = target.emulated().map_err(|why| why.to_string())?;
+    Ok(session.world_mut())
+}

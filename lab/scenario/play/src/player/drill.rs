@@ -37,7 +37,9 @@ pub(super) fn step_type(part: &DrillStep) -> StepType {
 
 pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
     let row = player.begin(step.position, None, step_type(part), &step.text);
-    let (now, world) = (player.now(), player.session.world());
+    let (now, Some(world)) = (player.now(), player.target.world()) else {
+        return Task::Done;
+    };
     let awaiting = |within: &Duration| Awaiting {
         step: part,
         row,
@@ -120,7 +122,9 @@ impl Awaiting<'_> {
     }
 
     fn has_started(&self, role: &str, player: &Player<'_>) -> bool {
-        let world = player.session.world();
+        let Some(world) = player.target.world() else {
+            return false;
+        };
         let programs = world
             .plan
             .names

@@ -20,9 +20,7 @@ impl Player<'_> {
         self.await_clients();
         let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
-        for record in &mut self.clients {
-            record.finish(self.session.world_mut());
-        }
+        self.each_client(Record::finish);
         loop {
             // The `always` expectations are checked until the run is really over.
             let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);
@@ -35,9 +33,7 @@ impl Player<'_> {
             });
             if (is_over && checks.is_empty()) || !self.goes_on() {
                 checks.retain_mut(|check| !check.close(self));
-                for record in &mut self.clients {
-                    record.read_back(self.session.world_mut());
-                }
+                self.each_client(Record::read_back);
                 return self.give_up_evidence();
             }
             // Poll on a timer too, because a client may finish without any observable change in the
@@ -51,10 +47,12 @@ impl Player<'_> {
     fn await_reaction(&mut self) {
         self.step_limits.clear();
         self.look_ahead();
-        if let Some(downtime) = &mut self.downtime {
-            downtime.check(self.session.world());
+        if let Some(downtime) = &mut self.downtime
+            && let Some(world) = self.target.world()
+        {
+            downtime.check(world);
         }
-        if self.session.lab().checks_when_settled {
+        if self.target.lab().checks_when_settled {
             self.watch_while(|player| {
                 player
                     .is_open()
@@ -67,10 +65,10 @@ impl Player<'_> {
     /// Gives the modelled clients a turn on the settled cluster, and decides their limits. Before
     /// `lab: 5` only a verified client without an answer gets one.
     fn await_clients(&mut self) {
-        let awaits_all = self.session.lab().checks_when_settled;
+        let awaits_all = self.target.lab().checks_when_settled;
         let needs_turn = |it: &Record| it.is_modelled() && (awaits_all || it.is_unverified());
         if self.is_open() && self.clients.iter().any(needs_turn) {
-            self.watch_while(|player| player.session.unsettled_until(Rest::Settled));
+            self.watch_while(|player| player.target.unsettled_until(Rest::Settled));
             let settled_at = self.now();
             self.watch_while(|player| {
                 let waits = player
@@ -124,7 +122,6 @@ impl Player<'_> {
         let is_watched = !self.always.is_empty() || downtime.is_some();
         let is_open = is_watched && self.is_open();
         is_open
-            && (downtime.is_some_and(|it| it.is_undecided(now))
-                || self.session.reaction().is_some())
+            && (downtime.is_some_and(|it| it.is_undecided(now)) || self.target.reaction().is_some())
     }
 }

@@ -69,12 +69,12 @@ impl Player<'_> {
         else {
             return;
         };
-        let (fault_at, reaction) = (self.session.mark().at, self.session.reaction());
+        let (fault_at, reaction) = (self.target.mark().at, self.target.reaction());
         let undetected = reaction
             .is_some_and(|it| it.is_undetected)
             .then_some(fault_at);
         let is_early = undetected.is_some() && expectation.timing.within.is_some();
-        if !self.session.lab().needs_measurements && !is_early {
+        if !self.target.lab().needs_measurements && !is_early {
             return;
         }
         let waits = |it: &Record| {
@@ -103,7 +103,7 @@ impl Player<'_> {
 
     /// Returns when evidence has to be polled even if nothing changes.
     pub(super) fn evidence_deadline(&self) -> Option<Timestamp> {
-        let lateness = self.session.world().info.lateness;
+        let lateness = self.target.lateness();
         let interval = |(_, it): &(usize, Awaited)| match it {
             Awaited::Targets(_) => Some(lateness).filter(|it| !it.is_zero()),
             Awaited::Answer { .. } => Some(CLIENT_POLL),
@@ -148,7 +148,9 @@ impl Player<'_> {
     fn collect(&mut self, row: usize, awaited: &mut Awaited) -> bool {
         match awaited {
             Awaited::Targets(injection) => {
-                injection.check(self.session.world());
+                if let Some(world) = self.target.world() {
+                    injection.check(world);
+                }
                 let is_decided = injection.is_decided();
                 if is_decided {
                     self.list_targets(row, Verdict::Inconclusive, injection);
@@ -161,9 +163,8 @@ impl Player<'_> {
                 at_most,
                 undetected,
             } => {
-                undetected.take_if(|at| {
-                    *at != self.session.mark().at || self.session.reaction().is_none()
-                });
+                undetected
+                    .take_if(|at| *at != self.target.mark().at || self.target.reaction().is_none());
                 let client = &self.clients[*client];
                 let Err(found) = check_pause(
                     client,

@@ -7,9 +7,9 @@ use file::model::{EXEC_TIMEOUT, Selector};
 use surroundings::net::Station;
 
 use super::Player;
-use super::claim::Found;
 use super::task::verdict_of;
 use crate::backend::Backend;
+use crate::claims::Found;
 use crate::report::Verdict;
 use crate::session::Session;
 use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
@@ -79,7 +79,7 @@ impl Run {
         row: usize,
         (nodes, line, timeout): (&Selector, &str, Option<Duration>),
     ) -> Option<Self> {
-        let session = &mut player.session;
+        let session = player.target.session_mut()?;
         let able = session.world().can_run_commands().map_err(Into::into);
         match able.and_then(|()| session.command_machines(nodes)) {
             Ok(machines) => {
@@ -95,7 +95,7 @@ impl Run {
 
     /// Decides the row of `do: exec` once the command has finished; returns whether it has.
     pub(super) fn poll_action(&mut self, player: &mut Player<'_>, row: usize) -> bool {
-        let shell = player.session.world_mut().shell();
+        let shell = player.target.world_mut().and_then(|it| it.shell());
         match shell.and_then(|it| self.poll(it)) {
             None => return false,
             Some(Ok(())) => player.decide(row, Verdict::Passed, None),

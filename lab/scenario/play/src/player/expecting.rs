@@ -6,6 +6,7 @@ use file::model::{Claim, Expectation};
 
 use super::summary::is_wanted;
 use super::watch::{Facts, Watch};
+use crate::Emulated;
 use crate::report::Millis;
 use crate::session::Session;
 
@@ -40,11 +41,15 @@ impl Expecting {
     pub fn poll(&mut self, session: &mut Session) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
         let clients = &[];
-        let mut facts = Facts { session, clients };
+        let mut facts = Facts {
+            target: &mut Emulated(session),
+            clients,
+        };
         for (result, watch) in &mut self.all {
             if let Some(found) = watch.as_mut().and_then(|it| it.poll(&mut facts)) {
                 result.verdict = found.as_ref().map_or(Outcome::Failed, |()| Outcome::Passed);
-                (result.detail, result.took_ms, *watch) = (found.err(), took.0, None);
+                (result.detail, result.took_ms, *watch) =
+                    (found.err().map(|it| it.to_string()), took.0, None);
             }
         }
         let is_over = self.all.iter().all(|(_, watch)| watch.is_none());

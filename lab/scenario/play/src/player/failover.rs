@@ -44,7 +44,7 @@ fn moves(
 }
 
 /// Returns how often a group has failed over.
-pub(super) fn count(entries: &[Entry], of: GroupId) -> u32 {
+pub(crate) fn count(entries: &[Entry], of: GroupId) -> u32 {
     let all = moves(entries);
     let own =
         all.filter(|(_, group, _, cause)| *group == of && *cause == StateChangeCause::Failover);

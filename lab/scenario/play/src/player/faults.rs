@@ -21,8 +21,12 @@ impl Player<'_> {
     }
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
-        let injection = self.session.inject(fault)?;
-        if self.session.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
+        // A reaction that has ended unobserved must not be counted to this fault.
+        if self.target.lab().checks_when_settled {
+            self.target.reaction();
+        }
+        let injection = self.target.inject(fault)?;
+        if self.target.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);
         }
         Ok(injection)
@@ -31,7 +35,11 @@ impl Player<'_> {
     /// Draws a random fault and injects it. A kind of fault that the backend does not support is
     /// not drawn again.
     pub(super) fn draw(&mut self, step: &Step, random: &RandomFaults, drawing: &mut Drawing) {
-        let Some(drawn) = self.session.draw_fault(random, drawing) else {
+        let Some(drawn) = self
+            .target
+            .session_mut()
+            .and_then(|it| it.draw_fault(random, drawing))
+        else {
             return;
         };
         let name = step.name.as_ref();

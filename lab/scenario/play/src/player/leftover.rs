@@ -3,7 +3,8 @@
 
 use file::model::{Claim, GroupClaim, Leftover, NodeChange};
 
-use crate::session::Session;
+use crate::Target;
+use crate::session::groups_of;
 
 /// Returns whether a claim that has just been found to hold may do so only because the cluster has
 /// not finished reacting. `is_first_check` means that the claim was never found to be false.
@@ -11,13 +12,13 @@ pub(super) fn may_be_leftover(
     when: Leftover,
     claim: &Claim,
     is_first_check: bool,
-    session: &mut Session,
+    target: &mut dyn Target,
 ) -> bool {
-    let Some(reaction) = session.reaction() else {
+    let Some(reaction) = target.reaction() else {
         return false;
     };
     let held_at_first =
-        is_first_check && (reaction.follows_repair || !has_new_owner(claim, session));
+        is_first_check && (reaction.follows_repair || !has_new_owner(claim, target));
     match when {
         Leftover::HeldAtFirst => held_at_first,
         Leftover::HeldAtFirstOrUndetected => held_at_first || reaction.is_undetected,
@@ -27,7 +28,7 @@ pub(super) fn may_be_leftover(
 
 /// Returns whether a claim names an owner, and all of its roles have changed owner since the latest
 /// fault.
-fn has_new_owner(claim: &Claim, session: &mut Session) -> bool {
+fn has_new_owner(claim: &Claim, target: &mut dyn Target) -> bool {
     let Claim::Group(GroupClaim {
         groups,
         node: Some(NodeChange::Changed | NodeChange::Is(_)),
@@ -36,10 +37,14 @@ fn has_new_owner(claim: &Claim, session: &mut Session) -> bool {
     else {
         return false;
     };
-    let groups = session.groups(groups).unwrap_or_default();
-    let (mark, observer) = (session.mark(), session.observer());
+    let groups = groups_of(target.plan(), groups).unwrap_or_default();
+    let mark = target.mark();
     groups.iter().all(|group| {
         let before = mark.moved_from.get(group).or(mark.owners.get(group));
-        before.is_some_and(|it| observer.group(*group).owner() != Some(*it))
+        before.is_some_and(|it| {
+            target
+                .group(*group)
+                .is_ok_and(|seen| seen.owner() != Some(*it))
+        })
     })
 }

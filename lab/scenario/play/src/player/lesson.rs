@@ -164,7 +164,7 @@ impl Player<'_> {
             text: &question.text,
             options: &question.options,
             hint: question.hint.as_deref(),
-            picture: picture(self.session),
+            picture: self.target.session().map(picture).unwrap_or_default(),
         };
         if let Answer::Task(_) = question.answer {
             let attempt = self.pupil.attempt(&asking, question.position);
@@ -214,18 +214,18 @@ impl Player<'_> {
         selector: &Selector,
         given_answer: Option<&str>,
     ) -> Result<(String, Option<bool>), Unfit> {
-        let nodes = match self.session.expected_nodes(selector) {
+        let nodes = match self.target.select(selector) {
             Err(Unfit::PicksNothing(_)) => Vec::new(),
             nodes => nodes?,
         };
-        let names = &self.session.world().plan.names;
+        let names = &self.target.plan().names;
         let names: Vec<String> = nodes.iter().map(|node| names.of_node(*node)).collect();
-        let members = self.session.lab().nodes.iter().map(|it| grading::Member {
+        let members = self.target.lab().nodes.iter().map(|it| grading::Member {
             name: &it.name,
             site: it.site.as_deref(),
         });
         let is_member = |it: &grading::Member<'_>| {
-            let mut members = self.session.lab().cluster.members.iter().chain(&names);
+            let mut members = self.target.lab().cluster.members.iter().chain(&names);
             members.any(|name| name == it.name)
         };
         let members: Vec<_> = members.filter(is_member).collect();

@@ -6,10 +6,10 @@
 
 mod action;
 mod acts;
-mod addresses;
+
 mod answers;
 mod check;
-mod claim;
+
 mod client_limit;
 mod leftover;
 mod start;
@@ -27,9 +27,7 @@ mod faults;
 mod grading;
 mod lesson;
 mod limits;
-mod nodes;
-mod objects;
-mod products;
+
 mod shutdown;
 mod status;
 mod step_limit;
@@ -49,6 +47,7 @@ use crate::report::crash::CrashState;
 use crate::report::{RunReport, Step, StepType, Verdict};
 use crate::session::Session;
 use crate::workload::Record;
+use crate::{Emulated, Target};
 
 pub use action::is_disruptive;
 use acts::ManualActs;
@@ -57,9 +56,11 @@ use check::Check;
 use confirmation::Unconfirmed;
 pub use downtime::Downtime;
 pub use expecting::Expecting;
+pub(crate) use failover::count as failover_count;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use status::messages as status_messages;
 use step_limit::StepLimit;
+pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
 use watch::Facts;
@@ -112,28 +113,34 @@ pub fn play_lesson(session: &mut Session, seed: u64, pupil: &mut dyn Pupil) -> R
     )
 }
 
-fn play_all<'p>(
-    session: &'p mut Session,
+fn play_all(
+    session: &mut Session,
     seed: u64,
     acts: &Acts,
-    audience: Audience<'p>,
+    (progress, watch, pupil): Audience<'_>,
 ) -> RunReport {
     let lab = session.lab().clone();
-    let mut player = Player::new(session, audience);
+    let mut target = Emulated(session);
+    let mut player = Player::new(&mut target, (progress, watch, pupil));
     player.seed = seed;
     player.create_clients(&lab);
     player.play(&lab, acts);
-    player.report(&lab, seed)
+    Played::of(player).report(session, &lab, seed)
 }
 
 /// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
 /// the steps as a report has them.
 pub fn prepare(session: &mut Session) -> Vec<Step> {
-    let (lab, mut progress, mut pupil) = (session.lab().clone(), |_: &Step| {}, Nobody);
+    play_on(&mut Emulated(session)).steps
+}
+
+/// Plays the scenario of a lab on any target, without its workloads.
+pub fn play_on(target: &mut dyn Target) -> Played {
+    let (lab, mut progress, mut pupil) = (target.lab().clone(), |_: &Step| {}, Nobody);
     let watch: &mut Watcher<'_> = &mut |_| true;
-    let mut player = Player::new(session, (&mut progress, watch, &mut pupil));
+    let mut player = Player::new(target, (&mut progress, watch, &mut pupil));
     player.play(&lab, &Acts::default());
-    player.rows
+    Played::of(player)
 }
 
 /// A callback that gets the backend after each change, and returns whether to continue.
@@ -148,7 +155,7 @@ type Audience<'p> = (
 
 /// Plays one scenario.
 struct Player<'p> {
-    session: &'p mut Session,
+    target: &'p mut dyn Target,
     rows: Vec<Step>,
     always: Vec<Check>,
     client_limits: Vec<client_limit::ClientLimit>,
@@ -187,9 +194,9 @@ struct Player<'p> {
 }
 
 impl<'p> Player<'p> {
-    fn new(session: &'p mut Session, (progress, watch, pupil): Audience<'p>) -> Self {
+    fn new(target: &'p mut dyn Target, (progress, watch, pupil): Audience<'p>) -> Self {
         Self {
-            session,
+            target,
             rows: Vec::new(),
             always: Vec::new(),
             client_limits: Vec::new(),
@@ -214,9 +221,11 @@ impl<'p> Player<'p> {
     }
 
     fn play(&mut self, lab: &Lab, acts: &Acts) {
-        let checkers = &mut self.session.world_mut().state_mut().checkers;
-        checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
-        self.downtime = lab.invariants.failover_max.map(Downtime::new);
+        if let Some(world) = self.target.world_mut() {
+            let checkers = &mut world.state_mut().checkers;
+            checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
+            self.downtime = lab.invariants.failover_max.map(Downtime::new);
+        }
         if lab.scenario.is_empty() && acts.list.is_empty() {
             let until = acts.until.max(self.now() + WITHOUT_SCENARIO);
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
@@ -225,8 +234,10 @@ impl<'p> Player<'p> {
             return self.close();
         }
         let mut task = Task::serial(&lab.scenario);
-        if lab.checks_when_settled || lab.start == Start::Settled {
-            self.session.note_start();
+        if (lab.checks_when_settled || lab.start == Start::Settled)
+            && let Some(session) = self.target.session_mut()
+        {
+            session.note_start();
         }
         if lab.start == Start::Settled {
             task = Task::Serial {
@@ -268,7 +279,7 @@ impl<'p> Player<'p> {
     }
 
     fn create_clients(&mut self, lab: &Lab) {
-        let plan = &self.session.world().plan;
+        let plan = self.target.plan();
         let clients = lab.workloads.iter();
         self.clients = clients
             .filter_map(|it| Record::of(it, lab, plan, self.seed))
@@ -276,16 +287,22 @@ impl<'p> Player<'p> {
     }
 
     fn run_clients(&mut self) {
-        for record in &mut self.clients {
-            record.work(self.session.world_mut());
+        self.each_client(Record::work);
+    }
+
+    fn each_client(&mut self, call: impl Fn(&mut Record, &mut dyn Backend)) {
+        if let Some(world) = self.target.world_mut() {
+            self.clients.iter_mut().for_each(|it| call(it, world));
         }
     }
 
     /// Lets time pass until something changes, at most to `limit`, running the clients meanwhile.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         loop {
-            let server = self.session.world().request_server();
-            let request = server.and_then(|serve| serve(self.session));
+            let request = self
+                .target
+                .session_mut()
+                .and_then(|it| it.world().request_server()?(it));
             let due = self
                 .clients
                 .iter()
@@ -294,7 +311,7 @@ impl<'p> Player<'p> {
                 .min();
             let due = due.filter(|due| *due < limit);
             let until = due.map_or(limit, |due| due.max(self.now()));
-            if self.session.run_to_change(until) == Stop::Changed {
+            if self.target.run_to_change(until) == Stop::Changed {
                 return Stop::Changed;
             }
             if due.is_none() {
@@ -311,11 +328,11 @@ impl<'p> Player<'p> {
     }
 
     fn goes_on(&mut self) -> bool {
-        (self.watch)(self.session.world())
+        self.target.world().is_none_or(|it| (self.watch)(it))
     }
 
     fn now(&self) -> Timestamp {
-        self.session.world().now()
+        self.target.now()
     }
 
     /// Begins a row of the report; it is inconclusive until something decides it.
@@ -329,7 +346,9 @@ impl<'p> Player<'p> {
         let row = self.row(position, name, step, text);
         (self.progress)(&row);
         let note = format!("{}: {text}", step.label());
-        self.session.world_mut().note_step(&note);
+        if let Some(world) = self.target.world_mut() {
+            world.note_step(&note);
+        }
         let place = self.rows.len();
         self.rows.push(row);
         if step == StepType::Fault {
@@ -340,7 +359,7 @@ impl<'p> Player<'p> {
 
     fn row(&self, position: Position, name: Option<&String>, step: StepType, text: &str) -> Step {
         let now = self.now().into();
-        let file = self.session.lab().included_at(position);
+        let file = self.target.lab().included_at(position);
         Step {
             file: file.map(str::to_owned),
             line: position.line,
@@ -380,7 +399,7 @@ impl<'p> Player<'p> {
     /// Returns whether the next step is skipped because an earlier step has failed, and notes that
     /// on the failed step's row.
     fn stop_after_failure(&mut self) -> bool {
-        let stops = self.session.lab().stops_at_failure && !self.taken_over;
+        let stops = self.target.lab().stops_at_failure && !self.taken_over;
         let failed = self.first_failure.filter(|_| stops);
         let row = failed.and_then(|it| self.rows.get_mut(it));
         row.map(|it| it.warning = Some("the steps after it were not run".to_owned()))
@@ -389,14 +408,14 @@ impl<'p> Player<'p> {
 
     fn facts(&mut self) -> Facts<'_> {
         Facts {
-            session: self.session,
+            target: self.target,
             clients: &self.clients,
         }
     }
 
     /// Checks that the backend can run the commands that a claim needs.
-    fn can_evaluate(&self, claim: &Claim) -> Result<(), Unable> {
-        let workloads = &self.session.lab().workloads;
+    fn can_evaluate(&mut self, claim: &Claim) -> Result<(), Unable> {
+        let workloads = &self.target.lab().workloads;
         let runs_commands = match claim {
             Claim::Exec { .. } => true,
             Claim::Workload { name, .. } => workloads
@@ -405,7 +424,7 @@ impl<'p> Player<'p> {
             _ => false,
         };
         match runs_commands {
-            true => self.session.world().can_run_commands(),
+            true => self.target.emulated()?.world().can_run_commands(),
             false => Ok(()),
         }
     }
@@ -421,9 +440,9 @@ impl<'p> Player<'p> {
     /// Records that a check has ended. It says something about the latest fault if it has seen an
     /// effect, or if the cluster has noticed every fault.
     fn note_check(&mut self, has_seen_effect: bool) {
-        let session = &mut self.session;
-        self.unchecked_fault
-            .take_if(|_| has_seen_effect || session.reaction().is_none_or(|it| !it.is_undetected));
+        self.unchecked_fault.take_if(|_| {
+            has_seen_effect || self.target.reaction().is_none_or(|it| !it.is_undetected)
+        });
     }
 
     fn watch_always(&mut self) {
@@ -440,8 +459,10 @@ impl<'p> Player<'p> {
         self.watch_always();
         self.watch_unconfirmed();
         self.watch_unawaited();
-        if let Some(downtime) = &mut self.downtime {
-            downtime.poll(self.session.world());
+        if let Some(downtime) = &mut self.downtime
+            && let Some(world) = self.target.world()
+        {
+            downtime.poll(world);
         }
     }
 
@@ -451,7 +472,7 @@ impl<'p> Player<'p> {
         let others = [
             self.unconfirmed_deadline(),
             self.unawaited_deadline(),
-            downtime.and_then(|it| it.deadline(self.session.world())),
+            downtime.and_then(|it| it.deadline(self.target.world()?)),
         ];
         let always = self.always.iter().map(Check::deadline);
         always.chain(others).flatten().min()

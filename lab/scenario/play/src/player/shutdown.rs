@@ -21,7 +21,7 @@ impl Shutdown {
     /// Returns `None` if the fault stopped no service, or if steps do not wait in the lab file's
     /// schema version.
     pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
-        let (session, world) = (&player.session, player.session.world());
+        let (session, world) = (player.target.session()?, player.target.world()?);
         let asked = |entry: &Entry| match entry.what {
             What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
             _ => None,
@@ -46,11 +46,11 @@ impl Shutdown {
 
     /// Advances the step; returns whether it is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let has_ended = self.underway.poll(player.session.world_mut()).is_some();
+        let has_ended = player.target.outcome(&mut self.underway).is_some();
         if has_ended || player.now() < self.until {
             return has_ended;
         }
-        let what = self.underway.waits_for(player.session.world());
+        let what = player.target.waits_for(&self.underway);
         let why = format!(
             "still waiting for {what} after {} s",
             OPERATION_MAX.as_secs()

@@ -26,7 +26,7 @@ impl Starting {
         if self.next_check.is_some_and(|it| it > now) {
             return false;
         }
-        self.next_check = player.session.unsettled_until(Rest::Settled).or_else(|| {
+        self.next_check = player.target.unsettled_until(Rest::Settled).or_else(|| {
             let until = *self.settled_at.get_or_insert(now) + FIRST_ANSWER_MAX;
             let unserved = player.clients.iter().filter(|it| it.awaits_first_answer());
             unserved
@@ -34,8 +34,10 @@ impl Starting {
                 .map(|_| now + CLIENT_POLL)
                 .next()
         });
-        if self.next_check.is_none() {
-            player.session.mark_start();
+        if self.next_check.is_none()
+            && let Some(session) = player.target.session_mut()
+        {
+            session.mark_start();
         }
         self.next_check.is_none()
     }

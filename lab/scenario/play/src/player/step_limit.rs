@@ -9,6 +9,7 @@ use file::model::{Expectation, Mode, Step, StepKind};
 
 use super::Player;
 use super::watch::Watch;
+use crate::claims::Mismatch;
 
 /// The time limit of an expectation whose step has begun.
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub(super) struct StepLimit {
     /// `NEVER` for an expectation without `within`.
     pub(super) limit: Timestamp,
     /// The mismatch found at or after the limit, if the claim did not hold.
-    pub(super) missed: Option<String>,
+    pub(super) missed: Option<Mismatch>,
     /// The claim is about a passing state, and has held by the limit.
     pub(super) was_seen: bool,
 }

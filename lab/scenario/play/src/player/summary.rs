@@ -7,13 +7,14 @@ use super::downtime::Outage;
 use super::{Player, failover, limits};
 use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
+use crate::report::crash::CrashState;
 use crate::report::writes::StepRef;
 use crate::report::{
     Broken, Exempted, Failover, FailureKind, Finding, RunLog, RunReport, Step, StepType, Unchecked,
     VERSION, Verdict, WorkloadSeen,
 };
 use crate::workload::{Disruption, Record};
-use crate::{Applications, database_text};
+use crate::{Applications, Session, database_text};
 
 /// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
 /// Checkers that belong to no such invariant always run.
@@ -34,27 +35,61 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
     rules.contains(&rule)
 }
 
-impl Player<'_> {
+/// The results of a scenario that has been played.
+#[derive(Debug)]
+pub struct Played {
+    /// The steps, as a report has them.
+    pub steps: Vec<Step>,
+    clients: Vec<Record>,
+    /// The outages of roles that exceed the lab's limit.
+    outages: Vec<Outage>,
+    disruptions: Vec<(usize, Timestamp)>,
+    unchecked_fault: Option<usize>,
+    crash_state: Option<CrashState>,
+}
+
+impl Played {
+    pub(super) fn of(player: Player<'_>) -> Self {
+        let downtime = player.downtime.iter().zip(player.target.world());
+        Self {
+            outages: downtime
+                .flat_map(|(it, world)| it.too_long(world))
+                .collect(),
+            steps: player.rows,
+            clients: player.clients,
+            disruptions: player.disruptions,
+            unchecked_fault: player.unchecked_fault,
+            crash_state: player.crash_state,
+        }
+    }
+
+    /// Returns the verdict of a run without clients and measurements, with a reason if no single
+    /// step explains it.
+    #[must_use]
+    pub fn verdict(&self, lab: &Lab) -> (Verdict, Option<String>) {
+        self.verdict_with(self.doubt(lab, &[]).or_else(|| self.unmeasured(lab, &[])))
+    }
+
     /// Ends the lab and reports the run.
-    pub(super) fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
-        self.session.world_mut().finish_checks();
+    pub(super) fn report(mut self, session: &mut Session, lab: &Lab, seed: u64) -> RunReport {
+        session.world_mut().finish_checks();
         // Measure first: taking the lab down takes time, and ends the processes that limits apply
         // to.
         let disruptions = self.disruptions();
         for record in &mut self.clients {
-            record.assess(&disruptions, self.session.world());
+            record.assess(&disruptions, session.world());
         }
-        let mut report = self.report_so_far(lab, seed);
-        self.session.world_mut().end_lab();
-        let violations = self
-            .session
-            .world()
-            .checkers
-            .violations()
-            .iter()
-            .map(broken);
+        let mut report = self.report_so_far(session.world(), lab, seed);
+        session.world_mut().end_lab();
+        let violations = session.world().checkers.violations().iter().map(broken);
         report.violations.splice(0..0, violations);
-        (report.verdict, report.why) = self.verdict(lab, &report);
+        let doubt = session
+            .world()
+            .malfunction()
+            .or_else(|| self.doubt(lab, &report.workloads))
+            .or_else(|| self.unmeasured(lab, &report.failovers))
+            .or_else(|| report.settings.doubt(lab));
+        (report.verdict, report.why) = self.verdict_with(doubt);
         report.failure = match report.verdict {
             _ if !report.violations.is_empty() => Some(FailureKind::Safety),
             Verdict::Failed => Some(FailureKind::Expectation),
@@ -63,21 +98,13 @@ impl Player<'_> {
         if report.failure.is_some() {
             (report.verdict, report.why) = (Verdict::Failed, None);
         }
-        report.steps = std::mem::take(&mut self.rows);
+        report.steps = self.steps;
         report
     }
 
-    /// Returns the verdict of the run, with a reason if no single step explains it.
-    fn verdict(&self, lab: &Lab, report: &RunReport) -> (Verdict, Option<String>) {
-        let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
-        match self
-            .session
-            .world()
-            .malfunction()
-            .or_else(|| self.doubt(lab, &report.workloads))
-            .or_else(|| self.unmeasured(lab, report))
-            .or_else(|| report.settings.doubt(lab))
-        {
+    fn verdict_with(&self, doubt: Option<String>) -> (Verdict, Option<String>) {
+        let any = |verdict| self.steps.iter().any(|it| it.verdict == verdict);
+        match doubt {
             _ if any(Verdict::Failed) => (Verdict::Failed, None),
             _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
             None => (Verdict::Passed, None),
@@ -90,7 +117,7 @@ impl Player<'_> {
         if let Some(why) = workloads.iter().find_map(WorkloadSeen::inconclusive) {
             return Some(why);
         }
-        let skipped = self.rows.iter().find(|it| it.is_skipped_unexpectedly());
+        let skipped = self.steps.iter().find(|it| it.is_skipped_unexpectedly());
         if let Some(step) = skipped.filter(|_| lab.skipped == Skipped::Inconclusive) {
             let place = step.place();
             return Some(format!(
@@ -108,7 +135,7 @@ impl Player<'_> {
             return Some(format!(
                 "every check ended before the cluster noticed the fault in {}; add an `expect` \
                  after it",
-                self.rows[row].place()
+                self.steps[row].place()
             ));
         }
         let is_heard = |name: &str, it: &Record| it.name() == name && it.longest().is_some();
@@ -118,23 +145,16 @@ impl Player<'_> {
     }
 
     /// Describes a limit or `verify` rule of the lab file for which the run has no measurement.
-    fn unmeasured(&self, lab: &Lab, report: &RunReport) -> Option<String> {
+    fn unmeasured(&self, lab: &Lab, failovers: &[Failover]) -> Option<String> {
         let rules = self.clients.iter().flat_map(Record::unchecked);
-        let mut all = rules.chain(limits::unchecked(lab, &report.failovers, &self.outages()));
+        let mut all = rules.chain(limits::unchecked(lab, failovers, &self.outages));
         let Unchecked { invariant, why } = all.next().filter(|_| lab.needs_measurements)?;
         Some(format!("`{invariant}` was not checked: {why}"))
     }
 
-    fn outages(&self) -> Vec<Outage> {
-        let downtime = self.downtime.iter();
-        downtime
-            .flat_map(|it| it.too_long(self.session.world()))
-            .collect()
-    }
-
     fn expectations(&self, verdict: Verdict) -> usize {
         let counts = |it: &&Step| it.step == StepType::Expect && it.verdict == verdict;
-        self.rows.iter().filter(counts).count()
+        self.steps.iter().filter(counts).count()
     }
 
     /// Returns the faults and disruptive actions that were carried out.
@@ -143,7 +163,7 @@ impl Player<'_> {
             // A random fault that found nothing to break also has the verdict Passed, but unlike a
             // fault that hit, it has a `detail`.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
-            let row = self.rows.get(*row).filter(is_done)?;
+            let row = self.steps.get(*row).filter(is_done)?;
             let key = format!("{}:", row.step.label());
             // A step written in YAML's flow style has its keyword in its text already.
             let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
@@ -161,8 +181,7 @@ impl Player<'_> {
         self.disruptions.iter().filter_map(disruption).collect()
     }
 
-    fn unchecked(&self, lab: &Lab, failovers: &[Failover]) -> Vec<Unchecked> {
-        let world = self.session.world();
+    fn unchecked(&self, world: &dyn Backend, lab: &Lab, failovers: &[Failover]) -> Vec<Unchecked> {
         let checker = |invariant| Unchecked {
             invariant,
             why: match is_wanted(invariant, &lab.invariants.rules) {
@@ -177,18 +196,17 @@ impl Player<'_> {
             .copied()
             .map(checker)
             .collect();
-        all.extend(limits::unchecked(lab, failovers, &self.outages()));
+        all.extend(limits::unchecked(lab, failovers, &self.outages));
         all.extend(self.clients.iter().flat_map(Record::unchecked));
         all.sort_by(|one, other| (&one.why, one.invariant).cmp(&(&other.why, other.invariant)));
         all
     }
 
     /// Builds the report without the steps, the verdict and the checkers' violations.
-    fn report_so_far(&self, lab: &Lab, seed: u64) -> RunReport {
-        let world = self.session.world();
+    fn report_so_far(&self, world: &dyn Backend, lab: &Lab, seed: u64) -> RunReport {
         let (entries, plan) = (world.log.entries(), &world.plan);
         let failovers = failover::breakdown(entries, plan);
-        let mut violations = limits::exceeded(lab, &failovers, &self.outages(), world);
+        let mut violations = limits::exceeded(lab, &failovers, &self.outages, world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
         let applications = world.applications();
         let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);
@@ -202,7 +220,7 @@ impl Player<'_> {
         RunReport {
             not_tested,
             lab_errors: world.errors.clone(),
-            settings: crate::report::Settings::of(lab, &self.rows),
+            settings: crate::report::Settings::of(lab, &self.steps),
             program_failures: applications.map(Applications::failures).unwrap_or_default(),
             program_logs: logged.map(Applications::logs).unwrap_or_default(),
             version: VERSION,
@@ -216,7 +234,7 @@ impl Player<'_> {
             failure: None,
             trace: world.trace_hash(),
             elapsed: world.now().into(),
-            unchecked_invariants: self.unchecked(lab, &failovers),
+            unchecked_invariants: self.unchecked(world, lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
             findings: Finding::all(world),
             failovers,

@@ -199,7 +199,7 @@ fn poll_parallel(tasks: &mut Vec<Task<'_>>, player: &mut Player<'_>) -> bool {
 /// one without `within` is about its moment.
 fn waits_for_faults(step: &Step, player: &Player<'_>) -> bool {
     let waits = |it: &Expectation| {
-        player.session.lab().checks_when_settled || it.timing.mode != Mode::Immediate
+        player.target.lab().checks_when_settled || it.timing.mode != Mode::Immediate
     };
     matches!(&step.kind, StepKind::Expect(all) if all.iter().any(waits))
 }
@@ -225,10 +225,28 @@ fn needs_read(step: &Step) -> bool {
     }
 }
 
+/// Returns the type of a step that only an emulated lab can play.
+fn emulated_type(step: &Step) -> Option<StepType> {
+    match &step.kind {
+        StepKind::Random(_) => Some(StepType::Fault),
+        StepKind::Do(Action::Exec { .. }, _) | StepKind::Do(_, Ending::Any) => Some(StepType::Do),
+        StepKind::Drill(part) => Some(drill::step_type(part)),
+        StepKind::Ask { .. } => Some(StepType::Ask),
+        _ => None,
+    }
+}
+
 /// Begins a step.
 pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
-    if !step.backends.includes(player.session.world().info.name) {
+    if !step.backends.includes(player.target.name()) {
         skip(step, player);
+        return Task::Done;
+    }
+    if let Some(step_type) = emulated_type(step)
+        && let Err(why) = player.target.emulated()
+    {
+        let row = player.begin(step.position, step.name.as_ref(), step_type, &step.text);
+        player.decide(row, Verdict::NotApplicable, Some(why.to_string()));
         return Task::Done;
     }
     let name = step.name.as_ref();
@@ -249,12 +267,17 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             })
         }
         StepKind::Ask { question, steps } => Task::Asked(Asked::put(step, question, steps, player)),
-        StepKind::Random(random) => Task::Drawing {
-            step,
-            random,
-            drawing: Box::new(player.session.begin_drawing(random)),
-            awaits_read: false,
-        },
+        StepKind::Random(random) => {
+            player
+                .target
+                .session_mut()
+                .map_or(Task::Done, |it| Task::Drawing {
+                    step,
+                    random,
+                    drawing: Box::new(it.begin_drawing(random)),
+                    awaits_read: false,
+                })
+        }
         StepKind::Run(span) => {
             let text = file::span_text(*span);
             let row = player.begin(step.position, name, StepType::Run, &text);
@@ -299,7 +322,10 @@ fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<
         } => Run::of_action(player, row, (nodes, command, *timeout))
             .map_or(Task::Done, |run| Task::Command { run, row }),
         _ if ending == Ending::Any => {
-            let not_begun = player.session.attempt(action).err();
+            let not_begun = player
+                .target
+                .session_mut()
+                .and_then(|it| it.attempt(action).err());
             player.decide(row, Verdict::Passed, not_begun.map(|it| it.to_string()));
             Task::Done
         }

@@ -8,11 +8,11 @@ use std::time::Duration;
 use base::{GroupId, Timestamp};
 use file::model::{Claim, Expectation, Mode, Timing};
 
-use super::claim::{self, Found};
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
 use super::leftover::may_be_leftover;
-use crate::session::Session;
+use crate::Target;
+use crate::claims::{self, Found, Mismatch, Truth};
 use crate::settling::Rest;
 use crate::workload::Record;
 
@@ -23,7 +23,7 @@ const REGROUP_POLL: Duration = Duration::from_secs(1);
 
 /// The state that claims are checked against.
 pub(super) struct Facts<'a> {
-    pub(super) session: &'a mut Session,
+    pub(super) target: &'a mut dyn Target,
     pub(super) clients: &'a [Record],
 }
 
@@ -31,8 +31,8 @@ impl Facts<'_> {
     /// Returns when to ask again whether the cluster has reached `rest`, and its clients have
     /// connected again; `None` if that is so.
     pub(super) fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
-        self.session.unsettled_until(rest).or_else(|| {
-            let world = self.session.world();
+        self.target.unsettled_until(rest).or_else(|| {
+            let world = self.target.world()?;
             let is_awaited = self
                 .clients
                 .iter()
@@ -42,16 +42,16 @@ impl Facts<'_> {
     }
 
     /// Checks a claim; an error describes what was found instead.
-    fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
+    fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Truth {
         let Claim::Workload {
             name,
             pause_min,
             pause_max,
         } = claim
         else {
-            return claim::evaluate(claim, self.session, blocker);
+            return claims::evaluate(claim, self.target, blocker);
         };
-        match self.clients.iter().find(|it| it.name() == name) {
+        let found = match self.clients.iter().find(|it| it.name() == name) {
             Some(client) => check_pause(
                 client,
                 Timestamp::ZERO..Timestamp::NEVER,
@@ -59,7 +59,8 @@ impl Facts<'_> {
                 *pause_max,
             ),
             None => Err(format!("{name} has had no answer at all")),
-        }
+        };
+        Ok(found?)
     }
 }
 
@@ -201,11 +202,11 @@ impl Watch {
 
     /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
     /// During a regroup, a claim about state that the members must agree on is not failed.
-    pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Found {
+    pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Truth {
         let found = facts.check(&self.expectation.claim, &mut self.blocker);
         found.or_else(|why| {
             match self.expectation.timing.mode != Mode::Once
-                && claim::is_unknown(self.claim(), facts.session)
+                && claims::awaits_regroup(self.claim(), facts.target)
             {
                 true => Ok(()),
                 false => Err(why),
@@ -252,20 +253,21 @@ impl Watch {
     }
 
     /// Checks the expectation now; returns its result once that is known.
-    pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
+    pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
         let result = self.collect(facts);
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe)
             && !self.is_postponed
+            && let Some(session) = facts.target.session_mut()
         {
-            probe.start_if_due(facts.session, schedule);
+            probe.start_if_due(session, schedule);
         }
         result
     }
 
     /// Polls like [`Self::poll`], but starts no command.
-    pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
-        let now = facts.session.world().now();
+    pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
+        let now = facts.target.now();
         if self.open_deadline.is_some_and(|it| it <= now) {
             self.open_deadline = facts.unsettled_until(Rest::Recovered).or(Some(now));
             self.is_postponed &= self.first_by() > now;
@@ -278,8 +280,10 @@ impl Watch {
         }
         let found = match &mut self.probe {
             Some(probe) => {
-                let found = probe.result(facts.session.world_mut().shell()?)?;
-                found.and_then(|()| self.check_in_time(facts.session))
+                let found = probe.result(facts.target.world_mut()?.shell()?)?;
+                found
+                    .and_then(|()| self.check_in_time(facts.target))
+                    .map_err(Mismatch::False)
             }
             None => facts.check(&self.expectation.claim, &mut self.blocker),
         };
@@ -305,7 +309,7 @@ impl Watch {
         let timing = self.expectation.timing;
         let is_lasting = timing.mode == Mode::Settled || timing.always;
         if (self.holds() || (is_lasting && !self.was_false))
-            && claim::is_unknown(self.claim(), facts.session)
+            && claims::awaits_regroup(self.claim(), facts.target)
         {
             self.unknown_until = Some(now + REGROUP_POLL);
             return None;
@@ -322,19 +326,24 @@ impl Watch {
         };
         let is_broken = has_held && self.expectation.timing.always;
         let is_over = is_broken || (now >= self.first_by() && !self.is_running());
-        is_over.then(|| found.map_err(|why| self.explain(why)))
+        is_over.then(|| {
+            found.map_err(|why| match why {
+                Mismatch::False(it) => self.explain(it).into(),
+                Mismatch::Unknown(_) => why,
+            })
+        })
     }
 
     /// Records that the claim holds now; returns whether the expectation has passed.
     fn note_holding(&mut self, facts: &mut Facts<'_>) -> bool {
-        let now = facts.session.world().now();
+        let now = facts.target.now();
         self.came_true = self.was_false;
         let is_first_check = self.evidence == Evidence::Unchecked;
         if let Mode::SettledIf(when) = self.expectation.timing.mode
             && !self.holds()
             && (is_first_check || self.evidence == Evidence::Own)
         {
-            self.evidence = match may_be_leftover(when, self.claim(), is_first_check, facts.session)
+            self.evidence = match may_be_leftover(when, self.claim(), is_first_check, facts.target)
             {
                 true => Evidence::Provisional(None),
                 false => Evidence::Own,
@@ -373,11 +382,11 @@ impl Watch {
 
     /// Fails a command that has succeeded only after `within`, from schema version `lab: 3` on. The
     /// last run starts at the end of `within`, and may take up to [`LAST_RUN`].
-    fn check_in_time(&self, session: &Session) -> Found {
-        let (world, within) = (session.world(), self.expectation.timing.within);
-        let is_late = world.now() > self.first_by() + LAST_RUN + world.info.lateness;
-        if within.is_some() && is_late && !self.holds() && session.lab().needs_measurements {
-            let took = world.now().since(self.counted_from).as_secs_f64();
+    fn check_in_time(&self, target: &dyn Target) -> Found {
+        let (now, within) = (target.now(), self.expectation.timing.within);
+        let is_late = now > self.first_by() + LAST_RUN + target.lateness();
+        if within.is_some() && is_late && !self.holds() && target.lab().needs_measurements {
+            let took = now.since(self.counted_from).as_secs_f64();
             return Err(format!("the command succeeded only after {took:.1} s"));
         }
         Ok(())

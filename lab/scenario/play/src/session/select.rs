@@ -4,6 +4,7 @@
 use base::{GroupId, NetworkId, NodeId, NodeSet};
 use file::model::Selector;
 use file::model::core::AVAILABLE_STORAGE;
+use plan::Plan;
 use surroundings::RunState;
 use surroundings::net::{Station, Stations};
 
@@ -162,38 +163,7 @@ impl Session {
     /// # Errors
     /// The selector, or a part of it if it is a list, picks no group.
     pub fn groups(&self, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
-        if let Selector::List(parts) = selector {
-            parts.iter().try_for_each(|it| self.groups(it).map(drop))?;
-        }
-        let picked: Vec<GroupId> = self.groups_from(selector, GroupId(0)).collect();
-        if picked.is_empty() {
-            return Err(Unfit::PicksNothing(selector.to_string()));
-        }
-        Ok(picked)
-    }
-
-    /// Iterates over the groups that a selector picks: from `first` on, and then those before it.
-    pub(crate) fn groups_from(
-        &self,
-        selector: &Selector,
-        first: GroupId,
-    ) -> impl Iterator<Item = GroupId> {
-        let plan = &self.world.plan;
-        let picks = move |id: &GroupId| {
-            plan.names
-                .groups
-                .get(usize::from(id.0))
-                .is_some_and(|name| {
-                    let by_name = selector.names(name);
-                    let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
-                    by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
-                })
-        };
-        let groups = &plan.model.groups;
-        let all = groups
-            .iter_from(&first)
-            .chain(groups.iter().take_while(move |it| *it.0 < first));
-        all.map(|(id, _)| *id).filter(picks)
+        groups_of(&self.world.plan, selector)
     }
 
     pub(super) fn pick_nodes(&mut self, selector: &Selector) -> Result<NodeSet, Unfit> {
@@ -322,4 +292,41 @@ pub(super) fn minority_of(live: NodeSet) -> u32 {
 /// Returns the size of the smallest majority of these nodes.
 pub(super) fn majority_of(live: NodeSet) -> u32 {
     live.len() / 2 + 1
+}
+
+/// Returns the groups that a selector picks; an error if a part of it picks none.
+pub(crate) fn groups_of(plan: &Plan, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
+    if let Selector::List(parts) = selector {
+        parts
+            .iter()
+            .try_for_each(|it| groups_of(plan, it).map(drop))?;
+    }
+    let picked: Vec<GroupId> = groups_from(plan, selector, GroupId(0)).collect();
+    if picked.is_empty() {
+        return Err(Unfit::PicksNothing(selector.to_string()));
+    }
+    Ok(picked)
+}
+
+/// Iterates over the groups that a selector picks: from `first` on, and then those before it.
+pub(crate) fn groups_from(
+    plan: &Plan,
+    selector: &Selector,
+    first: GroupId,
+) -> impl Iterator<Item = GroupId> {
+    let picks = move |id: &GroupId| {
+        plan.names
+            .groups
+            .get(usize::from(id.0))
+            .is_some_and(|name| {
+                let by_name = selector.names(name);
+                let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
+                by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
+            })
+    };
+    let groups = &plan.model.groups;
+    let all = groups
+        .iter_from(&first)
+        .chain(groups.iter().take_while(move |it| *it.0 < first));
+    all.map(|(id, _)| *id).filter(picks)
 }

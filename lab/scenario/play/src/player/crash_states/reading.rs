@@ -41,7 +41,9 @@ impl Reading {
                 .iter()
                 .find(|it| it.name() == expected.workload);
             let client = record.and_then(Record::command_client);
-            let Some((client, shell)) = client.zip(player.session.world_mut().shell()) else {
+            let Some((client, shell)) =
+                client.zip(player.target.world_mut().and_then(|it| it.shell()))
+            else {
                 return Err(format!("the lab has no workload {}", expected.workload));
             };
             if self.running.is_none() && now >= self.next {

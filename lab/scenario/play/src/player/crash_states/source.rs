@@ -6,6 +6,7 @@ use std::path::Path;
 use file::model::CrashStates;
 
 use super::server::Server;
+use super::world_of;
 use crate::backend::Backend;
 use crate::crash::{self, CrashDisks, DiskState, Recording};
 use crate::player::Player;
@@ -36,15 +37,13 @@ impl<'s> Source<'s> {
         server: &Server,
         player: &mut Player<'_>,
     ) -> Result<Option<CrashState>, String> {
-        if !server.is_in_place(player.session.world()) {
+        if !server.is_in_place(world_of(player.target)?) {
             return Err("the role has left the node that has its crash states".to_owned());
         }
         self.mounted += 1;
         match self.wanted {
             CrashStates::Saved(_) if self.mounted > 1 => Ok(None),
-            CrashStates::Saved(folder) => {
-                saved(folder, server, player.session.world_mut()).map(Some)
-            }
+            CrashStates::Saved(folder) => saved(folder, server, world_of(player.target)?).map(Some),
             CrashStates::Drawn(count) => self.mount_drawn(*count as usize, server, player),
         }
     }
@@ -64,7 +63,7 @@ impl<'s> Source<'s> {
         server: &Server,
         player: &mut Player<'_>,
     ) -> Result<Option<CrashState>, String> {
-        let (world, seed) = (player.session.world_mut(), player.seed);
+        let (seed, world) = (player.seed, world_of(player.target)?);
         let readers = player.clients.iter().filter(|it| it.reads(server.role));
         let readers: Vec<&Record> = readers.collect();
         let (recording, states) = match &mut self.drawn {

@@ -1,6 +1,8 @@
 //! A verdict rests on what clients got, for as long as the cluster reacts to a fault.
 
 mod effects;
+mod one_rule;
+mod polled;
 mod serving;
 mod settling;
 
@@ -43,6 +45,10 @@ scenario:
 
 /// Plays these steps, each on a line of its own, and any further keys of the file after them.
 fn run(version: u32, steps: &str) -> RunReport {
+    play(&lab(version, steps), Options::new(1)).unwrap()
+}
+
+fn lab(version: u32, steps: &str) -> file::model::Lab {
     let line = |it: &str| match it.trim_start() {
         step if step.starts_with('-') => format!("  {step}\n"),
         key => format!("{key}\n"),
@@ -51,7 +57,7 @@ fn run(version: u32, steps: &str) -> RunReport {
     let text = format!("lab: {version}{LAB}{steps}");
     let checked = file::check("whole-run.lab.yaml", text.as_bytes());
     let found = file::render::render(&checked, false);
-    play(&checked.lab.expect(&found), Options::new(1)).unwrap()
+    checked.lab.expect(&found)
 }
 
 /// Asserts the verdict in an older file and in a new one, and a part of the reason for it.

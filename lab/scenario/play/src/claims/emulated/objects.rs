@@ -4,14 +4,15 @@
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
 use file::model::{NicSelector, Selector, VolumeKeyword};
 use middle::settings::NetworkRole;
-use node::NodeSnapshot;
+
 use surroundings::RunState;
 use surroundings::net::Station;
 
-use super::claim::{Evaluator, Found, text};
-use crate::observation::authority;
+use super::{Inspector, member};
+use crate::Emulated;
+use crate::claims::{Found, asked, text};
 
-impl Evaluator<'_> {
+impl Inspector<'_> {
     pub(super) fn volume(
         &mut self,
         group: &str,
@@ -20,7 +21,7 @@ impl Evaluator<'_> {
         is: VolumeKeyword,
     ) -> Found {
         let asked = match nodes {
-            Some(nodes) => self.asked(Some(nodes))?,
+            Some(nodes) => asked(&mut Emulated(self.session), Some(nodes))?,
             None => self.session.world().live(),
         };
         let plan = &self.session.world().plan;
@@ -66,7 +67,7 @@ impl Evaluator<'_> {
 
     pub(super) fn nics(&mut self, nics: &NicSelector, is: InterfaceState) -> Found {
         let networks = self.session.networks(Some(&nics.network)).map_err(text)?;
-        let nodes: NodeSet = self.asked(Some(&nics.node))?;
+        let nodes: NodeSet = asked(&mut Emulated(self.session), Some(&nics.node))?;
         let plan = &self.session.world().plan;
         let mut found = Err("none of these nodes has an adapter on these networks".to_owned());
         for node in nodes.iter() {
@@ -85,12 +86,6 @@ impl Evaluator<'_> {
         found
     }
 
-    /// Returns the snapshot of a member of the newest quorate view; all of its members agree.
-    pub(super) fn member(&self) -> Result<&NodeSnapshot, String> {
-        let member = authority(self.session.world());
-        member.ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
-    }
-
     /// Returns whether a network has the role None. Such a network carries no heartbeats, so
     /// members cannot report its state, which is derived from the lab's links instead.
     fn is_unmonitored(&self, network: NetworkId) -> bool {
@@ -99,7 +94,10 @@ impl Evaluator<'_> {
     }
 
     fn network_state(&self, network: NetworkId) -> Result<NetworkState, String> {
-        let (member, networks) = (self.member()?, &self.session.world().networks);
+        let (member, networks) = (
+            member(self.session.world())?,
+            &self.session.world().networks,
+        );
         if !self.is_unmonitored(network) {
             return Ok(member
                 .networks
@@ -126,7 +124,7 @@ impl Evaluator<'_> {
     }
 
     fn nic_state(&self, node: NodeId, network: NetworkId) -> Result<InterfaceState, String> {
-        let (member, world) = (self.member()?, self.session.world());
+        let (member, world) = (member(self.session.world())?, self.session.world());
         let is_counted = member.view.is_some_and(|(_, it)| it.contains(node));
         let is_spare = !world.plan.all().contains(node);
         let is_unmonitored = self.is_unmonitored(network);

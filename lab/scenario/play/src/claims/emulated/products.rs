@@ -1,29 +1,15 @@
 //! Evaluates claims (the conditions in a scenario's expectations) about availability groups, guests
 //! of virtual machines and Storage Spaces Direct.
 
-use base::{GroupId, NodeId, NodeSet};
 use file::model::{
     Bounds, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector, VirtualDiskState,
 };
-use surroundings::RunState;
 
-use super::claim::{Evaluator, Found, text, within};
+use super::Inspector;
+use crate::claims::{Found, text, within};
 use crate::serving;
 
-impl Evaluator<'_> {
-    /// Returns the nodes with a primary replica of the availability group in the cluster group
-    /// `group`; `None` if it contains no availability group. Only these nodes count as the group's
-    /// owners, because a replica that stays RESOLVING serves no client.
-    pub(super) fn primaries(&self, group: GroupId) -> Option<NodeSet> {
-        let world = self.session.world();
-        let mut resources = world.plan.model.of_group(group);
-        let model =
-            resources.find_map(|(id, _)| world.outside.products().availability_group(id))?;
-        let awake =
-            |it: &NodeId| matches!(world.run_state(*it), RunState::Running | RunState::Stopped);
-        Some(model.primaries().iter().filter(awake).collect())
-    }
-
+impl Inspector<'_> {
     pub(super) fn replicas(
         &mut self,
         (group, resource): (&str, &str),

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use file::model::Selector;
 
-use super::claim::{Evaluator, Found, text};
+use super::Inspector;
+use crate::claims::{Found, text};
 
-impl Evaluator<'_> {
+impl Inspector<'_> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
         let (label, world) = (self.session.lab().dns_label(name), self.session.world());
         let found = world.outside.resolve(label).into_iter();

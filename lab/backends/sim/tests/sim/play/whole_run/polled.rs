@@ -1,0 +1,128 @@
+//! The player on a target that is only polled, as a real cluster is.
+
+use std::time::Duration;
+
+use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState, Timestamp};
+use file::model::{Action, Fault, Lab, Selector};
+use plan::Plan;
+use play::claims::{ClusterView, Membership, NodeView, Observed};
+use play::observation::GroupSeen;
+use play::operation::Underway;
+use play::report::Verdict;
+use play::session::{Injection, Mark, Unfit};
+use play::{Emulated, Rest, Stop, Target};
+
+const POLL: Duration = Duration::from_secs(1);
+
+/// A simulated cluster with only the required methods of a target.
+struct Polled<'a>(Emulated<'a>);
+
+impl ClusterView for Polled<'_> {
+    fn plan(&self) -> &Plan {
+        self.0.plan()
+    }
+    fn mark(&self) -> &Mark {
+        self.0.mark()
+    }
+    fn select(&mut self, nodes: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        self.0.select(nodes)
+    }
+    fn members(&self, nodes: NodeSet, membership: Membership) -> Observed<NodeSet> {
+        self.0.members(nodes, membership)
+    }
+    fn node(&self, node: NodeId) -> Observed<NodeView> {
+        self.0.node(node)
+    }
+    fn group(&self, group: GroupId) -> Observed<GroupSeen> {
+        self.0.group(group)
+    }
+    fn resource(&self, resource: ResourceId) -> Observed<Option<ResourceState>> {
+        self.0.resource(resource)
+    }
+}
+
+impl Target for Polled<'_> {
+    fn name(&self) -> &'static str {
+        "sim"
+    }
+    fn lab(&self) -> &Lab {
+        self.0.lab()
+    }
+    fn now(&self) -> Timestamp {
+        self.0.now()
+    }
+    fn inject(&mut self, fault: &Fault) -> Result<Injection, Unfit> {
+        self.0.inject(fault)?;
+        Ok(Injection::observed("the node", "it went down"))
+    }
+    fn act(&mut self, action: &Action) -> Result<Underway, Unfit> {
+        let mut underway = self.0.act(action)?;
+        loop {
+            match underway.poll(self.0.0.world_mut()) {
+                Some(outcome) => return Ok(Underway::ended(outcome)),
+                None => self.run_to_change(Timestamp::NEVER),
+            };
+        }
+    }
+    fn run_to_change(&mut self, limit: Timestamp) -> Stop {
+        self.0.0.run_to(limit.min(self.now() + POLL));
+        Stop::Changed
+    }
+    fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
+        self.0.unsettled_until(rest)
+    }
+}
+
+fn verdict(steps: &str) -> Verdict {
+    let lab = super::lab(5, steps);
+    let mut session = sim::open(lab.clone(), sim::Options::new(1)).unwrap();
+    play::play_on(&mut Polled(Emulated(&mut session)))
+        .verdict(&lab)
+        .0
+}
+
+#[test]
+fn what_polls_show_gets_the_verdict_of_the_simulator() {
+    for (steps, right) in [
+        (
+            "- { fault: { node: n1, do: power-off }, expect: { role: fs, node: changed } }",
+            Verdict::Passed,
+        ),
+        (
+            "- { fault: { node: [n1, n2], do: power-off }, expect: { cluster: quorate } }",
+            Verdict::Failed,
+        ),
+        (
+            "- { do: move, role: fs, to: n2, expect: { role: fs, is: online, node: n2 } }",
+            Verdict::Passed,
+        ),
+        (
+            "- { do: pause, node: n2 }\n- { do: move, role: fs, to: n2 }",
+            Verdict::Failed,
+        ),
+        (
+            "- fault: { node: n1, do: power-off }",
+            Verdict::Inconclusive,
+        ),
+    ] {
+        assert_eq!(
+            (verdict(steps), super::run(5, steps).verdict),
+            (right, right),
+            "{steps}"
+        );
+    }
+}
+
+#[test]
+fn what_polls_do_not_show_is_inconclusive() {
+    for steps in [
+        "- expect: { lun: san/data, holder: n1 }",
+        "- expect: { votes: { total: 3 }, for: 5s }",
+        "- { do: move, role: fs, to: n2, run: 9s, expect: { role: fs, failovers: 0, within: 1s } }",
+        "- { fault: { node: n1, do: power-off }, expect: { role: fs, is: online } }
+          invariants: { limits: { failover-p99: 10m } }",
+    ] {
+        let both = (verdict(steps), super::run(5, steps).verdict);
+        assert_eq!(both, (Verdict::Inconclusive, Verdict::Passed), "{steps}");
+    }
+}

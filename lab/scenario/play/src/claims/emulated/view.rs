@@ -1,0 +1,178 @@
+//! The ground truth of an emulated cluster as a [`ClusterView`].
+
+use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
+use file::model::{Claim, Selector};
+use middle::quorum::Tally;
+use middle::settings::Settings;
+use middle::settings::votes::Configuration;
+use plan::Plan;
+use surroundings::RunState;
+
+use super::{Inspector, member};
+use crate::backend::Backend;
+use crate::claims::{ClusterView, Membership, NodeView, Observed, Truth};
+use crate::observation::{GroupSeen, authority};
+use crate::player::{failover_count, status_messages};
+use crate::session::{Mark, Unfit};
+use crate::{Emulated, serving};
+
+impl ClusterView for Emulated<'_> {
+    fn plan(&self) -> &Plan {
+        &self.0.world().plan
+    }
+
+    fn mark(&self) -> &Mark {
+        self.0.mark()
+    }
+
+    fn select(&mut self, nodes: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        self.0.expected_nodes(nodes)
+    }
+
+    fn members(&self, nodes: NodeSet, membership: Membership) -> Observed<NodeSet> {
+        let observer = self.0.observer();
+        let of = |node| match observer.node(node) {
+            it if it.quorate && observer.disputed(node) == Some(NodeState::Down) => {
+                Membership::Outdated
+            }
+            it if it.quorate => Membership::Active,
+            it if it.run_state == RunState::Running
+                && matches!(it.state, NodeState::Up | NodeState::Paused) =>
+            {
+                Membership::Regrouping
+            }
+            _ => Membership::None,
+        };
+        let configured = nodes.intersection(self.plan().all());
+        Ok(configured
+            .iter()
+            .filter(|it| of(*it) == membership)
+            .collect())
+    }
+
+    fn node(&self, node: NodeId) -> Observed<NodeView> {
+        let observer = self.0.observer();
+        let seen = observer.node(node);
+        Ok(NodeView {
+            state: observer.disputed(node).unwrap_or(seen.state),
+            standing: seen.standing,
+            version: seen.version,
+            absence: absence(self.0.world(), node),
+        })
+    }
+
+    fn group(&self, group: GroupId) -> Observed<GroupSeen> {
+        Ok(self.0.observer().group(group))
+    }
+
+    fn resource(&self, resource: ResourceId) -> Observed<Option<ResourceState>> {
+        Ok(self.0.observer().resource(resource).state())
+    }
+
+    /// Returns the count of the newest active view or, without one, of the node with most votes.
+    fn votes(&self) -> Observed<Tally> {
+        let world = self.0.world();
+        let tallies = world
+            .live()
+            .iter()
+            .filter_map(|it| world.snapshot(it)?.tally);
+        let votes = authority(world)
+            .and_then(|it| it.tally)
+            .or_else(|| tallies.max_by_key(|it| (it.have, it.total)));
+        Ok(votes.ok_or_else(|| "no running node counts votes".to_owned())?)
+    }
+
+    fn has_vote(&self, node: NodeId) -> Observed<bool> {
+        let settings = Settings::read(&member(self.0.world())?.hive);
+        if !settings.nodes.contains_key(&node) {
+            return Err(format!("there is no node {}", self.plan().names.of_node(node)).into());
+        }
+        let tally = Configuration::of(&settings).tally(NodeSet::one(node), false);
+        Ok(tally.have > 0)
+    }
+
+    fn has_event(&self, id: u32, nodes: NodeSet) -> Observed<bool> {
+        let mut notices = self.0.world().log.notices(self.0.mark().entry);
+        Ok(notices
+            .any(|(_, by, it)| nodes.contains(by) && it.event_id().map(u32::from) == Some(id)))
+    }
+
+    fn failovers(&self, group: GroupId) -> Observed<u32> {
+        Ok(failover_count(self.0.world().log.entries(), group))
+    }
+
+    fn status(&self, resource: ResourceId) -> Observed<Vec<String>> {
+        Ok(status_messages(
+            self.0.world().log.entries(),
+            self.plan(),
+            resource,
+        ))
+    }
+
+    fn inspect(&mut self, claim: &Claim) -> Truth {
+        Inspector { session: self.0 }.evaluate(claim)
+    }
+
+    fn group_outage(&self, group: GroupId, owner: NodeId) -> Option<String> {
+        Some(
+            serving::online_members(self.0.world(), owner, group)
+                .err()?
+                .to_string(),
+        )
+    }
+
+    fn resource_outage(&self, resource: ResourceId) -> Option<String> {
+        let mut nodes = self.0.observer().resource(resource).on.into_keys();
+        let outage = nodes.find_map(|it| serving::resource(self.0.world(), it, resource).err());
+        outage.map(|it| it.to_string())
+    }
+
+    fn migration_host(&self, group: GroupId) -> Option<NodeId> {
+        self.0
+            .lab()
+            .checks_when_settled
+            .then(|| serving::migrating(self.0.world(), group))?
+    }
+
+    fn hung_owners(&self, group: GroupId) -> NodeSet {
+        let world = self.0.world();
+        let is_hung = |node: &NodeId| {
+            world.run_state(*node) == RunState::Frozen && world.inspect((*node).into()).is_hung
+        };
+        let runs = |node: &NodeId| {
+            let mut resources = world.plan.model.of_group(group);
+            resources.any(|(id, _)| world.outside.runs(id).contains(*node))
+        };
+        world
+            .plan
+            .all()
+            .iter()
+            .filter(is_hung)
+            .filter(runs)
+            .collect()
+    }
+
+    fn primaries(&self, group: GroupId) -> Option<NodeSet> {
+        let world = self.0.world();
+        let mut resources = world.plan.model.of_group(group);
+        let model =
+            resources.find_map(|(id, _)| world.outside.products().availability_group(id))?;
+        let awake =
+            |it: &NodeId| matches!(world.run_state(*it), RunState::Running | RunState::Stopped);
+        Some(model.primaries().iter().filter(awake).collect())
+    }
+}
+
+fn absence(world: &dyn Backend, node: NodeId) -> Option<String> {
+    let booted_at = world.machine(node).and_then(|it| it.booted_at);
+    Some(match world.run_state(node) {
+        RunState::Running => return None,
+        RunState::Off => "off".to_owned(),
+        RunState::Stopped if booted_at.is_some_and(|at| world.now() <= at) => format!(
+            "still booting, which takes {} (times.boot)",
+            file::span_text(world.plan.times.boot)
+        ),
+        RunState::Stopped => "without its cluster service".to_owned(),
+        RunState::Frozen => "frozen".to_owned(),
+    })
+}
