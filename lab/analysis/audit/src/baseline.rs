@@ -47,8 +47,8 @@ pub(crate) struct Role {
 }
 
 impl Role {
-    /// Returns how long DNS caches may lead clients to an address that the role has left: the TTL of
-    /// a name that registers only its online addresses.
+    /// Returns how long DNS caches may lead clients to an address that the role has left: the TTL
+    /// of a name that registers only its online addresses.
     pub(crate) fn stale_address_time(&self, world: &World) -> Duration {
         let (mut ttl, mut has_address, mut keeps_address) = (0, false, false);
         for id in &self.needs {

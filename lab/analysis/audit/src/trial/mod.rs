@@ -264,8 +264,8 @@ impl<'a> Trial<'a> {
         Ok(self.conclude(drained))
     }
 
-    /// Returns the time to run to; `None` once the cluster has settled, and quorum and all roles have
-    /// been stable for a while.
+    /// Returns the time to run to; `None` once the cluster has settled, and quorum and all roles
+    /// have been stable for a while.
     fn next_check(&mut self) -> Option<Timestamp> {
         let unsettled = self.session.unsettled_until(Rest::Final);
         if !self.down.is_empty() || self.quorum_lost_at.is_some() {

@@ -81,7 +81,12 @@ fn labs_have_what_the_heads_ask_for() {
 
 #[test]
 fn a_machine_of_2012_r2_is_not_left_to_its_lost_node() {
-    let outage = |text: &str| failure(&audit(text), "node oak fails").outages["web7"].seconds;
+    let outage = |text: &str| {
+        let report = audit(text);
+        let outage = &failure(&report, "node oak fails").outages["web7"];
+        assert_eq!(outage.assumed_seconds, 30.0);
+        outage.seconds - outage.assumed_seconds
+    };
     let old = fixture("old-release.txt");
     let new = old.replace("9600", "20348");
     assert!(

@@ -19,7 +19,7 @@ fn a_replay_steps_breaks_and_compares() {
     );
     let never = looksalive(&["replay", GOOD, "--break", "nobody says this"]);
     assert_eq!(never.status.code(), Some(2));
-    let output = looksalive(&["replay", GOOD, "--diff", "2s", "40s"]);
+    let output = looksalive(&["replay", GOOD, "--diff", "4s", "40s"]);
     let shown = text(&output.stdout);
     assert!(shown.contains("san/data held by: n1 -> n2\n"), "{shown}");
     assert!(

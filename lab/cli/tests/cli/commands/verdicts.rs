@@ -47,8 +47,9 @@ fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
         assert_eq!(output.status.code(), Some(2), "{command:?}");
     }
     // A lab for the simulator is about its cluster.
-    let output = looksalive(&["swarm", "real-time", "--seeds=1", "--for=1m"]);
-    assert!(text(&output.stdout).contains("not tested: backend `sim` leaves out the programs"));
+    let output = looksalive(&["swarm", "real-time", "--seeds=5", "--for=10m"]);
+    assert_eq!(output.status.code(), Some(1));
+    assert!(text(&output.stdout).contains("failover-p99"));
     assert_eq!(output.status.code(), Some(0));
     for misuse in [
         &["swarm", "--seeds=1", "--backend=local"][..],
@@ -60,7 +61,7 @@ fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
 }
 
 #[test]
-fn a_swarm_names_the_limit_that_it_does_not_check() {
+fn a_swarm_checks_the_limit_of_its_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("lab.yaml");
     let lab = "lab: 4
@@ -101,5 +102,28 @@ fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_incon
         ] {
             assert!(report.contains(wanted), "{name} lacks `{wanted}`");
         }
+    }
+}
+
+#[test]
+fn templates_are_short_and_pass() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in [
+        "file-server",
+        "availability-group",
+        "sql-instance",
+        "hyper-v-patching",
+    ] {
+        let path = folder.path().join(format!("{name}.lab.yaml"));
+        let path = path.to_str().unwrap();
+        let mut new = std::process::Command::new(env!("CARGO_BIN_EXE_looksalive"));
+        new.args(["new", name, "--template", name])
+            .current_dir(&folder);
+        assert!(new.status().unwrap().success());
+        assert!(
+            fs::read_to_string(path).unwrap().lines().count() <= 40,
+            "{name}"
+        );
+        assert!(looksalive(&["run", path]).status.success(), "{name}");
     }
 }

@@ -79,9 +79,15 @@ pub(super) fn check_pause(
         None if pause < least => format!("at least {:.3}", least.as_secs_f64()),
         None => return Ok(()),
     };
+    let is_open = client.open_outage() >= Some(pause);
+    let rest = if is_open && pause > least {
+        "; the outage had not ended"
+    } else {
+        ""
+    };
     let pause = pause.as_secs_f64();
     Err(format!(
-        "{name} was without an answer for {pause:.3} s, not {wanted} s"
+        "{name} was without an answer for {pause:.3} s, not {wanted} s{rest}"
     ))
 }
 

@@ -77,7 +77,7 @@ impl Injection {
     /// Creates the record of a fault whose effect on one target has been observed.
     #[must_use]
     pub fn observed(target: &str, effect: &str) -> Self {
-        let finding = Finding::shown(true, effect);
+        let finding = Finding::hit(effect);
         Self {
             targets: vec![((target.to_owned(), Probe::Known(finding.clone())), finding)],
             unconfirmed: None,

@@ -100,7 +100,8 @@ impl Settling {
             return None;
         }
         let undetected = self.detection.until(world);
-        // A reaction can leave a failure behind, such as a guest that is off under an online resource.
+        // A reaction can leave a failure behind, such as a guest that is off under an online
+        // resource.
         let failed_by = if self.follows_clients {
             self.active_until
         } else {

@@ -34,6 +34,11 @@ impl Record {
         self.silent_since.is_none() && self.answered_at > time
     }
 
+    /// Returns the length so far of an outage that has not ended.
+    pub(crate) fn open_outage(&self) -> Option<Duration> {
+        self.silent_since.map(|it| self.last.since(it))
+    }
+
     pub(crate) fn answered_at(&self) -> Timestamp {
         self.answered_at
     }

@@ -1,15 +1,24 @@
-//! The labs of `fixtures/not-passed` end as their first line says.
+//! The labs of `fixtures/not-passed` and `fixtures/passed` end as their first line says.
 
 use play::report::Verdict;
 
 #[test]
 fn labs_that_have_no_right_to_pass_do_not() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../fixtures/not-passed");
+    assert_verdicts("not-passed", 20);
+}
+
+#[test]
+fn sound_labs_pass() {
+    assert_verdicts("passed", 5);
+}
+
+fn assert_verdicts(folder: &str, more_than: usize) {
+    let folder = format!("{}/../../../fixtures/{folder}", env!("CARGO_MANIFEST_DIR"));
     let paths: Vec<_> = std::fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .collect();
-    assert!(paths.len() > 20);
+    assert!(paths.len() > more_than);
     let wrong: Vec<String> = paths
         .iter()
         .filter_map(|path| {

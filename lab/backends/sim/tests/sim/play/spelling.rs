@@ -358,7 +358,9 @@ fn the_patching_lab_is_short_and_fails_with_a_drain() {
 #[test]
 fn a_planned_failover_waits_for_a_replica_that_catches_up() {
     let synchronized = "expect: { replica: AG1/ag, node: SQL02, is: synchronized, within: 5m }";
-    let with = |step: &str| verdict(&PATCHING.replace(synchronized, step));
+    // Without `once` the step before it would wait for the replica too.
+    let hasty = PATCHING.replace("is: paused,", "is: paused, once: true,");
+    let with = |step: &str| verdict(&hasty.replace(synchronized, step));
     assert_eq!(
         with("{ do: failover, role: AG1, to: SQL02 }"),
         Verdict::Passed

@@ -1,4 +1,5 @@
-//! Evaluates the claims that need the inside of an emulated lab: its networks, storage and products.
+//! Evaluates the claims that need the inside of an emulated lab: its networks, storage and
+//! products.
 
 mod addresses;
 mod objects;

@@ -53,8 +53,16 @@ impl ClusterView for Emulated<'_> {
     fn node(&self, node: NodeId) -> Observed<NodeView> {
         let observer = self.0.observer();
         let seen = observer.node(node);
+        // From `lab: 5` a peer without quorum does not make a node down.
+        let is_counted = self.0.lab().checks_when_settled
+            && authority(self.0.world())
+                .and_then(|it| it.view)
+                .is_some_and(|it| it.1.contains(node));
+        let disputed = observer
+            .disputed(node)
+            .filter(|it| *it != NodeState::Down || !is_counted);
         Ok(NodeView {
-            state: observer.disputed(node).unwrap_or(seen.state),
+            state: disputed.unwrap_or(seen.state),
             standing: seen.standing,
             version: seen.version,
             absence: absence(self.0.world(), node),

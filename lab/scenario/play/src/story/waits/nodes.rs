@@ -209,7 +209,7 @@ fn of_quorum(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, 
 fn witness_delay(plan: &Plan) -> Option<Reason> {
     match plan.settings.witness {
         Witness::Share | Witness::Cloud => {
-            Some(reasons::WITNESS.fixed("ArbitrationDelay, always 6 s here"))
+            Some(reasons::WITNESS.fixed("the default ArbitrationDelay, then the lock"))
         }
         Witness::Disk(_) | Witness::None => {
             let least = plan.defaults.quorum_arbitration_time_min;

@@ -92,8 +92,9 @@ impl<'a> Expected<'a> {
         }))
     }
 
-    /// Objects, in the strict reading, to a limit that an outage exceeds by the time of its verdict.
-    /// A limit without the mode of `lab: 5` waits for an outage that a fault has made certain.
+    /// Objects, in the strict reading, to a limit that an outage exceeds by the time of its
+    /// verdict. A limit without the mode of `lab: 5` waits for an outage that a fault has made
+    /// certain.
     fn later_outage(&self, ended: Duration) -> Option<Objection> {
         let is_limit = matches!(self.expectation.claim, Claim::Workload { .. })
             && (self.record.version() < 5 || self.expectation.text.contains("once:"));

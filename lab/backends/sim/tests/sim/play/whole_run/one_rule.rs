@@ -49,7 +49,7 @@ fn a_patching_round_keeps_quorum_and_guests() {
         Passed,
         "- expect: [{ cluster: quorate, always: true }, { role: web, is: online, always: true }]
          - { do: offline, role: db }
-         - { for-each: 'n*', steps: [{ do: drain, node: each }, \
+         - for-each: { node: 'n*', steps: [{ do: drain, node: each }, \
              { fault: { node: each, do: reboot }, expect: { node: each, is: paused } }, \
              { do: resume, node: each }] }
          - expect: { vm: 'w*', boots: 1 }",
@@ -95,5 +95,13 @@ fn settling_does_not_wait_for_the_nodes_that_a_timed_partition_cuts_off() {
         "- { do: heal, run: 10s }
          - { fault: { partition: { between: [[n1, n2], n3] }, for: 100s }, \
              expect: { cluster: not-quorate, where: n3 } }",
+    );
+}
+
+#[test]
+fn a_node_that_is_cut_off_does_not_make_the_others_down() {
+    ends(
+        Passed,
+        "- { fault: { nic: n3/lan, do: down }, expect: { node: [n1, n2], is: up, for: 1m } }",
     );
 }
