@@ -95,8 +95,10 @@ impl Report {
                 count => Cell::toned(&format!("in {count} of {} cases", all.len()), Tone::Bad),
             };
             let outages = survived().flat_map(|it| it.outages.values());
-            let outage =
-                Outage::longest(outages).unwrap_or_else(|| "until somebody acts".to_owned());
+            let outage = match all.iter().any(|it| it.does_harm()) {
+                true => "until somebody acts".to_owned(),
+                false => Outage::longest(outages).unwrap_or_else(|| "none".to_owned()),
+            };
             vec![
                 Cell::plain(&capitalized(kind.phrase())),
                 answer,

@@ -35,7 +35,22 @@ pub(super) fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timin
 }
 
 /// Returns the mode of an expectation.
-pub(super) fn of(spec: &ExpectationSpec, claim: &Claim, lab: &Lab) -> Mode {
+pub(super) fn of(
+    spec: &ExpectationSpec,
+    claim: &Claim,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Mode {
+    if let (
+        Some(once),
+        Claim::Workload {
+            pause_max: Some(_), ..
+        },
+    ) = (spec.once.as_ref().filter(|it| it.value), claim)
+    {
+        let message = "every client is within its limit at some time; remove `once`";
+        decoder.sink.error(Rule::BadTiming, once.span, message);
+    }
     let is_throughout = spec.always.is_some() || spec.r#for.is_some();
     match (lab.checks_when_settled, spec.within.is_some()) {
         _ if spec.once.as_ref().is_some_and(|it| it.value) => Mode::Once,

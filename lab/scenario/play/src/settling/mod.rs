@@ -7,12 +7,14 @@
 
 mod decisions;
 mod detection;
+mod formation;
 mod returns;
 
 use std::time::Duration;
 
 use base::{InterfaceState, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
 use file::model::VirtualDiskState;
+use surroundings::RunState;
 
 use crate::backend::Backend;
 use crate::checkers::is_active;
@@ -20,6 +22,7 @@ use crate::log::{Entry, What, WorldEvent};
 use crate::observation::Observer;
 use decisions::Decisions;
 use detection::Detection;
+use formation::Formation;
 use returns::Returns;
 
 /// The time after the latest fault or action at which a cluster counts as settled in any case. A
@@ -69,6 +72,7 @@ pub(crate) struct Settling {
     detection: Detection,
     decisions: Decisions,
     returns: Returns,
+    formation: Formation,
     /// From `lab: 5`: guests, databases and replicas have to be ready too, and nodes that no client
     /// waits for do not count.
     follows_clients: bool,
@@ -115,6 +119,9 @@ impl Settling {
             self.detection.recurs_until(world),
             Some(self.active_until),
             self.joins_by(world),
+            self.follows_clients
+                .then(|| self.formation.until(world))
+                .flatten(),
             self.reconnects_by(world),
         ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
@@ -122,7 +129,9 @@ impl Settling {
             || timer.is_some()
             || self.decisions.is_open(world)
             || (self.follows_clients
-                && (world.outside.products().is_busy() || self.decisions.has_migration(now)))
+                && (world.outside.products().is_busy()
+                    || self.decisions.has_migration(now)
+                    || has_expiring_lease(world)))
             || self.awaits_isolated_node(world)
             || is_busy(world);
         // The nodes that a later fault takes away are not awaited for this repair.
@@ -169,6 +178,7 @@ impl Settling {
             self.returns.read(entry, self.stopped, world);
             self.detection.read(entry, world);
             self.decisions.read(entry);
+            self.formation.read(entry);
             self.read_entry(entry, world);
         }
     }
@@ -248,6 +258,16 @@ impl Settling {
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
     snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
+}
+
+/// Returns whether a replica is primary only until its lease expires.
+fn has_expiring_lease(world: &dyn Backend) -> bool {
+    world.plan.products.sql.keys().any(|&id| {
+        let group = world.outside.products().availability_group(id);
+        let primaries = group.map(|it| it.primaries()).unwrap_or_default();
+        let is_serviceless = |it| world.run_state(it) == RunState::Stopped;
+        primaries.iter().any(is_serviceless)
+    })
 }
 
 fn is_repairing(world: &dyn Backend) -> bool {

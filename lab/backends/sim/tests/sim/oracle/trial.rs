@@ -185,10 +185,8 @@ fn failure(run: &Watched, text: &str) -> (Class, Vec<(String, String)>) {
     let is_objected = |item| run.strict.iter().any(|it| it.item == item);
     // The client does not use the core group.
     let mut failovers = run.report.failovers.iter();
-    // Nor does it see a hanging call, from which a failover counts.
-    let is_slow = is_objected(None)
-        || text.contains("do: hang")
-        || failovers.any(|it| it.group == "Cluster Group");
+
+    let is_slow = is_objected(None) || failovers.any(|it| it.group == "Cluster Group");
     let is_cached = text.contains("smb-io") && !text.contains("continuously-available");
     let may_lose_writes = is_cached
         || ["allow-data-loss", "corrupt", "torn-writes"]

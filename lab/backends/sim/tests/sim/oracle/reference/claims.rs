@@ -195,6 +195,7 @@ impl Client<'_> {
             {
                 Answer::Unsure
             }
+            GroupState::Online if self.involved(role).len() > 1 => serves.min(Answer::Unsure),
             GroupState::Online => serves,
             GroupState::Offline => offline,
             GroupState::Failed => any(ResourceState::Failed),
@@ -279,7 +280,12 @@ impl Client<'_> {
                 Answer::from(is_disputed).min(Answer::Unsure)
             }
             (NodeState::Up | NodeState::Paused, _) => {
-                Answer::from(own == Some(is)).min(is_counted.max(Answer::Unsure))
+                // Before `lab: 5` a peer without quorum can dispute it too.
+                let mut peers = self.services().filter(|it| it.state != NodeState::Joining);
+                let is_disputed = !self.world.plan.has_whole_client_path && !peers.all(counts);
+                Answer::from(own == Some(is))
+                    .min(is_counted.max(Answer::Unsure))
+                    .min(Answer::unless(is_disputed, Answer::Unsure))
             }
             _ => (own == Some(is)).into(),
         }
@@ -301,8 +307,15 @@ impl Client<'_> {
         let asked = self.named(nodes);
         let asked = self.services().filter(|it| asked.contains(it.node));
         let states = asked.map(|it| it.volumes.get(&disk).copied().unwrap_or_default().state);
+        let is_spared = Answer::all(
+            self.named(nodes)
+                .iter()
+                .map(|it| self.damage.spares(self.world, resource, it)),
+        );
         let answers = states.map(|state| match is {
-            VolumeKeyword::Direct => (state == VolumeState::Direct).into(),
+            VolumeKeyword::Direct => {
+                Answer::from(state == VolumeState::Direct).min(is_spared.max(Answer::Unsure))
+            }
             VolumeKeyword::BlockRedirected => (state == VolumeState::BlockRedirected).into(),
             VolumeKeyword::Paused => matches!(state, VolumeState::Paused { .. }).into(),
             _ => Answer::Unsure,

@@ -200,6 +200,12 @@ impl Client<'_> {
     }
 
     fn use_product(&self, resource: ResourceId, node: NodeId) -> Answer {
+        // SQL Server runs a moment before its node hears of it, and has yet to recover.
+        if self.world.plan.products.sql.contains_key(&resource)
+            && reported(self.world, resource, node) == ResourceState::OnlinePending
+        {
+            return Answer::Unsure;
+        }
         let products = self.world.outside.products();
         if let Some(group) = products.availability_group(resource) {
             let is_primary = Answer::from(group.role(node) == ReplicaRole::Primary);

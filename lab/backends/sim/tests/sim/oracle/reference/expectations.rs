@@ -152,7 +152,7 @@ impl<'a> Expected<'a> {
             return Some(self.object(Rule::NotSo, cause, deadline));
         };
         let is_lasting = !self.is_about_pending() && self.has_held_throughout(&periods[held]);
-        if !self.is_about_service() && !is_lasting {
+        if (!self.is_about_service() || self.follows_found_hang()) && !is_lasting {
             return None;
         }
         let is_lost = |it: &&Period| {
@@ -160,6 +160,14 @@ impl<'a> Expected<'a> {
         };
         let lost = periods[held..].iter().find(is_lost)?;
         Some(self.object(Rule::HeldBeforeTheReaction, None, lost.from))
+    }
+
+    /// Tells whether the claim is about a failover after a hanging health check. Older files count
+    /// that fault as detected, although it recurs on the new owner.
+    fn follows_found_hang(&self) -> bool {
+        matches!(&self.expectation.claim, Claim::Group(it) if it.node.is_some())
+            && self.reading == Reading::Lenient
+            && self.record.lab.text.contains("do: hang, entry: is-alive }")
     }
 
     /// Tells whether the claim has held from before the latest fault or action into a period.

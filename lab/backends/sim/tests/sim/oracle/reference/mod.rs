@@ -122,8 +122,13 @@ impl Record<'_> {
             let has_acted = self.items[..begun]
                 .iter()
                 .any(|it| matches!(it.1, Item::Do(..)));
+            // A failover counts from its fault, also while the old owner still serves.
+            let fault = self.items[..begun]
+                .iter()
+                .position(|it| matches!(it.1, Item::Fault));
+            let from = fault.map_or(outage.from, |it| self.begins[it].min(outage.from));
             let rule = match reading {
-                _ if outage.denial.is_none() || outage.to - outage.from + TICK < limit => None,
+                _ if outage.denial.is_none() || outage.to - from + TICK < limit => None,
                 Reading::Strict => Some(Rule::SlowFailover),
                 _ if has_acted || outage.to - outage.from <= limit + TICK => None,
                 _ if outage.to == end => Some(Rule::RoleStaysDown),

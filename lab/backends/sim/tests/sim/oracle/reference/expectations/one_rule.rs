@@ -107,6 +107,7 @@ impl Expected<'_> {
             "loss: 30%",
             "loss: 90%",
             "paused-critical",
+            "vol/csv, is: paused",
             "in-service",
         ]
         .iter()
