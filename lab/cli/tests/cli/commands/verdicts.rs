@@ -47,9 +47,8 @@ fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
         assert_eq!(output.status.code(), Some(2), "{command:?}");
     }
     // A lab for the simulator is about its cluster.
-    let output = looksalive(&["swarm", "real-time", "--seeds=5", "--for=10m"]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(text(&output.stdout).contains("failover-p99"));
+    let output = looksalive(&["swarm", "real-time", "--seeds=1", "--for=1m"]);
+    assert!(text(&output.stdout).contains("not tested: backend `sim` leaves out the programs"));
     assert_eq!(output.status.code(), Some(0));
     for misuse in [
         &["swarm", "--seeds=1", "--backend=local"][..],
@@ -72,8 +71,9 @@ cluster: { name: CLU1, address: 10.0.0.100 }
 invariants: { limits: { failover-p99: 2s } }
 ";
     fs::write(&path, lab).unwrap();
-    let output = looksalive(&["swarm", path.to_str().unwrap(), "--seeds=1", "--for=1m"]);
-    assert!(text(&output.stdout).contains("leaves out the limits (failover-p99)"));
+    let output = looksalive(&["swarm", path.to_str().unwrap(), "--seeds=5", "--for=10m"]);
+    assert_eq!(output.status.code(), Some(1));
+    assert!(text(&output.stdout).contains("failover-p99"));
 }
 
 #[test]
