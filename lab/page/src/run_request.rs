@@ -16,8 +16,8 @@ use crate::task::{self, Outcome};
 pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
 /// Most acts in one run request.
 const ACTS_MAX: usize = 100;
-/// The time that a run continues after the last act, unless `until` is later.
-const AFTER_ACTS: Duration = Duration::from_secs(90);
+/// The time that a run continues after the last act and a boot, unless `until` is later.
+const AFTER_ACTS: Duration = Duration::from_secs(70);
 /// The number of world changes between two checks that the client still waits.
 const ASKED_EVERY: u64 = 1_024;
 /// The longest virtual time between two such checks, for runs with few changes.
@@ -142,9 +142,9 @@ impl RunRequest {
         let mut list: Vec<Act> = acts.collect::<Result<_, String>>()?;
         list.sort_by_key(|act| act.at);
         let until = moment(self.until)?;
-        let until = list
-            .last()
-            .map_or(until, |last| until.max(last.at + AFTER_ACTS));
+        let until = list.last().map_or(until, |last| {
+            until.max(last.at + lab.times.boot + AFTER_ACTS)
+        });
         Ok(Acts { list, until })
     }
 }

@@ -77,6 +77,8 @@ pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Re
     let mut lab = lab.clone();
     // The goal is checked after each command, but only has to hold after the last.
     lab.stops_at_failure = false;
+    // The student is shown the effect of the commands, not that of a later repair.
+    lab.awaits_timed_faults = false;
     end_with(&mut lab.scenario, question, &steps);
     Ok(lab)
 }

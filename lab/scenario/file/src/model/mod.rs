@@ -147,6 +147,8 @@ pub struct Lab {
     /// From `lab: 5`: expectations default to [`Mode::Settled`], and a run goes on until timed
     /// faults have healed and the cluster has settled.
     pub checks_when_settled: bool,
+    /// Whether a run goes on after its last step until timed faults have healed; from `lab: 5`.
+    pub awaits_timed_faults: bool,
     /// From `lab: 5`: clients meet DNS, loss, delay and the service behind an address, and a
     /// guest needs its network.
     pub has_whole_client_path: bool,

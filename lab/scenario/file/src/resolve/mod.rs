@@ -142,6 +142,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         waits_to_settle: defaults.waits_to_settle,
         checks_durability: defaults.checks_durability,
         checks_when_settled: defaults.checks_when_settled,
+        awaits_timed_faults: defaults.checks_when_settled,
         has_whole_client_path: defaults.has_whole_client_path,
         needs_clearing: defaults.needs_clearing,
         start: file.start.as_ref().map_or(defaults.start, |it| it.value),

@@ -52,7 +52,7 @@ impl Player<'_> {
         {
             downtime.check(world);
         }
-        if self.target.lab().checks_when_settled {
+        if self.target.lab().awaits_timed_faults {
             self.watch_while(|player| {
                 player
                     .is_open()
