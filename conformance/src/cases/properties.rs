@@ -64,13 +64,28 @@ fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
         let absence = Documented.of(format!("the absence of {}", row.name));
         return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
     }
-    has_default(trial, row, told)?;
+    match row.name {
+        "SeparateMonitor" if is_real => {
+            trial.note("its default was not tested: test resources get a host of their own")
+        }
+        _ => has_default(trial, row, told)?,
+    }
     let safe = row.safe.filter(|_| is_real);
     let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
     if safe.is_some() {
         trial.note("values that could destabilise a real cluster were not set");
     }
     for value in row.refused.iter().filter(is_tried) {
+        if row.is_range_disputed && is_real {
+            let is_refused = matches!(trial.answer(row.set(value))?, Told::Refused(..));
+            let range = Inferred.of(format!("the range of {}", row.name));
+            trial.check_exact(
+                range,
+                &format!("{} {value} is refused", row.name),
+                is_refused,
+            )?;
+            continue;
+        }
         trial.mark_value(format!("the range of {}", row.name), Some(Documented));
         // The error number 87 is only inferred: Microsoft lists both 13 and 87.
         trial.refuses(row.set(value), Inferred.of(87))?;
@@ -122,8 +137,10 @@ fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'st
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
     match row.captured {
-        Some(captured) if generation == V2022 => Observed.of(captured),
-        Some(captured) if generation > V2022 => Inferred.of(captured),
+        Some(captured) if generation == V2022 && *told != Told::Value(documented.to_owned()) => {
+            Observed.of(captured)
+        }
+        Some(captured) if generation >= V2022 => Inferred.of(captured),
         Some(captured) if generation >= V2016 && *told == Told::Value(captured.to_owned()) => {
             trial.note(format!(
                 "{name} is {captured} as on 2022; documented is {documented}"
@@ -330,7 +347,8 @@ const TABLE: &[Row] = &[
         .takes(&["0", "5"]),
     documented(Group, "FailoverPeriod", EVER, |_| "6", GROUPS)
         .takes(&["0", "1193"])
-        .refuses(&["1194"]),
+        .refuses(&["1194"])
+        .disputed_range(),
     documented(Group, "AutoFailbackType", EVER, |_| "0", GROUPS)
         .takes(&["1"])
         .refuses(&["2"]),
@@ -342,7 +360,8 @@ const TABLE: &[Row] = &[
         .refuses(&["24"]),
     documented(Group, "Priority", SINCE_2012, |_| "2000", GROUPS)
         .takes(&["0", "1000", "3000"])
-        .refuses(&["3001"]),
+        .refuses(&["3001"])
+        .disputed_range(),
     documented(Group, "ColdStartSetting", SINCE_2016, |_| "0", GROUPS)
         .takes(&["1", "2"])
         .refuses(&["3"]),

@@ -219,10 +219,11 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
     })
 }
 
+/// Creates a program in a resource host of its own, because a timeout ends the whole host.
 fn program(group: &Own, resource: &Own, file: &RealCluster) -> String {
     let line = file.program.as_deref().unwrap_or(PROGRAM);
     format!(
-        "Add-ClusterResource {} -Group {} -ResourceType 'Generic Application' | \
+        "Add-ClusterResource {} -Group {} -ResourceType 'Generic Application' -SeparateMonitor | \
          Set-ClusterParameter -Multiple \
          @{{ CommandLine = {}; CurrentDirectory = $env:SystemRoot }}",
         text(resource),

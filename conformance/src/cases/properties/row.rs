@@ -39,6 +39,8 @@ pub(super) struct Row {
     pub(super) taken: &'static [&'static str],
     /// Values that are refused with 87, ERROR_INVALID_PARAMETER. A read-only property refuses all.
     pub(super) refused: &'static [&'static str],
+    /// Microsoft's pages disagree about the range, so a real cluster may accept the refused values.
+    pub(super) is_range_disputed: bool,
     /// The only values that are tried on a real cluster, because other values could end a node's
     /// service or cause a bug check. `None` allows all.
     pub(super) safe: Option<&'static [&'static str]>,
@@ -68,6 +70,7 @@ pub(super) const fn documented(
         unset,
         evidence: Evidence::Documented,
         captured: None,
+        is_range_disputed: false,
         taken,
         refused,
         safe: None,
@@ -95,6 +98,11 @@ pub(super) fn generic_application() -> Of {
 }
 
 impl Row {
+    pub(super) const fn disputed_range(mut self) -> Self {
+        self.is_range_disputed = true;
+        self
+    }
+
     /// Returns the case id, such as `properties/group-failover-period`.
     pub(super) fn id(&self) -> String {
         let mut id = format!("properties/{:?}", self.owner).to_lowercase();

@@ -79,6 +79,7 @@ pub(super) fn confirm(
         "\n{}\n{count} of {} cases apply. {}\n\
          They create, move, fail and delete roles named la-…, and files in the folder \
          Cluster\\la-recorder of Windows.\n\
+         The cluster will log errors such as event 1069, so monitoring may alert.\n\
          All is rolled back at the end or on Ctrl-C. --dry-run prints every command.\n",
         head(&survey.document()),
         cases.len(),
