@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use admin::Snapshot;
+use admin::{DefectKind, Snapshot};
 use base::restype::{ResourceKind, Runner};
 use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{Lab, Seed};
@@ -91,6 +91,10 @@ pub(crate) struct Baseline {
     /// Descriptions of the setup steps that did not pass, and of the invariants that did not hold.
     pub(crate) troubles: Vec<String>,
     pub(crate) zones: Zones,
+    /// The listed defects of each kind, as one clause.
+    pub(crate) defects: BTreeMap<DefectKind, String>,
+    /// The members that lack a path to a disk.
+    pub(crate) pathless: Vec<String>,
     /// The location of the witness share.
     pub(crate) witness: Location,
     /// The location of the arrays.
@@ -139,6 +143,11 @@ impl Baseline {
             witness: model.map_or_else(|| zones::witness_of(&lab), |it| it.witness.clone()),
             array: model.map(|it| it.array.clone()).unwrap_or_default(),
             detection: plan.detection_max,
+            defects: defects(subject),
+            pathless: model
+                .iter()
+                .flat_map(|it| it.lost_paths.keys().flatten().cloned())
+                .collect(),
             isolation: snapshot
                 .as_ref()
                 .filter(|_| !plan.products.machines.is_empty())
@@ -179,6 +188,15 @@ impl Baseline {
         Ok(self)
     }
 
+    /// Returns whether a role has a SQL Server whose failures the cluster does not act on.
+    pub(crate) fn ignores_failures(&self, role: &str) -> bool {
+        let mut resources = self.snapshot.iter().flat_map(|it| &it.resources);
+        resources.any(|it| {
+            it.group == role
+                && it.private.get("FailureConditionLevel") == Some(&admin::Value::Number(0))
+        })
+    }
+
     /// Returns the names of the arrays that are not Storage Spaces Direct pools.
     pub(crate) fn arrays(&self) -> impl Iterator<Item = &String> {
         self.lab
@@ -201,6 +219,15 @@ impl Baseline {
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
+}
+
+fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
+    let all = subject.listed().map(admin::defects).unwrap_or_default();
+    let kinds = all.chunk_by(|one, other| one.kind == other.kind);
+    let clause = |all: &[admin::Defect]| {
+        import::some_of(&Vec::from_iter(all.iter().map(|it| it.text.clone())))
+    };
+    kinds.map(|it| (it[0].kind, clause(it))).collect()
 }
 
 fn troubles(steps: &[Step], world: &World) -> Vec<String> {

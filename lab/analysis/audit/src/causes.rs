@@ -1,7 +1,7 @@
 //! Derives the cause of an outage from the failed component, for outages that none of the tried
 //! remedies (configuration changes) has prevented.
 
-use admin::Snapshot;
+use admin::{DefectKind, Snapshot, Value};
 use base::GroupId;
 use file::model::NetworkRole;
 
@@ -57,6 +57,15 @@ const VOTES_SPLIT: Cause<'_> = Cause {
 const VOTES_LOST: Cause<'_> = Cause {
     text: "too few votes remain",
     change: PLACE_VOTES,
+};
+const RECOVERY_SITE: Cause<'_> = Cause {
+    text: "only nodes without a vote remain",
+    change: "Plan a forced quorum at the recovery site (Start-ClusterNode -FixQuorum), and a \
+             forced failover of its availability groups.",
+};
+const LEVEL_ZERO: Cause<'_> = Cause {
+    text: "FailureConditionLevel is 0, so the cluster ignores failures of SQL Server",
+    change: "Set FailureConditionLevel to its default, 3.",
 };
 const NO_TAKER: Cause<'_> = Cause {
     text: "no other node takes the role",
@@ -125,6 +134,7 @@ impl Harm<'_> {
             .is_some_and(Snapshot::is_disk_only);
         match () {
             () if is_disk_only && self.failure.has(&[Witness, Array]) => DISK_ONLY,
+            () if self.leaves_only_nonvoters() => RECOVERY_SITE,
             () if self.failure.has(&[Network, Adapter]) => VOTES_SPLIT,
             () => VOTES_LOST,
         }
@@ -149,8 +159,42 @@ impl Harm<'_> {
             () if has_storage && takes_array => ARRAY_LOST,
             () if has_storage && self.outcome.has_lost_pool => POOL_LOST,
             () if !networks.is_empty() && !self.members().any(can_serve) => NO_ADDRESS,
+            () if self.failure.has(&[Resource])
+                && self
+                    .baseline
+                    .ignores_failures(&self.baseline.roles[&role].name) =>
+            {
+                LEVEL_ZERO
+            }
+            () if has_storage && let Some(cause) = self.defect(DefectKind::VolumePath) => cause,
+            () if !networks.is_empty()
+                && let Some(cause) = self.defect(DefectKind::Adapter) =>
+            {
+                cause
+            }
             () => Cause::without_advice("the cause was not found"),
         }
+    }
+
+    /// Returns the defects of a kind that the cluster had before the failure.
+    fn defect(&self, kind: DefectKind) -> Option<Cause<'_>> {
+        Some(Cause {
+            text: self.baseline.defects.get(&kind)?,
+            change: "Repair that, and audit again.",
+        })
+    }
+
+    fn leaves_only_nonvoters(&self) -> bool {
+        let nodes = self.baseline.snapshot.iter().flat_map(|it| &it.nodes);
+        let networks = || self.baseline.lab.networks.iter();
+        let mut left = nodes
+            .filter(|it| {
+                it.state.is_member() && networks().any(|on| self.reaches(&it.name, &on.name))
+            })
+            .peekable();
+        self.failure.has(&[Site, Network])
+            && left.peek().is_some()
+            && left.all(|it| it.properties.get("NodeWeight") == Some(&Value::Number(0)))
     }
 
     fn losses(&self) -> impl Iterator<Item = &Part> {

@@ -47,7 +47,7 @@ pub struct Options {
     /// Whether failures are played even if an equivalent one was.
     pub exhaustive: bool,
     /// Whether every fact that the listing lacks is treated as doubtful, even a fact that has a
-    /// usual value.
+    /// usual value, and whether an unknown property prevents a pass.
     pub strict: bool,
     /// The node, role or site that has the witness share, or `outside`; overrides the listing.
     pub witness_at: Option<String>,
@@ -116,7 +116,7 @@ impl Audit {
         let may_pass =
             audit.report.differences.is_empty() && audit.report.findings.iter().all(|it| !it.fails);
         let unknowns = unknowns::assess((subject, &audit.baseline), options, may_pass, progress)?;
-        audit.report.conclude(unknowns);
+        audit.report.conclude(unknowns, options.strict);
         Ok(audit)
     }
 

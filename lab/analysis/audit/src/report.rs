@@ -48,6 +48,8 @@ pub struct Report {
     pub verdict: Verdict,
     /// The kinds of failures that the verdict is about.
     pub fail_on: Vec<FailureKind>,
+    /// What is broken before any failure.
+    pub broken: Vec<admin::Defect>,
     /// The roles that run now, and were assessed.
     pub roles: Vec<String>,
     /// The differences between the simulated and the listed cluster. If there are any, no failure
@@ -212,6 +214,7 @@ impl Report {
             generation: baseline.lab.cluster.generation.to_string(),
             verdict: Verdict::Inconclusive,
             fail_on: Vec::new(),
+            broken: listed.map(admin::defects).unwrap_or_default(),
             roles: baseline
                 .roles
                 .values()
@@ -361,7 +364,12 @@ impl Report {
         }
     }
 
-    pub(crate) fn conclude(&mut self, unknowns: Vec<UnknownFact>) {
+    pub(crate) fn conclude(&mut self, unknowns: Vec<UnknownFact>, is_strict: bool) {
+        for note in &mut self.notes {
+            if is_strict && note.text == import::UNKNOWN_PROPERTIES {
+                note.kind = NoteKind::Inconclusive;
+            }
+        }
         self.notes
             .splice(0..0, unknowns.iter().map(UnknownFact::note));
         self.notes.sort_by_key(|it| it.kind);

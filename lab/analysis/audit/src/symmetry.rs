@@ -184,6 +184,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
     lower
         .chain(others)
         .map(|it| it.name.clone())
+        .chain(baseline.pathless.iter().cloned())
         .chain(
             [&baseline.witness, &baseline.array]
                 .into_iter()

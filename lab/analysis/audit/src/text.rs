@@ -79,6 +79,8 @@ impl Report {
         let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
         let impaired =
             impaired.map(|it| format!("; not fully online already: {}", some_of(&it.objects)));
+        let broken = Vec::from_iter(self.broken.iter().map(|it| it.text.clone()));
+        let broken = (!broken.is_empty()).then(|| format!("; broken now: {}", some_of(&broken)));
         let harmful = self
             .findings
             .iter()
@@ -89,10 +91,11 @@ impl Report {
             .first()
             .map(|_| format!(", but not always {}", kinds(harmful, " or ")));
         format!(
-            "{who} {}{}{}",
+            "{who} {}{}{}{}",
             kinds(self.counted(), " and "),
             others.unwrap_or_default(),
-            impaired.unwrap_or_default()
+            impaired.unwrap_or_default(),
+            broken.unwrap_or_default()
         )
     }
 
@@ -187,13 +190,17 @@ impl Report {
             .collect()
     }
 
-    /// Returns the sections that make the audit inconclusive. They precede the findings.
-    pub(crate) fn doubts(&self) -> [Section; 2] {
+    /// Returns the sections before the findings: what is broken, and what makes the audit
+    /// inconclusive.
+    pub(crate) fn doubts(&self) -> [Section; 3] {
+        let broken = self.broken.iter().map(|it| it.text.clone());
+        let broken = first_and_rest(broken, DIFFERENCES_SHOWN, |more| format!("and {more} more"));
         let differences = self.differences.iter().cloned();
         let differences = first_and_rest(differences, DIFFERENCES_SHOWN, |more| {
             format!("and {more} more")
         });
         [
+            ("Broken now", broken.into_iter().map(Line::from).collect()),
             (
                 "Differences between the listing and the lab",
                 differences.into_iter().map(Line::from).collect(),

@@ -1,5 +1,6 @@
-//! Checks the columns of PowerShell listings against a reviewed list. A column that the import
-//! neither reads nor knows to be irrelevant keeps the audit of the cluster from passing.
+//! Checks the columns of PowerShell listings against a reviewed list. Every release adds
+//! properties, so an unknown one is only named. An unknown value, a value that reports a fault and
+//! an unknown column of SQL Server's state keep the audit from passing.
 
 use admin::Value;
 use base::Generation;
@@ -10,6 +11,9 @@ use crate::model::properties::{GROUP, NETWORK, NODE, READ, RESOURCE};
 use crate::notes::Notes;
 use crate::record::{Record, may_be_same};
 use crate::snapshot::replicas;
+
+/// The text of the note that names unknown properties.
+pub const UNKNOWN_PROPERTIES: &str = "properties that this version does not know";
 
 /// The columns that any listing may have: those that PowerShell adds to every object, and those
 /// that only describe the object.
@@ -48,7 +52,9 @@ const CLUSTER: Columns = Columns {
         SetSMBBandwidthLimit SharedVolumeSecurityDescriptor SMBBandwidthLimitFactor \
         StorageBusTypes UseRdmaForStorage RdmaConnectionsPerInterfaceForStorage WprSessionCount \
         WprSessionCoolOffTime DrainExcludeMoveTypes RootMemoryReserved DASModeEnabled \
-        DASModeBusTypes DASModeOptimizations DASModeIOLatencyThreshold",
+        DASModeBusTypes DASModeOptimizations DASModeIOLatencyThreshold CsvTimeToWait \
+        RolloutAudience GlobalWprSessionConfig DpcWatchdogProfileSingleDpcThreshold \
+        DpcWatchdogProfileCumulativeDpcThreshold",
     limited: &[
         ("ClusterFunctionalLevel", "#"),
         ("FixQuorum", "0"),
@@ -61,7 +67,8 @@ const CLUSTER: Columns = Columns {
 const NODES: Columns = Columns {
     read: "",
     ignored: "DetectedCloudPlatform DrainTarget FailbackStatus DrainErrorCode FailbackErrorCode \
-        HypervCPUCompatibility NodeHighestVersion NodeInstanceID NodeLowestVersion UniqueID",
+        HypervCPUCompatibility NodeHighestVersion NodeInstanceID NodeLowestVersion UniqueID \
+        HyperthreadingEnabled",
     limited: &[
         ("BuildNumber", "#"),
         ("DrainStatus", "NotInitiated Completed Failed 0 2 3"),
@@ -76,7 +83,7 @@ const NODES: Columns = Columns {
 
 const GROUPS: Columns = Columns {
     read: "Node",
-    ignored: "CCFEpochHigh FaultDomain PreferredSite StatusInformation",
+    ignored: "CCFEpochHigh FaultDomain PreferredSite StatusInformation UpdateDomain",
     limited: &[("LockedFromMoving", "#")],
 };
 
@@ -219,8 +226,7 @@ fn rule(kind: Kind, name: &str) -> Rule {
     }
 }
 
-/// Adds a note for each column that is not understood, which prevents a pass. Empty cells are
-/// ignored.
+/// Adds a note for each column that is not understood. Empty cells are ignored.
 pub(crate) fn check(kind: Kind, records: &[Record], notes: &mut Notes) {
     let mut rules = std::collections::BTreeMap::new();
     for record in records {
@@ -233,6 +239,13 @@ pub(crate) fn check(kind: Kind, records: &[Record], notes: &mut Notes) {
                 _ if text.is_empty() || known.1 => continue,
                 _ if is_repeated(record, name, value) => {
                     "a listing has two columns of this name; rename one"
+                }
+                Rule::Unknown
+                    if !matches!(kind, Kind::Replica | Kind::ReplicaGroup)
+                        && !reports_fault(&text) =>
+                {
+                    notes.omit(UNKNOWN_PROPERTIES, name);
+                    continue;
                 }
                 Rule::Unknown => "these columns are not known; remove those that cannot matter",
                 Rule::Only(values) if !is_among(values, &text) => "these values are not understood",

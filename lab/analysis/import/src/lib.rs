@@ -27,6 +27,7 @@ mod write;
 use admin::Snapshot;
 
 pub use collector::{COLLECTOR, REPLICA_QUERY};
+pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, gathered_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};

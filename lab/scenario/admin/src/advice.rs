@@ -106,14 +106,7 @@ const CHECKS: [Check; 23] = [
         false,
         "resources have only one possible owner",
         OWNERS,
-        |snapshot| {
-            names(
-                snapshot
-                    .resources
-                    .iter()
-                    .filter(|one| one.possible_owners.len() == 1 && snapshot.nodes.len() > 1),
-            )
-        },
+        one_possible_owner,
     ),
     (
         "few-failovers",
@@ -310,6 +303,27 @@ fn few_votes(snapshot: &Snapshot) -> Found {
     };
     let votes = snapshot.nodes.len() - silent().count() + usize::from(snapshot.witness().is_some());
     some(silent().filter(|_| votes < 3).map(|it| &it.name))
+}
+
+/// An address does not count if another one of its role has other owners, as in several subnets.
+fn one_possible_owner(snapshot: &Snapshot) -> Found {
+    let is_address = |it: &ResourceInfo| it.resource_type == "IP Address";
+    let has_alternative = |one: &ResourceInfo| {
+        let mut others = snapshot
+            .resources
+            .iter()
+            .filter(|it| is_address(it) && it.group == one.group);
+        is_address(one)
+            && others.any(|it| {
+                !it.possible_owners.is_empty()
+                    && !it.possible_owners.contains(&one.possible_owners[0])
+            })
+    };
+    let bound = snapshot
+        .resources
+        .iter()
+        .filter(|it| it.possible_owners.len() == 1 && snapshot.nodes.len() > 1);
+    names(bound.filter(|it| !has_alternative(it)))
 }
 
 fn roles_not_online(snapshot: &Snapshot) -> Found {

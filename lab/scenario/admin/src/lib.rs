@@ -15,6 +15,7 @@ macro_rules! api {
 }
 
 mod advice;
+mod health;
 mod operation;
 mod request;
 mod response;
@@ -24,6 +25,7 @@ pub mod status;
 mod value;
 
 pub use advice::{Advice, advice};
+pub use health::{Defect, DefectKind, UNREACHABLE_FROM, defects};
 pub use operation::{
     FaultDomain, FaultDomainKind, Kind, MigrationType, Operation, StartOption, Target, Witness,
 };

@@ -135,7 +135,13 @@ impl Scene<'_> {
                     part.object,
                     main.map_or("", String::as_str)
                 ));
-                format!("{{ resource: {path}, do: fail, on: {nodes} }}")
+                // `fail` would bypass the health check of SQL Server.
+                let does = if self.baseline.ignores_failures(&part.object) {
+                    "service-down"
+                } else {
+                    "fail"
+                };
+                format!("{{ resource: {path}, do: {does}, on: {nodes} }}")
             }
             FailureKind::Witness | FailureKind::Pair => {
                 return witness_fault(self.snapshot).into_iter().collect();

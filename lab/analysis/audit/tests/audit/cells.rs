@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use audit::Options;
+use audit::{Options, Verdict};
 use base::Rng;
 use import::Input;
 
@@ -76,6 +76,50 @@ fn an_unknown_value_or_column_prevents_a_pass_unless_it_is_harmless() {
         }
     }
     assert!(passed.is_empty(), "{}", passed.join("\n"));
+}
+
+#[test]
+fn new_properties_are_named_and_prevent_only_a_strict_pass() {
+    let sound = sound();
+    for seed in seeds(4) {
+        let mut rng = Rng::new(seed, 0);
+        let mut cluster = rng.pick(&sound).unwrap().1.clone();
+        for noun in [
+            "",
+            "Node",
+            "Network",
+            "NetworkInterface",
+            "Group",
+            "Resource",
+        ] {
+            for row in cluster.file[format!("Cluster{noun}")]
+                .as_array_mut()
+                .unwrap()
+            {
+                row[format!("Future{noun}Mode")] =
+                    (*rng.pick(&["0", "4294967295", "True", "Auto"]).unwrap()).into();
+            }
+        }
+        let texts = [cluster.session(false), cluster.file.to_string()];
+        let text = rng.pick(&texts).unwrap();
+        for (strict, right) in [(false, Verdict::Passed), (true, Verdict::Inconclusive)] {
+            let report = super::audit_with(
+                super::read(text),
+                &Options {
+                    strict,
+                    ..Options::default()
+                },
+            )
+            .report;
+            let note = report
+                .notes
+                .iter()
+                .find(|it| it.text == import::UNKNOWN_PROPERTIES)
+                .unwrap();
+            assert_eq!((report.verdict, note.about.len()), (right, 6), "{report}");
+            assert_eq!(note.kind == import::NoteKind::Inconclusive, strict);
+        }
+    }
 }
 
 /// Each command with its output, the latter also as rows of cells.

@@ -1,11 +1,9 @@
 //! Adapts the groups of a listed real cluster, their states and their owners to what a lab can
 //! reproduce.
 
-use std::collections::BTreeSet;
-
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, Properties, ResourceState, Value};
-use base::restype::ResourceKind;
+use base::restype::{ResourceKind, Runner};
 use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
 
 use super::{Model, is_address, is_program, kind_of};
@@ -93,10 +91,15 @@ impl Model {
         for mut group in std::mem::take(&mut self.snapshot.groups) {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             let resources = own.iter().map(|at| &self.snapshot.resources[*at]);
+            let only_helpers = have_only_helpers_failed(resources.clone());
             let mut failed = resources.filter(|it| it.state == ResourceState::Failed);
-            // A group that Get-ClusterGroup hides has no listed state, so derive it from its
-            // resources.
-            if failed.any(|it| group.state == GroupState::Unknown || is_program(it)) {
+            if only_helpers && group.state != GroupState::Offline {
+                group.state = GroupState::PartialOnline;
+            } else if !group.core
+                && failed.any(|it| group.state == GroupState::Unknown || is_program(it))
+            {
+                // A group that Get-ClusterGroup hides has no listed state.
+
                 group.state = GroupState::Failed;
             }
             own.iter().for_each(|at| self.adapt_state(*at, &group));
@@ -225,7 +228,7 @@ impl Model {
         for group in &mut groups {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             let possible = self.possible_owners(group, own);
-            self.adapt_owner(group, &possible);
+            self.adapt_owner(group, own, &possible);
             let replicated = own
                 .iter()
                 .find(|at| kind_of(&self.snapshot.resources[**at]).is_replicated());
@@ -266,15 +269,15 @@ impl Model {
     /// Returns the nodes that may own every resource of a group (`conformance/reference.toml`,
     /// section 3.1).
     fn possible_owners(&mut self, group: &GroupInfo, own: &[usize]) -> Vec<String> {
-        let lists = own
-            .iter()
-            .map(|at| &self.snapshot.resources[*at].possible_owners)
-            .filter(|it| !it.is_empty());
-        let lists: BTreeSet<&Vec<String>> = lists.collect();
+        let resources: Vec<_> = own.iter().map(|at| &self.snapshot.resources[*at]).collect();
         let all = self.snapshot.nodes.iter().map(|it| it.name.clone());
         let possible: Vec<String> = all
             .clone()
-            .filter(|it| lists.iter().all(|list| list.contains(it)))
+            .filter(|it| {
+                resources
+                    .iter()
+                    .all(|one| allows(one, it) || self.has_alternative(one, &resources, it))
+            })
             .collect();
         if possible.is_empty() {
             self.notes
@@ -284,7 +287,39 @@ impl Model {
         possible
     }
 
-    fn adapt_owner(&mut self, group: &mut GroupInfo, possible: &[String]) {
+    /// Returns whether all that depends on an address can use another one on a node.
+    fn has_alternative(
+        &self,
+        address: &ResourceInfo,
+        siblings: &[&ResourceInfo],
+        node: &String,
+    ) -> bool {
+        let works = |it: &ResourceInfo| {
+            let network = it.private.get("Network");
+            is_address(it)
+                && allows(it, node)
+                && network.is_some_and(|it| self.is_attached(node, &it.to_string()))
+        };
+        let mut clauses = siblings
+            .iter()
+            .flat_map(|it| &it.depends)
+            .filter(|it| it.contains(&address.name))
+            .peekable();
+        match address.core {
+            _ if !is_address(address) => false,
+            true => siblings.iter().any(|it| works(it)),
+            false => {
+                clauses.peek().is_some()
+                    && clauses.all(|any| {
+                        siblings
+                            .iter()
+                            .any(|it| any.contains(&it.name) && works(it))
+                    })
+            }
+        }
+    }
+
+    fn adapt_owner(&mut self, group: &mut GroupInfo, own: &[usize], possible: &[String]) {
         if group
             .preferred_owners
             .extract_if(.., |it| !possible.contains(it))
@@ -296,7 +331,19 @@ impl Model {
         }
         let is_member = |name: &mut String| self.members().any(|it| it.name == *name);
         let is_known = group.owner.as_mut().is_some_and(is_member);
-        if !is_known && group.state == GroupState::Online {
+        // Any owner gives the same verdict for such a group, as for that of Cluster-Aware Updating.
+        let is_free = group.owner.is_none()
+            && possible.len() == self.snapshot.nodes.len()
+            && own
+                .iter()
+                .map(|at| &self.snapshot.resources[*at])
+                .all(|it| {
+                    !is_program(it)
+                        && !is_address(it)
+                        && it.disk.is_none()
+                        && it.resource_type != UNLISTED
+                });
+        if !is_known && !is_free && group.state == GroupState::Online {
             let what = group.owner.as_ref().map_or(
                 "the owner is not listed",
                 |_| "the role is online on a node that is not up",
@@ -308,6 +355,26 @@ impl Model {
             .take()
             .filter(|it| is_known && (group.state != GroupState::Offline || possible.contains(it)));
     }
+}
+
+/// Returns whether a role's SQL Server or virtual machine runs, while programs beside it have
+/// failed, such as its telemetry.
+fn have_only_helpers_failed<'a>(resources: impl Iterator<Item = &'a ResourceInfo> + Clone) -> bool {
+    let runners = |state| {
+        resources
+            .clone()
+            .filter(move |it| it.state == state)
+            .map(|it| kind_of(it).runner())
+    };
+    let is_main = |it: Runner| matches!(it, Runner::SqlServer { .. } | Runner::Machine { .. });
+    runners(ResourceState::Failed).next().is_some()
+        && runners(ResourceState::Online).any(is_main)
+        && !runners(ResourceState::Failed)
+            .any(|it| is_main(it) || matches!(it, Runner::Disk | Runner::Network))
+}
+
+fn allows(resource: &ResourceInfo, node: &String) -> bool {
+    resource.possible_owners.is_empty() || resource.possible_owners.contains(node)
 }
 
 fn made_up(resource_type: &str, group: &str) -> ResourceInfo {

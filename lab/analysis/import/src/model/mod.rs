@@ -53,6 +53,8 @@ pub struct Model {
     /// The MiB that each node has for virtual machines, and that each machine (`group/resource`)
     /// needs.
     pub(crate) memory: BTreeMap<String, u64>,
+    /// The arrays that some members do not reach, by those members.
+    pub lost_paths: BTreeMap<Vec<String>, String>,
     pub(crate) generation: Generation,
     pub(crate) is_disk_only: bool,
     /// The networks that a router joins.
@@ -102,6 +104,7 @@ impl Model {
             is_known_to_fail: false,
             unknowns: Unknowns::new(coverage, unfavourable),
             memory: BTreeMap::new(),
+            lost_paths: BTreeMap::new(),
             real_names: BTreeMap::new(),
             routed: Vec::new(),
             endpoint: None,
@@ -126,6 +129,7 @@ impl Model {
         self.adapt_machines();
         self.adapt_nodes();
         self.adapt_networks();
+        self.adapt_paths();
         self.adapt_storage();
         self.adapt_resources();
         self.adapt_owners();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::{FaultDomainKind, ResourceState, VirtualDiskState};
+use admin::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value, VirtualDiskState};
 use base::Generation;
 
 use super::Model;
@@ -113,6 +113,33 @@ impl Model {
                     "the virtual disk is unhealthy only because nodes are down",
                     name,
                 ),
+            }
+        }
+    }
+
+    /// Moves the volumes that some members do not reach to arrays of their own, because a node of a
+    /// lab loses its path to a whole array.
+    pub(super) fn adapt_paths(&mut self) {
+        let members: Vec<_> = self
+            .members()
+            .map(|it| (it.name.clone(), self.real_name(&it.name).to_owned()))
+            .collect();
+        for volume in &mut self.snapshot.resources {
+            let Some(Value::Texts(listed)) = volume.private.remove(UNREACHABLE_FROM) else {
+                continue;
+            };
+            let nodes = members.iter().filter(|it| listed.contains(&it.1));
+            let nodes: Vec<String> = nodes.map(|it| it.0.clone()).collect();
+            match volume.disk.as_ref().and_then(|it| it.split_once('/')) {
+                _ if nodes.is_empty() => {}
+                Some((ARRAY, lun)) => {
+                    let name = format!("{ARRAY}-{}", self.lost_paths.len() + 2);
+                    let array = self.lost_paths.entry(nodes).or_insert(name);
+                    volume.disk = Some(format!("{array}/{lun}"));
+                }
+                _ => self
+                    .notes
+                    .doubt("nodes do not reach the virtual disk", &volume.name),
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Imports Cluster Shared Volumes, and the virtual disks of Storage Spaces Direct.
 
 use admin::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
-use admin::{PoolState, Value, VirtualDiskState};
+use admin::{PoolState, UNREACHABLE_FROM, Value, VirtualDiskState};
 use base::Generation;
 use base::restype::ResourceKind;
 
@@ -57,13 +57,30 @@ impl Builder<'_> {
             .iter()
             .filter(|it| is_redirected_by_fault(it))
         {
-            let found = self.resources.find(record.name()).first().copied();
+            let Some(at) = self.resources.find(record.name()).first().copied() else {
+                continue;
+            };
+            let private = &mut self.snapshot.resources[at].private;
             let state = Value::Text(record.get("StateInfo").unwrap_or_default().to_owned());
-            found.map(|at| {
-                self.snapshot.resources[at]
-                    .private
-                    .insert("StateInfo".to_owned(), state)
-            });
+            private.insert("StateInfo".to_owned(), state);
+            let reason = record.get("BlockRedirectedIOReason").unwrap_or_default();
+            if !reason.contains(UNREACHABLE_FROM) && reason != "1" {
+                continue;
+            }
+            let mut nodes = self.snapshot.nodes.iter();
+            let node = record
+                .get("Node")
+                .and_then(|name| nodes.find(|it| it.name.eq_ignore_ascii_case(name)));
+            let all = private
+                .entry(UNREACHABLE_FROM.to_owned())
+                .or_insert(Value::Texts(Vec::new()));
+            match (node, all) {
+                (Some(node), Value::Texts(all)) => all.push(node.name.clone()),
+                _ => self.notes.doubt(
+                    "it is not known which node has no path to the volume",
+                    record.name(),
+                ),
+            }
         }
         Ok(())
     }

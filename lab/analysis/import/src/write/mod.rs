@@ -138,7 +138,7 @@ impl Model {
             })),
         );
         lab.put(&format!("routers.{ROUTER}.joins"), list(&self.routed));
-        lab.put("defaults.services", self.services());
+
         lab.put(
             "nodes",
             map(snapshot
@@ -197,6 +197,8 @@ impl Model {
                 map(own.map(|it| (&it.network, raw(&it.address)))),
             ),
         ]);
+        // Not under `defaults`, so that a user can append that key.
+        keys.put("services", self.services());
         let domains = &self.snapshot.fault_domains;
         let mut below = domains
             .iter()

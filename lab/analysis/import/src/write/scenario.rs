@@ -232,6 +232,10 @@ impl Model {
         steps.extend(
             adapters.map(|it| fault("nic", &format!("{}/{}", it.node, it.network), "down")),
         );
+        for (nodes, array) in &self.lost_paths {
+            let path = map([("array", text(array)), ("from", list(nodes))]);
+            steps.push(map([("fault", map([("path", path), ("do", raw("drop"))]))]));
+        }
         if let Some(witness) = self
             .snapshot
             .witness()
