@@ -70,7 +70,11 @@ impl ClusterView for Emulated<'_> {
     }
 
     fn group(&self, group: GroupId) -> Observed<GroupSeen> {
-        Ok(self.0.observer().group(group))
+        let mut seen = self.0.observer().group(group);
+        if let Some(owner) = owner_during_handover(self.0.world(), group, seen.owners) {
+            seen.owners = NodeSet::one(owner);
+        }
+        Ok(seen)
     }
 
     fn resource(&self, resource: ResourceId) -> Observed<Option<ResourceState>> {
@@ -169,6 +173,35 @@ impl ClusterView for Emulated<'_> {
             |it: &NodeId| matches!(world.run_state(*it), RunState::Running | RunState::Stopped);
         Some(model.primaries().iter().filter(awake).collect())
     }
+}
+
+/// Returns one of two apparent owners whose reports are from before and after a move.
+///
+/// Real processes report independently. Members of one view apply the same updates, so if each
+/// names itself, one report is late. A real overlap still shows once that has arrived.
+fn owner_during_handover(world: &dyn Backend, group: GroupId, owners: NodeSet) -> Option<NodeId> {
+    if world.info.lateness.is_zero() || owners.len() != 2 {
+        return None;
+    }
+    let mut reports = owners
+        .iter()
+        .filter_map(|it| world.snapshot(it))
+        .filter(|it| {
+            it.groups
+                .get(&group)
+                .is_some_and(|row| row.owner == it.node)
+        });
+    let (one, other) = (reports.next()?, reports.next()?);
+    let is_starting = world
+        .plan
+        .model
+        .of_group(group)
+        .any(|it| one.running.get(&it.0) == Some(&ResourceState::OnlinePending));
+    (one.view.is_some() && one.view == other.view).then_some(if is_starting {
+        one.node
+    } else {
+        other.node
+    })
 }
 
 fn absence(world: &dyn Backend, node: NodeId) -> Option<String> {
