@@ -4,16 +4,12 @@
 //! The cases of each component test the effects of the values. Properties whose sources disagree
 //! about the default are left out.
 
+mod check;
 mod row;
 
-use crate::case::{Case, Mark, Source, Stop};
-use crate::evidence::Evidence::{Documented, Inferred, Observed};
-use crate::evidence::Exact;
-use crate::lab::Lab;
-use crate::subject::Told;
-use crate::trial::Trial;
+use crate::case::{Case, Mark, Source};
 use base::Generation;
-use base::Generation::{V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
+use base::Generation::{V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2019};
 use row::Owner::{Cluster, Group, Node, Resource, Type};
 use row::{Row, Span, documented, inferred};
 
@@ -48,106 +44,7 @@ fn case(row: &'static Row) -> Case {
         clauses: &["ARCH-5", "DM-1", "TOP-1"],
         source: row.source,
         generations: row.generations(),
-        run: Box::new(move |trial| verify(trial, row)),
-    }
-}
-
-fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
-    let (is_real, lab) = (trial.shape().is_some(), Lab::at_least(1));
-    let is_shown = !is_real || row.is_in_module;
-    trial.requires("a property that the PowerShell module lacks", is_shown)?;
-    trial.form(&if row.is_own() { lab.program("") } else { lab })?;
-    let generation = trial.generation();
-    let told = trial.property(None, &row.of(), row.name)?;
-    if !(row.there.0..=row.there.1).contains(&generation) {
-        let text = format!("{} is not there, and the answer is {told:?}", row.name);
-        let absence = Documented.of(format!("the absence of {}", row.name));
-        return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
-    }
-    match row.name {
-        "SeparateMonitor" if is_real => {
-            trial.note("its default was not tested: test resources get a host of their own")
-        }
-        _ => has_default(trial, row, told)?,
-    }
-    let safe = row.safe.filter(|_| is_real);
-    let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
-    if safe.is_some() {
-        trial.note("values that could destabilise a real cluster were not set");
-    }
-    for value in row.refused.iter().filter(is_tried) {
-        if row.is_range_disputed && is_real {
-            let is_refused = matches!(trial.answer(row.set(value))?, Told::Refused(..));
-            let range = Inferred.of(format!("the range of {}", row.name));
-            trial.check_exact(
-                range,
-                &format!("{} {value} is refused", row.name),
-                is_refused,
-            )?;
-            continue;
-        }
-        trial.mark_value(format!("the range of {}", row.name), Some(Documented));
-        // The error number 87 is only inferred: Microsoft lists both 13 and 87.
-        trial.refuses(row.set(value), Inferred.of(87))?;
-    }
-    for value in row.taken.iter().filter(is_tried) {
-        let told = trial.answer(row.set(value))?;
-        trial.equal(&format!("the answer to {value}"), told, Told::Done)?;
-        trial.keeps(&row.of(), row.name, value)?;
-    }
-    Ok(())
-}
-
-/// Asserts a property's default. Groups and resources, which the case created, must have the
-/// default. On a real cluster, other objects may have been tuned, including the type from which a
-/// resource inherits its timeouts; a tuned value is only noted.
-fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
-    let name = row.name;
-    let Exact {
-        value: default,
-        evidence,
-    } = match name {
-        "DynamicQuorum" if trial.shape().is_some() => Documented.of("1"),
-        _ => expected_default(trial, row, &told),
-    };
-    let value = match &told {
-        Told::Value(value) if trial.shape().is_some() && value != default => value.parse().ok(),
-        _ => None,
-    };
-    let is_tuned = match row.owner {
-        _ if value.is_none() => false,
-        Cluster | Node | Type => true,
-        Resource if name.ends_with("Timeout") => {
-            value == trial.setting(&row::generic_application(), name)?
-        }
-        Resource | Group => false,
-    };
-    let tuned = value.filter(|_| is_tuned).map(|it: u32| it.to_string());
-    if let Some(value) = &tuned {
-        trial.note(format!("{name} is {value}; its default is {default}"));
-    }
-    let expected = tuned.unwrap_or_else(|| default.to_owned());
-    trial.equal_to(name, told, evidence.of(Told::Value(expected)))
-}
-
-/// Returns the expected default: from 2022 on, the value captured on a real 2022 cluster, if any.
-/// No source settles the default for 2016 and 2019, so these releases may have the documented or
-/// the captured value.
-fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
-    let (generation, name) = (trial.generation(), row.name);
-    let documented = (row.unset)(generation);
-    match row.captured {
-        Some(captured) if generation == V2022 && *told != Told::Value(documented.to_owned()) => {
-            Observed.of(captured)
-        }
-        Some(captured) if generation >= V2022 => Inferred.of(captured),
-        Some(captured) if generation >= V2016 && *told == Told::Value(captured.to_owned()) => {
-            trial.note(format!(
-                "{name} is {captured} as on 2022; documented is {documented}"
-            ));
-            Inferred.of(captured)
-        }
-        _ => row.evidence.of(documented),
+        run: Box::new(move |trial| check::verify(trial, row)),
     }
 }
 
