@@ -284,7 +284,7 @@ impl<'a> Planner<'a> {
     fn add(&mut self, settings: ResourceSettings) -> Result<ResourceId, PlanError> {
         let id = number(self.names.resources.len())?;
         let group = self.names.of_group(settings.group);
-        self.names.resources.push((group, settings.name.clone()));
+        self.names.add_resource(id, group, settings.name.clone());
         if let Some(group) = self.model.groups.get_mut(&settings.group) {
             group.resources.push(id);
         }

@@ -1,5 +1,7 @@
 //! The mapping between ids and names.
 
+use std::collections::BTreeMap;
+
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, limits};
 use file::model::core::CORE_GROUP;
 use file::model::{Lab, LunRef};
@@ -27,6 +29,8 @@ pub struct Names {
     pub groups: Vec<String>,
     /// Resources, each with its group's name.
     pub resources: Vec<(String, String)>,
+    /// The newest resource of each group and name. Every check of a claim looks its resource up.
+    ids: BTreeMap<String, BTreeMap<String, ResourceId>>,
 }
 
 impl Names {
@@ -43,6 +47,7 @@ impl Names {
             disks: lab.disks().collect(),
             groups: std::iter::once(CORE_GROUP.to_owned()).chain(own).collect(),
             resources: Vec::new(),
+            ids: BTreeMap::new(),
         };
         PlanError::check_nodes(names.nodes.len())?;
         let (networks, groups) = (names.networks.len(), names.groups.len());
@@ -83,9 +88,16 @@ impl Names {
     /// Returns the id of a group's resource with this name; the newest if the name was reused.
     #[must_use]
     pub fn resource(&self, group: &str, name: &str) -> Option<ResourceId> {
-        let wanted = |(in_group, it): &(String, String)| in_group == group && it == name;
-        let place = self.resources.iter().rposition(wanted)?;
-        u16::try_from(place).ok().map(ResourceId)
+        self.ids.get(group)?.get(name).copied()
+    }
+
+    /// Names the next resource, whose id is `id`.
+    pub(crate) fn add_resource(&mut self, id: ResourceId, group: String, name: String) {
+        self.ids
+            .entry(group.clone())
+            .or_default()
+            .insert(name.clone(), id);
+        self.resources.push((group, name));
     }
 
     /// Updates the names of groups and resources, and each resource's group, from a model. Deleted
@@ -100,13 +112,21 @@ impl Names {
                 name.clone_from(&group.name);
             }
         }
+        let mut has_changed = false;
         for (id, resource) in &model.resources {
             let (place, group) = (usize::from(id.0), self.of_group(resource.group));
             if place >= self.resources.len() {
                 self.resources.resize(place + 1, Default::default());
             }
             if let Some(known) = self.resources.get_mut(place) {
+                has_changed |= known.0 != group || known.1 != resource.name;
                 *known = (group, resource.name.clone());
+            }
+        }
+        if has_changed {
+            self.ids.clear();
+            for (id, (group, name)) in (0..=u16::MAX).zip(std::mem::take(&mut self.resources)) {
+                self.add_resource(ResourceId(id), group, name);
             }
         }
     }
