@@ -12,8 +12,8 @@ use import::Location;
 use play::Backend;
 use play::report::{Step, Verdict};
 use play::serving;
+use play::workload::CachedName;
 use sim::{Options, Session, World};
-use top::rcm::ResourceParameters;
 
 use crate::Error;
 use crate::remedy::{Effect, Remedy};
@@ -44,34 +44,11 @@ pub(crate) struct Role {
     pub(crate) has_storage: bool,
     /// The role's resources that are online before the failure.
     needs: BTreeSet<ResourceId>,
+    /// The role's names as a client has resolved them before the failure.
+    pub(crate) names: Vec<CachedName>,
 }
 
 impl Role {
-    /// Returns how long DNS caches may lead clients to an address that the role has left: the TTL
-    /// of a name that registers only its online addresses.
-    pub(crate) fn stale_address_time(&self, world: &World) -> Duration {
-        let (mut ttl, mut has_address, mut keeps_address) = (0, false, false);
-        for id in &self.needs {
-            match world.plan.model.resources.get(id).map(|it| &it.parameters) {
-                Some(ResourceParameters::NetworkName { settings, .. })
-                    if !settings.all_providers =>
-                {
-                    ttl = ttl.max(settings.host_record_ttl)
-                }
-                Some(ResourceParameters::IpAddress { .. }) => {
-                    has_address = true;
-                    keeps_address |= !world.outside.runs(*id).is_empty();
-                }
-                _ => {}
-            }
-        }
-        Duration::from_secs(if has_address && !keeps_address {
-            ttl.into()
-        } else {
-            0
-        })
-    }
-
     /// Returns whether the role serves clients with all resources that were online before the
     /// failure.
     pub(crate) fn is_up(&self, id: GroupId, world: &World) -> bool {
@@ -222,8 +199,9 @@ impl Baseline {
 }
 
 fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
-    let all = subject.listed().map(admin::defects).unwrap_or_default();
-    let kinds = all.chunk_by(|one, other| one.kind == other.kind);
+    let kinds = subject
+        .defects()
+        .chunk_by(|one, other| one.kind == other.kind);
     let clause = |all: &[admin::Defect]| {
         import::some_of(&Vec::from_iter(all.iter().map(|it| it.text.clone())))
     };
@@ -317,6 +295,9 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
+            names: online()
+                .filter_map(|it| CachedName::of(session.world(), it.1))
+                .collect(),
             needs: online().map(|it| it.0).collect(),
         };
         Some((*id, role))

@@ -214,7 +214,7 @@ impl Report {
             generation: baseline.lab.cluster.generation.to_string(),
             verdict: Verdict::Inconclusive,
             fail_on: Vec::new(),
-            broken: listed.map(admin::defects).unwrap_or_default(),
+            broken: subject.defects().to_vec(),
             roles: baseline
                 .roles
                 .values()

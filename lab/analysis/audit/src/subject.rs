@@ -1,8 +1,8 @@
 //! The cluster to audit: a real cluster, known from its listings (PowerShell output), or the
 //! cluster of a lab file.
 
-use admin::Snapshot;
 use admin::snapshot::ResourceInfo;
+use admin::{Defect, Snapshot};
 use base::Generation;
 use file::model::Lab;
 use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
@@ -28,6 +28,7 @@ struct Real {
     listed: Listed,
     generation: Option<Generation>,
     model: Model,
+    defects: Vec<Defect>,
 }
 
 impl Subject {
@@ -49,6 +50,7 @@ impl Subject {
     ) -> Result<Self, Problem> {
         let text = model.setup_file()?;
         let real = Some(Real {
+            defects: admin::defects(&listed.snapshot),
             listed,
             generation,
             model,
@@ -105,6 +107,11 @@ impl Subject {
 
     pub(crate) fn model(&self) -> Option<&Model> {
         self.real.as_ref().map(|it| &it.model)
+    }
+
+    /// Returns what is broken in the listed cluster.
+    pub(crate) fn defects(&self) -> &[Defect] {
+        self.real.as_ref().map_or(&[], |it| &it.defects)
     }
 
     /// Returns the listed cluster, under its real names.

@@ -94,7 +94,7 @@ pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Resu
 /// does not show the role as online then.
 pub(crate) fn migrating(world: &dyn Backend, role: GroupId) -> Option<NodeId> {
     let model = &world.plan.model;
-    let has_guest = model.of_group(role).any(|(_, it)| it.kind().is_machine());
+    let has_guest = model.has_machine(role);
     let is_wanted = has_guest && model.of_group(role).all(|(id, _)| model.is_kept_online(id));
     is_wanted.then(|| group(world, role).ok())?
 }

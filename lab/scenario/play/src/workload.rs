@@ -39,6 +39,7 @@ use lost::Suspects;
 use path::Path;
 use plan::Plan;
 use prober::Prober;
+pub use resolver::CachedName;
 use sql::SqlClient;
 use surroundings::net::Station;
 

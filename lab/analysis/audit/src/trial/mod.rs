@@ -336,7 +336,8 @@ impl<'a> Trial<'a> {
                     downtime.total += now.since(since);
                     downtime.assumed +=
                         play::assumed_part(&world.log, &world.plan, *id, since..now);
-                    downtime.cached = role.stale_address_time(world);
+                    let stale = role.names.iter().filter_map(|it| it.stale_for(world));
+                    downtime.cached = stale.max().unwrap_or_default();
                     self.down.remove(id);
                     self.back.insert(*id, now);
                     events.push(Event::Up(*id, observer.group(*id).owner()));

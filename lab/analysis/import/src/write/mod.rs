@@ -139,12 +139,13 @@ impl Model {
         );
         lab.put(&format!("routers.{ROUTER}.joins"), list(&self.routed));
 
+        let services = self.services();
         lab.put(
             "nodes",
             map(snapshot
                 .nodes
                 .iter()
-                .map(|it| (&it.name, self.node(it, setter)))),
+                .map(|it| (&it.name, self.node(it, &services, setter)))),
         );
         lab.put("storage", self.storage());
         lab.put(&format!("endpoints.{WITNESS}"), self.endpoint_keys());
@@ -184,7 +185,7 @@ impl Model {
             .collect::<BTreeMap<_, _>>())
     }
 
-    fn node(&self, node: &NodeInfo, setter: &mut Setter) -> Yaml {
+    fn node(&self, node: &NodeInfo, services: &Yaml, setter: &mut Setter) -> Yaml {
         let own = self
             .snapshot
             .interfaces
@@ -198,7 +199,7 @@ impl Model {
             ),
         ]);
         // Not under `defaults`, so that a user can append that key.
-        keys.put("services", self.services());
+        keys.put("services", services.clone());
         let domains = &self.snapshot.fault_domains;
         let mut below = domains
             .iter()

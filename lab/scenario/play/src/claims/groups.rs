@@ -134,9 +134,8 @@ impl Evaluator<'_> {
     /// for it.
     fn has_lost_its_role(&self, owner: NodeId, group: GroupId) -> Observed<bool> {
         let seen = self.view.node(owner)?;
-        let mut resources = self.view.plan().model.of_group(group);
-        let is_awaited = seen.standing == NodeStanding::Isolated
-            && resources.any(|(_, it)| it.kind().is_machine());
+        let is_awaited =
+            seen.standing == NodeStanding::Isolated && self.view.plan().model.has_machine(group);
         Ok(seen.state == NodeState::Down && !is_awaited)
     }
 

@@ -21,10 +21,6 @@ impl Player<'_> {
     }
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
-        // A reaction that has ended unobserved must not be counted to this fault.
-        if self.target.lab().checks_when_settled {
-            self.target.reaction();
-        }
         let injection = self.target.inject(fault)?;
         if self.target.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);

@@ -15,6 +15,7 @@ impl Session {
     /// # Errors
     /// It selects nothing at the moment, or no node can be asked.
     pub fn act(&mut self, action: &Action) -> Result<Underway, Unfit> {
+        self.settling.before_disturbance(&self.world);
         if let Some(
             Operation::MoveGroup { group, .. }
             | Operation::MigrateVirtualMachine { group, .. }

@@ -35,6 +35,7 @@ impl Session {
     /// # Errors
     /// As [`Self::fault`].
     pub fn inject(&mut self, fault: &model::Fault) -> Result<Injection, Unfit> {
+        self.settling.before_disturbance(&self.world);
         self.set_mark();
         let stays_off = fault.heal_after.is_some();
         let faults = self.translate(&fault.kind, stays_off)?;

@@ -39,7 +39,6 @@ impl Formation {
         let formed_at = self
             .formed_at
             .filter(|_| member.groups.len() < model.groups.len())?;
-        let delay = model.cluster.group_wait_delay;
-        Some(formed_at + delay.unwrap_or(world.plan.defaults.group_wait_delay) + QUIET)
+        Some(formed_at + model.group_wait_delay(&world.plan.defaults) + QUIET)
     }
 }

@@ -134,14 +134,20 @@ impl Settling {
                     || has_expiring_lease(world)))
             || self.awaits_isolated_node(world)
             || is_busy(world);
-        // The nodes that a later fault takes away are not awaited for this repair.
-        self.repaired_at
-            .take_if(|_| self.follows_clients && !is_pending);
+
         is_pending.then(|| Reaction {
             next_check: timer.unwrap_or(Timestamp::NEVER).min(now + QUIET),
             is_undetected,
             follows_repair: self.follows_repair,
         })
+    }
+
+    /// Forgets a repair whose reaction has ended, so that the nodes that the next fault or action
+    /// takes away are not awaited for it.
+    pub(crate) fn before_disturbance(&mut self, world: &dyn Backend) {
+        if self.follows_clients && self.reaction(world).is_none() {
+            self.repaired_at = None;
+        }
     }
 
     /// Notes a repair that has no entry in the log, such as a network that is brought up.
@@ -161,14 +167,10 @@ impl Settling {
                 .filter(|it| *it.1 == NodeStanding::Isolated);
             isolated.any(|(node, _)| {
                 !self.follows_clients
-                    || member.groups.iter().any(|(id, row)| {
-                        row.owner == *node
-                            && world
-                                .plan
-                                .model
-                                .of_group(*id)
-                                .any(|it| it.1.kind().is_machine())
-                    })
+                    || member
+                        .groups
+                        .iter()
+                        .any(|(id, row)| row.owner == *node && world.plan.model.has_machine(*id))
             })
         })
     }
@@ -238,10 +240,10 @@ impl Settling {
     /// all have.
     fn joins_by(&self, world: &dyn Backend) -> Option<Timestamp> {
         let repaired_at = self.repaired_at?;
-        let machines = world.machines.iter();
+        let (machines, observer) = (world.machines.iter(), Observer::of(world));
         let absent = machines.filter(|it| {
             let is_member = world.snapshot(it.id).is_some_and(is_active);
-            let is_kept_out = self.follows_clients && Observer::of(world).node(it.id).is_kept_out();
+            let is_kept_out = self.follows_clients && observer.node(it.id).is_kept_out();
             it.powered
                 && !it.frozen
                 && !it.evicted

@@ -6,7 +6,9 @@ use std::time::Duration;
 use base::Timestamp;
 use surroundings::net::Station;
 use top::rcm::ResourceParameters;
+use top::rcm::model::ResourceSettings;
 
+use super::route::resource_at;
 use crate::backend::Backend;
 
 /// One machine's cache entry for one name.
@@ -64,5 +66,39 @@ impl Resolver {
             self.until = backend.now() + ttl.unwrap_or(self.ttl);
         }
         &self.addresses
+    }
+}
+
+/// The answer of DNS for a name, in the cache of a client that reaches every network.
+#[derive(Clone, Debug)]
+pub struct CachedName {
+    addresses: Vec<String>,
+    ttl: Duration,
+}
+
+impl CachedName {
+    /// Resolves the name of a resource now; `None` if it has no name, or DNS no address for it.
+    #[must_use]
+    pub fn of(backend: &dyn Backend, resource: &ResourceSettings) -> Option<Self> {
+        let ResourceParameters::NetworkName { name, settings, .. } = &resource.parameters else {
+            return None;
+        };
+        let addresses = Some(backend.outside.resolve(name)).filter(|it| !it.is_empty())?;
+        Some(Self {
+            addresses,
+            ttl: Duration::from_secs(settings.host_record_ttl.into()),
+        })
+    }
+
+    /// Returns how long the client may keep this answer, if none of its addresses is online.
+    #[must_use]
+    pub fn stale_for(&self, backend: &dyn Backend) -> Option<Duration> {
+        let mut resources = self
+            .addresses
+            .iter()
+            .filter_map(|it| resource_at(backend, it));
+        resources
+            .all(|it| backend.outside.runs(it).is_empty())
+            .then_some(self.ttl)
     }
 }

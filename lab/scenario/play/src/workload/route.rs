@@ -130,10 +130,15 @@ impl ByName {
 
 /// Returns the server that answers `station` at the address `wanted`, on any network.
 pub(super) fn server_at(backend: &dyn Backend, station: Station, wanted: &str) -> Option<Server> {
+    answering(backend, station, resource_at(backend, wanted)?)
+}
+
+/// Returns the resource that has the address `wanted`.
+pub(super) fn resource_at(backend: &dyn Backend, wanted: &str) -> Option<ResourceId> {
     let mut resources = backend.plan.model.resources.iter();
     let (resource, _) = resources
         .find(|(_, it)| address_of(&it.parameters).is_some_and(|(_, address)| address == wanted))?;
-    answering(backend, station, *resource)
+    Some(*resource)
 }
 
 /// Returns the node that answers `station` at the address of a resource, by the lab's model.

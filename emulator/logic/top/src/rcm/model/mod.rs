@@ -375,6 +375,20 @@ impl Model {
         one != other && classes(one).iter().any(|it| classes(other).contains(it))
     }
 
+    /// Returns whether a group has a virtual machine.
+    #[must_use]
+    pub fn has_machine(&self, group: GroupId) -> bool {
+        self.of_group(group).any(|(_, it)| it.kind().is_machine())
+    }
+
+    /// Returns the ClusterGroupWaitDelay in effect.
+    #[must_use]
+    pub fn group_wait_delay(&self, defaults: &Defaults) -> Duration {
+        self.cluster
+            .group_wait_delay
+            .unwrap_or(defaults.group_wait_delay)
+    }
+
     /// Returns the LooksAlive and IsAlive intervals of a resource: its own, else its type's, else
     /// the generation's (reference section 1.1).
     #[must_use]

@@ -241,8 +241,7 @@ impl Groups {
         let (Some(formed), true, true) = (self.formed_at, never_owned, waits) else {
             return false;
         };
-        let wait = turn.model.cluster.group_wait_delay;
-        let until = formed + wait.unwrap_or(turn.defaults.group_wait_delay);
+        let until = formed + turn.model.group_wait_delay(turn.defaults);
         let home = first_choice(turn, group).filter(|_| group != CORE_GROUP);
         let missing = home.is_some_and(|it| it.intersection(members(turn)).is_empty());
         if !missing || turn.now() >= until {

@@ -88,8 +88,7 @@ impl Groups {
             }
             Notice::GroupMoved { group, .. } | Notice::NoOwnerAvailable { group } => {
                 self.placed.insert(group);
-                let delay = plan.model.cluster.group_wait_delay;
-                let delay = delay.unwrap_or(plan.defaults.group_wait_delay);
+                let delay = plan.model.group_wait_delay(&plan.defaults);
                 timers.end_by(of_cluster(Slot::Placement, group), delay);
             }
             _ => {}
