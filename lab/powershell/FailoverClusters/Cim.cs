@@ -72,9 +72,11 @@ static class Cim
     ]);
 
     /// Adds the class __NAMESPACE, which lists the namespaces below, to those that have any.
+    /// Scripts recognise a cluster node by the namespace of translations below root/MSCluster.
     static CimClass[] WithNamespaces(CimClass[] classes) =>
     [
-        .. classes, .. classes.Select(it => it.Namespace.Split('/'))
+        .. classes, .. classes.Select(it => it.Namespace).Append("root/MSCluster/ms_409")
+            .Select(it => it.Split('/'))
             .SelectMany(path => path.Skip(1).Select(
                 (name, at) => (Parent: string.Join("/", path[..(at + 1)]), Name: name)))
             .Distinct().GroupBy(it => it.Parent).Select(below => new CimClass("__NAMESPACE", "Name",

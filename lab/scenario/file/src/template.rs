@@ -130,6 +130,13 @@ pub fn is_name(text: &str) -> bool {
     starts_well && goes_well && text.len() <= NAME_BYTES_MAX
 }
 
+/// Returns whether a text is a valid name for a network: a name that may also have spaces, dots and
+/// parentheses, as `Cluster Network 1` has.
+#[must_use]
+pub fn is_network_name(text: &str) -> bool {
+    is_name(&text.replace([' ', '.', '(', ')'], "-")) && !text.ends_with(' ')
+}
+
 fn check_name(name: &str, span: Span, objects: bool, decoder: &mut Decoder<'_>) {
     let (fits, hint) = match objects {
         true => (is_object_name(name), OBJECT_NAMES),

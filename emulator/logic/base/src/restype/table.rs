@@ -258,7 +258,7 @@ types! {
         online_ms: (300, 500),
         properties: &[
             P::text("Name").read_only().key("name"),
-            P::unmodelled("DnsName"),
+            P::text("DnsName").ignored_at_start(),
             P::unmodelled("DnsSuffix"),
             P::unmodelled("HostRecordTTL"),
         ],

@@ -70,8 +70,7 @@ impl<'a> Scene<'a> {
                         .find(|it| it.node == node.name)?;
                     Some(format!(
                         "{{ nic: {}/{}, do: down }}",
-                        first.node,
-                        quote(&first.network)
+                        first.node, first.network
                     ))
                 };
                 inside.iter().filter_map(adapter).collect()

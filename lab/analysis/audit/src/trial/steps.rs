@@ -123,7 +123,11 @@ impl Scene<'_> {
                 .concat();
             }
             Network => format!("{{ network: {object}, do: down }}"),
-            Adapter => format!("{{ nic: {}/{object}, do: down }}", part.nodes.concat()),
+            Adapter => format!(
+                "{{ nic: {}/{}, do: down }}",
+                part.nodes.concat(),
+                part.object
+            ),
             Array => format!("{{ array: {object}, do: power-off }}"),
             Resource => {
                 let mut roles = self.baseline.roles.values();

@@ -67,7 +67,7 @@ impl Names {
     }
 }
 
-/// Returns a valid name for a machine, network, site or disk: a letter, then letters, digits and
+/// Returns a valid name for a machine, site or disk: a letter, then letters, digits and
 /// dashes.
 pub(super) fn plain(real: &str) -> String {
     if file::is_name(real) {
@@ -83,6 +83,13 @@ pub(super) fn plain(real: &str) -> String {
         "x"
     };
     start.chars().chain(name.chars()).take(NAME_MAX).collect()
+}
+
+fn network(real: &str) -> String {
+    match file::is_network_name(real) && !file::is_selector(real) {
+        true => real.to_owned(),
+        false => plain(real),
+    }
 }
 
 /// Returns a valid name for a group, a resource or a resource type.
@@ -186,7 +193,7 @@ impl Model {
     }
 
     fn rename_networks(&mut self) -> Names {
-        let (mut names, snapshot) = (Names::new(plain, []), &mut self.snapshot);
+        let (mut names, snapshot) = (Names::new(network, []), &mut self.snapshot);
         snapshot
             .networks
             .iter_mut()

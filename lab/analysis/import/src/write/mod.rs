@@ -31,23 +31,27 @@ impl Model {
     /// # Errors
     /// The listings describe a cluster that is not a valid lab.
     pub fn lab_file(&self, lost: Option<&str>) -> Result<String, Problem> {
-        self.file(self.losses(lost))
+        self.file(self.losses(lost), self.snapshot.cluster.domain.as_deref())
     }
 
-    /// Returns the lab file with only its first step, [`SETUP_STEP`].
+    /// Returns the lab file with only its first step, [`SETUP_STEP`]. It has no domain, on which no
+    /// failure of the audit depends.
     ///
     /// # Errors
     /// As [`Self::lab_file`].
     pub fn setup_file(&self) -> Result<String, Problem> {
-        self.file(Vec::new())
+        self.file(Vec::new(), None)
     }
 
-    fn file(&self, steps: Vec<Yaml>) -> Result<String, Problem> {
+    fn file(&self, steps: Vec<Yaml>, domain: Option<&str>) -> Result<String, Problem> {
         let mut setter = Setter {
             generation: self.generation,
             steps: Vec::new(),
         };
         let mut lab = self.surroundings(&mut setter);
+        if let Some(domain) = domain.filter(|it| file::is_domain_name(it)) {
+            lab.put("directory.ad.domain", text(domain));
+        }
         lab.put("cluster", self.cluster(&mut setter));
         lab.put(
             "scenario",

@@ -360,7 +360,7 @@ forms! {
             /// The nodes that have it.
             optional node: SelectorSpec,
             /// The networks that have it.
-            optional network: SelectorSpec,
+            optional network: SelectorSpec<true>,
             /// The resource type that has it, by its name in Windows Server.
             optional of_type as "type": At<Text>,
         } => {

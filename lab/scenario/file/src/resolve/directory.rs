@@ -34,7 +34,7 @@ pub(crate) fn resolve(
     let spec = file.directory()?;
     let domain = spec.ad.as_ref().and_then(|ad| ad.domain.as_ref());
     if let Some(domain) = domain
-        && !is_name(&domain.value.0)
+        && !is_domain_name(&domain.value.0)
     {
         let message = format!("`{}` is not a valid domain name", domain.value.0);
         decoder.sink.error(Rule::BadName, domain.span, message);
@@ -157,7 +157,8 @@ fn port_base(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Option<u16> {
     u16::try_from(base.value.0).ok()
 }
 
-fn is_name(text: &str) -> bool {
+#[must_use]
+pub fn is_domain_name(text: &str) -> bool {
     let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '-';
     let is_label = |label: &str| {
         (1..=LABEL_CHARACTERS_MAX).contains(&label.len()) && label.chars().all(is_letter)

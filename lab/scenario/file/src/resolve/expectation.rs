@@ -184,7 +184,7 @@ forms! {
         /// The state of networks in the cluster's view.
         "" {
             /// The networks.
-            required network: SelectorSpec,
+            required network: SelectorSpec<true>,
             /// Their state.
             required is: At<NetworkState>,
         } => Some(Claim::Network {

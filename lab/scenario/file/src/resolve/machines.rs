@@ -11,7 +11,7 @@ use crate::diagnostic::Diagnostic;
 use crate::model::{Adapter, Network, NetworkRole, Node, Site, Subnet};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{At, Decoder, Entry, LabFile, Name, NetworkSpec, NodeSpec, OneOrMany};
+use crate::syntax::{At, Decoder, Entry, LabFile, NetworkSpec, NodeSpec, OneOrMany};
 
 /// Longest NetBIOS name in characters.
 pub(crate) const NETBIOS_CHARACTERS_MAX: usize = 15;
@@ -42,6 +42,13 @@ pub(crate) fn networks(file: &LabFile, scope: &Scope, decoder: &mut Decoder<'_>)
     let mut networks: Vec<Network> = Vec::new();
     let entries = file.networks.iter().flat_map(|named| &named.entries);
     for entry in entries {
+        if crate::is_object_name(&entry.name) && !crate::is_network_name(&entry.name) {
+            let message = format!("`{}` cannot be the name of a network", entry.name);
+            let hint = "start with a letter, and go on with letters, digits, spaces and `-_.()`";
+            decoder
+                .sink
+                .report(Diagnostic::error(Rule::BadName, entry.span, message).hint(hint));
+        }
         let Some(network) = network(entry, scope, decoder) else {
             decoder.networks_incomplete = true;
             continue;
@@ -389,9 +396,9 @@ impl Places<'_> {
 }
 
 /// Returns the names of a list, with ranges expanded.
-fn names(list: Option<&OneOrMany<At<Name>>>) -> Vec<String> {
+fn names<N: AsRef<str>>(list: Option<&OneOrMany<At<N>>>) -> Vec<String> {
     let words = list.into_iter().flat_map(|list| &list.items);
-    let expanded = |word: &At<Name>| crate::template::expand_word(&word.value.0);
+    let expanded = |word: &At<N>| crate::template::expand_word(word.value.as_ref());
     words
         .flat_map(|word| expanded(word).unwrap_or_default())
         .collect()

@@ -68,6 +68,8 @@ use names::Names;
 
 pub use structure::Known;
 
+pub use directory::is_domain_name;
+
 use crate::diagnostic::Diagnostic;
 use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{

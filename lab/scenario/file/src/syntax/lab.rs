@@ -15,7 +15,7 @@ use super::scenario::StepSpec;
 use super::words::InvariantSet;
 use super::{
     ArraySpec, At, ClusterSpec, DirectoryOrNone, DirectorySpec, EndpointSpec, LinkSpec, Named,
-    NetworkSpec, NodeSpec, OneOrMany, RouterSpec, WorkloadSpec,
+    NetworkSpec, NodeSpec, Objects, OneOrMany, RouterSpec, WorkloadSpec,
 };
 use crate::model::{
     BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped, Start,
@@ -52,7 +52,7 @@ record! {
         /// Fault domains.
         optional sites: Named<SiteSpec>,
         /// Network segments.
-        required networks: Named<NetworkSpec>,
+        required networks: Objects<NetworkSpec>,
         /// Routers, which connect machines that have no common network.
         optional routers: Named<RouterSpec>,
         /// Permanently impaired links between machines.

@@ -8,7 +8,7 @@ use base::Generation;
 use super::drift::Drift;
 use super::macros::{keywords, record};
 use super::number::Natural;
-use super::plain::{AnyScalar, Name, RackName};
+use super::plain::{AnyScalar, Name, ObjectName, RackName};
 use super::quantity::ByteSize;
 use super::software::{Capability, ImageName, UserName};
 use super::{At, ImpairmentSpec, OneOrMany, Pairs, SelectorSpec, ServicesSpec};
@@ -50,7 +50,7 @@ record! {
         /// The two ends, a list of two.
         required between: Vec<SelectorSpec>,
         /// Only on these networks.
-        optional networks: SelectorSpec,
+        optional networks: SelectorSpec<true>,
         /// Only what goes from the first end to the second; default false.
         optional one_way: At<bool>,
         /// The permanent impairment of its packets.
@@ -63,7 +63,7 @@ record! {
     /// A router: joins segments that have no machine in common.
     RouterSpec {
         /// The networks that it joins, at least two.
-        required joins: OneOrMany<At<Name>>,
+        required joins: OneOrMany<At<ObjectName>>,
         /// The permanent impairment of packets that cross it.
         optional link: ImpairmentSpec,
     }
@@ -82,9 +82,9 @@ record! {
         /// Its rack inside the site.
         optional rack: At<RackName>,
         /// The networks that it is plugged into. Replaces the list of the profile.
-        optional networks: OneOrMany<At<Name>>,
+        optional networks: OneOrMany<At<ObjectName>>,
         /// More networks, added to the list of the profile.
-        optional plus_networks as "+networks": OneOrMany<At<Name>>,
+        optional plus_networks as "+networks": OneOrMany<At<ObjectName>>,
         /// Its address, for a machine on one network; assigned from the subnet when left out.
         optional address: At<Ipv4Addr>,
         /// Its addresses by network, for a machine on several.

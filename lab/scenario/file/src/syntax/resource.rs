@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::macros::record;
 use super::number::{Count, Natural};
-use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, ResourceName, Text};
+use super::plain::{AnyScalar, Dependency, LunName, ObjectName, ResourceName, Text};
 use super::quantity::{ByteSize, Period, Retry};
 use super::software::UserName;
 use super::words::{MonitorKeyword, PublishKeyword};
@@ -31,7 +31,7 @@ record! {
         /// For ip-address: the network; left out: found by the subnet. Needed for ipv6-address.
         /// Windows: Network. For virtual-machine: its protected network; from 2012 R2 it leaves a
         /// node that has no link there.
-        optional network: At<Name>,
+        optional network: At<ObjectName>,
         /// For network-name and distributed-network-name: the name, at most 15 characters.
         /// Windows: Name.
         optional name: At<Text>,

@@ -131,13 +131,13 @@ record! {
         /// All machines of these sites; they take the faults of `node`.
         optional site: OneOrMany<At<Name>>,
         /// Whole networks.
-        optional network: SelectorSpec,
+        optional network: SelectorSpec<true>,
         /// Adapters as `node/network`.
         optional nic: Deferred<At<NicKeyword>>,
         /// The links between two sets of nodes, a list of two.
         optional link: Vec<SelectorSpec>,
         /// For `link`: only on these networks.
-        optional networks: SelectorSpec,
+        optional networks: SelectorSpec<true>,
         /// For `link`: only what goes from the first set to the second; default false.
         optional one_way: At<bool>,
         /// Sets of nodes that cannot reach each other.
@@ -230,7 +230,7 @@ impl super::decode::Plain for NicKeyword {
             );
         };
         let node = super::selector::parse(node)?;
-        let network = super::selector::parse(network)?;
+        let network = super::selector::parse_as(network, crate::is_object_name)?;
         Ok(Self(crate::model::NicSelector { node, network }))
     }
 }
@@ -244,7 +244,7 @@ record! {
         /// that are no members reach all of them.
         optional shape: At<PartitionShape>,
         /// Only on these networks.
-        optional networks: SelectorSpec,
+        optional networks: SelectorSpec<true>,
     }
     later {}
 }

@@ -14,8 +14,8 @@ use crate::source::Span;
 use crate::template::{WORD_BYTES_MAX, expand_word, is_name, is_object_name};
 use crate::yaml::{Node, Value};
 
-/// A selector with its span. `OBJECTS` is true for a selector of groups, whose names may contain
-/// spaces.
+/// A selector with its span. `OBJECTS` is true for a selector of groups or networks, whose names
+/// may contain spaces.
 #[derive(Debug, Clone)]
 pub(crate) struct SelectorSpec<const OBJECTS: bool = false> {
     pub(crate) selector: Selector,
@@ -107,7 +107,7 @@ impl<const OBJECTS: bool> Plain for Single<OBJECTS> {
     }
 }
 
-/// Parses a single selector of machines or networks.
+/// Parses a single selector of machines.
 pub(crate) fn parse(text: &str) -> Result<Selector, Problem> {
     parse_as(text, is_name)
 }
@@ -119,7 +119,7 @@ pub(crate) fn is_word(name: &str) -> bool {
 }
 
 /// Parses a selector, using `is_fit` to validate names.
-fn parse_as(text: &str, is_fit: fn(&str) -> bool) -> Result<Selector, Problem> {
+pub(crate) fn parse_as(text: &str, is_fit: fn(&str) -> bool) -> Result<Selector, Problem> {
     if text.len() > WORD_BYTES_MAX {
         let message = format!("this selector is longer than {WORD_BYTES_MAX} bytes");
         return Err(Problem::new(Rule::BadSelector, message).hint(WHAT));

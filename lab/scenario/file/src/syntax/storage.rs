@@ -10,7 +10,7 @@ use serde_json::json;
 use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{keywords, record};
 use super::number::Natural;
-use super::plain::{Name, Text};
+use super::plain::{Name, ObjectName, Text};
 use super::quantity::ByteSize;
 use super::{At, Named, OneOrMany};
 use crate::model::{
@@ -128,7 +128,7 @@ record! {
     /// An iSCSI portal of an array.
     PortalSpec {
         /// The network that it is on.
-        required network: At<Name>,
+        required network: At<ObjectName>,
         /// Its address.
         required address: At<Ipv4Addr>,
     }
@@ -241,7 +241,7 @@ record! {
         /// The machine that hosts it; it fails when that machine does.
         optional node: At<Name>,
         /// The network that it is reached on, for a machine that the lab does not model.
-        optional network: At<Name>,
+        optional network: At<ObjectName>,
         /// Its address on that network.
         optional address: At<Ipv4Addr>,
         /// For `smb-share`: name of the share. Windows: SharePath.

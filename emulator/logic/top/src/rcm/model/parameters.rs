@@ -42,9 +42,9 @@ pub(super) fn read(hive: &Hive, key: &str, type_name: &str) -> ResourceParameter
             addresses: Vec::new(),
             settings: Box::new(network_name::read(hive, &key)),
         },
-        ResourceKind::DistributedNetworkName => {
-            ResourceParameters::DistributedNetworkName { name: text("Name") }
-        }
+        ResourceKind::DistributedNetworkName => ResourceParameters::DistributedNetworkName {
+            name: network_name::label(hive, &key),
+        },
         ResourceKind::FileServer => ResourceParameters::FileServer {
             name: String::new(),
         },

@@ -53,7 +53,7 @@ pub(super) fn partition(
 }
 
 fn networks(
-    spec: Option<&SelectorSpec>,
+    spec: Option<&SelectorSpec<true>>,
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Selector> {
