@@ -179,6 +179,9 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     violations.retain(|it| !intended.contains(it));
     let unchecked = subject.unchecked().into_iter().map(str::to_owned);
     notes.extend(subject.findings());
+    if ended.is_err() || !violations.is_empty() {
+        notes.extend(subject.logged_errors());
+    }
     if let Some(violation) = violations.first() {
         measurement = Some(Measurement {
             what: format!("the invariant {}", violation.checker),

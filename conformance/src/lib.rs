@@ -50,7 +50,7 @@ pub use observation::{
 pub use polls::PollChecks;
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Html, Report, Row, Summary, TestedCluster};
+pub use report::{HealthCheck, Html, Report, Row, Summary, TestedCluster};
 pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
 pub use sources::{address, document};

@@ -4,10 +4,12 @@
 
 mod chart;
 mod cluster;
+mod health;
 mod html;
 mod summary;
 
 pub use cluster::TestedCluster;
+pub use health::HealthCheck;
 pub use html::Html;
 pub use summary::Summary;
 
@@ -21,6 +23,16 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
+
+/// What users expect a test of their cluster to cover, with the components of those cases.
+const SCOPE: [(&str, &[&str]); 6] = [
+    ("health checks", &["looks-alive", "is-alive", "checks"]),
+    ("restarts", &["restart"]),
+    ("moves", &["groups"]),
+    ("properties", &["properties"]),
+    ("quorum", &["quorum", "dynamic-quorum", "witness"]),
+    ("failover times", &["failover-timing"]),
+];
 
 /// The result of one case on one generation.
 #[derive(Debug, Clone, Serialize)]
@@ -144,6 +156,9 @@ pub struct Report {
     /// The real cluster that was tested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<TestedCluster>,
+    /// What was broken in that cluster before the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<HealthCheck>,
     /// The profile (a named set of cases, such as `safe`) that selected the cases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub profile: Option<&'static str>,
@@ -177,6 +192,7 @@ impl Report {
             version: 1,
             subject: subject.into(),
             cluster: None,
+            health: None,
             profile: None,
             resumed: None,
             differences: cases.iter().map(|row| row.differences.len()).sum(),
@@ -208,19 +224,53 @@ impl Report {
         serde_json::to_string_pretty(self)
     }
 
-    /// Returns a line that names the unchecked invariants, or `None` if all were checked.
+    /// Returns a line that names the unchecked invariants, or `None` if all were checked. For a
+    /// real cluster it says what was tested, in a user's words.
     #[must_use]
     pub fn unchecked_line(&self) -> Option<String> {
-        unchecked_line(&self.subject, &self.unchecked)
+        match self.cluster {
+            Some(_) => Some(self.scope()),
+            None => unchecked_line(&self.subject, &self.unchecked),
+        }
+    }
+
+    /// Says what a run on a real cluster has and has not tested.
+    fn scope(&self) -> String {
+        let ran = |row: &&Row| matches!(row.verdict, Verdict::Passed | Verdict::Failed);
+        let (mut tested, mut untested) = (Vec::new(), vec!["your own roles", "disks"]);
+        for (subject, components) in SCOPE {
+            let has_run = self
+                .cases
+                .iter()
+                .filter(ran)
+                .any(|it| components.contains(&it.component()));
+            if has_run {
+                tested.push(subject)
+            } else {
+                untested.push(subject)
+            }
+        }
+        let tested = (!tested.is_empty())
+            .then(|| format!("Tested with roles of our own: {}. ", tested.join(", ")));
+        format!(
+            "{}Not tested: {}.",
+            tested.unwrap_or_default(),
+            untested.join(", ")
+        )
     }
 
     /// Returns the verdict for display, such as `passed, with 2 differences`.
     #[must_use]
     pub fn label(&self) -> String {
-        match self.differences {
+        let label = match self.differences {
             0 => self.verdict.to_string(),
             1 => format!("{}, with 1 difference", self.verdict),
             count => format!("{}, with {count} differences", self.verdict),
+        };
+        match self.health.as_ref().map_or(0, |it| it.broken.len()) {
+            0 => label,
+            1 => format!("{label}; 1 thing in the cluster is broken"),
+            count => format!("{label}; {count} things in the cluster are broken"),
         }
     }
 
@@ -324,6 +374,7 @@ const COLUMNS: [Verdict; 4] = [
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.health.iter().try_for_each(|it| writeln!(f, "{it}"))?;
         let together = self.frequent_reasons();
         let is_alone = |row: &&Row| {
             let why = row.why.as_deref().unwrap_or_default();

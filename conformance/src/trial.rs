@@ -40,6 +40,8 @@ pub struct Trial<'a> {
     assertions: u32,
     /// Whether every step runs regardless of observations, to check the case's lab file syntax.
     rehearsing: bool,
+    /// Whether a real cluster has ended a wait early, because the case was decided otherwise.
+    is_cut_short: bool,
     view: View,
     shape: Option<Shape>,
     nodes: Vec<String>,
@@ -79,6 +81,7 @@ impl<'a> Trial<'a> {
             generation,
             assertions: 0,
             rehearsing: false,
+            is_cut_short: false,
             view: View::default(),
             times: Vec::new(),
             headline: Headline::default(),
@@ -297,8 +300,12 @@ impl<'a> Trial<'a> {
         bound: Duration,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> bool {
-        self.subject
-            .wait(bound, &mut |seen| until(self.view.of(seen)))
+        let end = self.subject.elapsed().saturating_add(bound);
+        let held = self
+            .subject
+            .wait(bound, &mut |seen| until(self.view.of(seen)));
+        self.is_cut_short |= !held && self.shape.is_some() && self.subject.elapsed() < end;
+        held
     }
 
     /// Returns the number of events so far, as a mark for later events.

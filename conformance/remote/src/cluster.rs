@@ -54,7 +54,7 @@ pub(crate) struct Cluster {
 impl Cluster {
     pub(crate) fn new(file: RealCluster) -> Self {
         Self {
-            sessions: Sessions::new(file.clone(), dialect::of(&file).agent()),
+            sessions: Sessions::new(file.clone(), dialect::of(&file).agent(&file)),
             file,
             round: None,
             deadline: None,
@@ -145,6 +145,19 @@ impl Cluster {
             Some((alias, dialect.look(&answer).ok()?.programs))
         };
         sessions.into_iter().map(read).collect()
+    }
+
+    /// Lets one node search its processes, as a poll does once a case has a program.
+    pub(crate) fn search_programs(&mut self) {
+        let command = dialect::of(&self.file).ask_programs();
+        if let Some(node) = self.speaker.clone()
+            && self
+                .link(&node, Session::Main)
+                .map(|it| it.send(command))
+                .is_ok()
+        {
+            let _only_timed = self.sessions.answer(&node, self.limit(Instant::now()));
+        }
     }
 
     /// Polls all nodes at once, and asks each member that answers for the cluster's configuration.
@@ -301,7 +314,14 @@ impl Cluster {
 
     fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
         let mut look = dialect::of(&self.file).look(&answer.done()?)?;
-        look.why = self.sessions.hide_secrets(&look.why);
+        for text in look
+            .events
+            .iter_mut()
+            .map(|it| &mut it.text)
+            .chain([&mut look.why])
+        {
+            *text = self.sessions.hide_secrets(text);
+        }
         let is_other = |name: &&String| look.quorate && !name.eq_ignore_ascii_case(&look.cluster);
         if let Some(wanted) = self.file.name.as_ref().filter(is_other) {
             let name = look.cluster;

@@ -12,7 +12,7 @@ use crate::windows::Windows;
 
 pub(crate) trait Dialect: Sync {
     /// Returns the script that runs the commands on a node.
-    fn agent(&self) -> Agent;
+    fn agent(&self, file: &RealCluster) -> Agent;
     /// Returns the command that reads the cluster's configuration.
     fn ask_setup(&self) -> &'static str;
     fn setup(&self, answer: &str) -> Result<Setup, String>;

@@ -62,7 +62,11 @@ impl Remote {
         if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.is_empty() {
             progress("took back what an earlier run had left on the cluster");
         }
-        let survey = Arc::new(survey::fit(&mut guarded.cluster).map_err(broken)?);
+        let survey = Arc::new(
+            survey::fit(&mut guarded.cluster)
+                .map_err(broken)?
+                .timed(&mut guarded.cluster),
+        );
         let shared = Arc::new(Mutex::new(guarded));
         TAKEN.lock().push(Arc::downgrade(&shared));
         Ok(Self {
@@ -73,6 +77,12 @@ impl Remote {
             has_problem: AtomicBool::new(false),
             rehearsed: Mutex::default(),
         })
+    }
+
+    /// Returns the cluster as it was found.
+    #[must_use]
+    pub fn survey(&self) -> &Survey {
+        &self.survey
     }
 
     /// Limits the time of a run in which a case does not pass; the cases that are left then are

@@ -100,12 +100,15 @@ pub(crate) struct Program {
     pub(crate) process: u32,
 }
 
-#[derive(Debug, Clone, Copy, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct Logged {
     /// The index of its log in [`Records`].
     pub(crate) log: usize,
     pub(crate) record: u64,
     pub(crate) id: u16,
+    /// The message of an error or warning; otherwise empty.
+    #[serde(default)]
+    pub(crate) text: String,
 }
 
 impl Look {

@@ -13,12 +13,17 @@ use crate::look::{Count, Held, Look, Program, Records};
 use crate::operation::Own;
 use crate::survey::Survey;
 
+/// How many logged errors the report of a case quotes.
+const ERRORS_MAX: usize = 4;
+
 #[derive(Debug)]
 pub(crate) struct Observer {
     survey: Arc<Survey>,
     pub(crate) seen: Observation,
     /// The last record that was read from each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
+    /// The first errors and warnings that the nodes have logged.
+    pub(crate) errors: Vec<String>,
     /// The latest status report from a member.
     told: Look,
     /// The running programs, each with its node.
@@ -35,6 +40,7 @@ impl Observer {
             records: survey.records.clone(),
             survey,
             seen: Observation::default(),
+            errors: Vec::new(),
             told: Look::default(),
             programs: Vec::new(),
             doomed: Vec::new(),
@@ -98,6 +104,13 @@ impl Observer {
         for event in &look.events {
             if let Some(last) = records.get_mut(event.log).filter(|it| **it < event.record) {
                 *last = event.record;
+                let error = format!("{node} logged event {}: {}", event.id, event.text);
+                if !event.text.is_empty()
+                    && self.errors.len() < ERRORS_MAX
+                    && !self.errors.contains(&error)
+                {
+                    self.errors.push(error);
+                }
                 self.seen
                     .outward
                     .push((node.to_owned(), Sign::Logged(event.id)));

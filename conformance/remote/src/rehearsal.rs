@@ -23,7 +23,7 @@ use crate::{dialect, unfit};
 const INSIDE: &str = "it needs to see what happens inside the cluster service";
 
 /// The estimated time of a batch of commands on a real cluster.
-const COMMAND: Duration = Duration::from_secs(1);
+const COMMAND: Duration = Duration::from_millis(500);
 /// The estimated time of commands that only touch the files of the recording resource, the suite's
 /// script that logs the calls of its entry points.
 const FILE_COMMAND: Duration = Duration::from_millis(100);
@@ -102,7 +102,9 @@ impl Survey {
         in_time(rehearsal.elapsed(), timeout.saturating_mul(self.file.speed))?;
         rehearsal.finish()?;
         let waits = rehearsal.elapsed().saturating_sub(rehearsal.forming);
-        let duration = waits / self.file.speed.max(1) + rehearsal.forecast.duration;
+        let duration = waits / self.file.speed.max(1)
+            + rehearsal.forecast.duration
+            + self.poll * rehearsal.polls;
         Ok(Forecast {
             duration,
             values,
@@ -130,6 +132,8 @@ struct Rehearsal {
     forming: Duration,
     /// The number of faults, commands and queries so far.
     steps: u32,
+    /// The polls that add to the waits: one before the case, and one at the end of each wait.
+    polls: u32,
 }
 
 impl Rehearsal {
@@ -146,6 +150,7 @@ impl Rehearsal {
             owed: Vec::new(),
             forming: Duration::ZERO,
             steps: 0,
+            polls: 1,
         })
     }
 
@@ -270,6 +275,7 @@ impl Subject for Rehearsal {
     }
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {
+        self.polls += 1;
         let is_decided = self.veil.seen.overheard.get();
         !is_decided
             && self

@@ -3,24 +3,22 @@
 //!
 //! A *subject* is the interface through which a conformance case drives the cluster under test.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use conformance::{
-    Health, Observation, Of, PollChecks, Refusal, Shape, Subject, Told, Violation, WitnessState,
-};
+use conformance::{Health, Observation, Of, PollChecks, Refusal, Shape, Subject, Told, Violation};
 use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
 use crate::factory::Shared;
-use crate::look::{Look, Program};
+use crate::hazards::{split_brain, weakness};
+use crate::look::Look;
 use crate::observer::Observer;
 use crate::operation::RemoteOperation;
 use crate::recorder::Recordings;
 use crate::script::{FORMS_NONE, Script};
-use crate::survey::{self, Survey, WITNESS_REMEDY};
+use crate::survey::{self, Survey};
 use crate::verify::Faults;
 use crate::{broken, unfit};
 
@@ -37,6 +35,7 @@ const BLOCKED: Duration = Duration::from_secs(3);
 /// The timeout with which cases wait for something that has no documented bound. The clock of such
 /// a wait pauses while a node boots.
 const UNDOCUMENTED: Duration = Duration::from_secs(300);
+const SHORT_WAIT: Duration = Duration::from_secs(40);
 /// The time by which a timed fault may overrun.
 const OVERRUN_MAX: Duration = Duration::from_secs(2);
 
@@ -59,6 +58,9 @@ pub(crate) struct Real {
     looked: Span,
     /// Whether nothing was changed since the last poll.
     is_fresh: bool,
+    /// Whether nothing but properties of roles was changed since the last poll, which then still shows
+    /// where the next command has to go.
+    is_routable: bool,
     /// Whether the case is measuring a time that it asserts.
     is_timed: bool,
     /// The start of the last poll that did not show the awaited condition.
@@ -88,6 +90,7 @@ impl Real {
             done: Span::default(),
             looked: Span::default(),
             is_fresh: false,
+            is_routable: false,
             is_timed: false,
             unmet: Duration::ZERO,
             looks: Looks::new(),
@@ -147,6 +150,9 @@ impl Real {
         batch: &[RemoteOperation],
         is_timed: bool,
     ) -> Result<(Answer, Span), String> {
+        self.is_routable &= batch
+            .iter()
+            .all(|it| matches!(it, RemoteOperation::Set(..)) && it.overwrites().is_none());
         self.is_fresh = false;
         if let [RemoteOperation::Fail(resource)] = batch {
             self.observer.expect_failure(resource);
@@ -192,7 +198,7 @@ impl Real {
     }
 
     fn await_member(&mut self) {
-        if !self.observe().quorate() {
+        if !self.is_routable && !self.observe().quorate() {
             self.wait(MEMBER_MAX, &mut Observation::quorate);
         }
     }
@@ -217,6 +223,7 @@ impl Real {
         }
         (self.looked, self.is_fresh) = ((began, self.now()), true);
         self.observer.seen.at = self.looked.1;
+        self.is_routable = !self.has_disturbed && self.observer.seen.quorate();
     }
 
     /// Returns the pause between polls, from `REST` to ten times `REST`. Within those limits it is
@@ -283,42 +290,12 @@ impl Real {
     }
 
     /// Returns whether the outcome of the case is known, whatever it still waits for.
-    fn is_decided(&mut self) -> bool {
+    fn is_decided(&mut self, ends_at_violation: bool) -> bool {
         if self.deadline.is_some_and(|it| Instant::now() > it) {
             self.distrust(OUT_OF_TIME);
         }
-        self.doubt.is_some() || !self.checks.violations().is_empty()
+        self.doubt.is_some() || (ends_at_violation && !self.checks.violations().is_empty())
     }
-}
-
-/// Returns why a cluster might not survive a fault. Only a case's first fault requires all nodes to
-/// be up.
-pub(crate) fn weakness(seen: &Observation, is_first: bool) -> Option<String> {
-    let absent = seen.nodes.iter().find(|(_, it)| !it.holds_quorum());
-    if let Some((node, _)) = absent.filter(|_| is_first) {
-        return Some(format!("{node} is not a member"));
-    }
-    let state = seen.witness.as_ref().filter(|_| seen.quorate())?.state;
-    (state != WitnessState::Online).then(|| format!("the witness is {state:?}; {WITNESS_REMEDY}"))
-}
-
-/// Returns the last status reports with the current processes, if a program runs on two nodes.
-fn split_brain(cluster: &mut Cluster, last: &Looks) -> Option<Looks> {
-    let programs = cluster.programs()?;
-    let on_node = |all: &'_ Vec<Program>| -> BTreeSet<String> {
-        all.iter().map(|it| it.resource.clone()).collect()
-    };
-    let running: Vec<String> = programs.values().flat_map(on_node).collect();
-    let is_split = running.iter().collect::<BTreeSet<_>>().len() < running.len();
-    let update = |(alias, programs): (String, Vec<Program>)| {
-        let look = last
-            .get(&alias)
-            .cloned()
-            .and_then(Result::ok)
-            .unwrap_or_default();
-        (alias, Ok(Look { programs, ..look }))
-    };
-    is_split.then(|| programs.into_iter().map(update).collect())
 }
 
 impl Subject for Real {
@@ -332,11 +309,15 @@ impl Subject for Real {
         let survey = survey::fit(&mut self.shared.lock().cluster).map_err(broken)?;
         *self = Self {
             checks: std::mem::take(&mut self.checks),
+            // The survey was a poll.
+            is_routable: true,
             ..Self::new(Arc::clone(&self.shared), Arc::new(survey), self.deadline)
         };
         self.checks.restart();
         let operations = self.script.adopt(lab)?;
-        self.demand(&operations)
+        self.demand(&operations)?;
+        self.is_routable = false;
+        Ok(())
     }
 
     fn shape(&self) -> Option<Shape> {
@@ -381,6 +362,10 @@ impl Subject for Real {
         self.checks.findings()
     }
 
+    fn logged_errors(&self) -> Vec<String> {
+        self.observer.errors.clone()
+    }
+
     fn unchecked(&self) -> Vec<&'static str> {
         PollChecks::unchecked()
     }
@@ -409,7 +394,9 @@ impl Subject for Real {
     }
 
     fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
-        self.observe();
+        if !self.is_routable {
+            self.observe();
+        }
         let operations = self.script.action(action, &self.observer.seen)?;
         let told = self.carry_out(&operations)?;
         if matches!(told, Told::Refused(0, _)) {
@@ -471,13 +458,16 @@ impl Subject for Real {
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {
         let (mut end, speed) = (self.now() + bound, self.script.survey.file.speed);
+        // A short wait without faults goes on, so that the other nodes are measured to the end.
+        let ends_at_violation =
+            self.has_disturbed || bound > SHORT_WAIT || !self.checks.violations().is_empty();
         self.unmet = Duration::ZERO;
         while !until(self.observe()) {
             self.unmet = self.looked.0;
             if bound >= UNDOCUMENTED && self.faults.is_booting() {
                 end = self.now() + bound;
             }
-            if self.unmet >= end || self.is_decided() {
+            if self.unmet >= end || self.is_decided(ends_at_violation) {
                 return false;
             }
             let next = self.script.next_due().map_or(end, |it| it.min(end));

@@ -1,7 +1,7 @@
 //! Surveys a cluster before it is changed, and checks that it can be tested.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use base::Generation;
 use file::{ClusterKind, May, RealCluster, Transport};
@@ -28,6 +28,8 @@ pub struct Survey {
     /// The last record of each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
     pub(crate) generation: Generation,
+    /// How long a poll takes; zero unless it was measured.
+    pub(crate) poll: Duration,
 }
 
 /// Checks the prerequisites for testing a cluster, without changing it. Returns the findings, and
@@ -47,6 +49,7 @@ fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>
     let mut cluster = Cluster::new(file.clone());
     cluster.deadline = deadline;
     let (mut findings, survey) = take(&mut cluster);
+    let survey = survey.map(|it| it.timed(&mut cluster));
     findings.extend(survey.iter().flat_map(Survey::for_faults));
     let owed = Journal::open(file).and_then(|it| it.owed().map_err(|why| why.to_string()));
     let missing = match owed {
@@ -151,7 +154,21 @@ impl Survey {
             look: first.look.clone(),
             records: told.iter().map(records).collect(),
             generation: release(&first.setup.builds),
+            poll: Duration::ZERO,
         })
+    }
+
+    /// Measures a poll. The first poll of a session is no measure, because it loads modules.
+    pub(crate) fn timed(self, cluster: &mut Cluster) -> Self {
+        let began = Instant::now();
+        cluster.look(&self.records);
+        if is_harmless(&self.file) {
+            cluster.search_programs();
+        }
+        Self {
+            poll: began.elapsed(),
+            ..self
+        }
     }
 
     /// Returns the release whose cases apply to the cluster.
@@ -228,8 +245,8 @@ impl Survey {
         let remedy = "remove or rename what no ledger of this machine knows";
         let mut findings = vec![Finding::new("names with la- for itself", taken, remedy)];
         // Creating the suite's own groups disturbs no other role.
-        let is_harmless = |it: &May| matches!(it, May::Read | May::OwnGroups);
-        if !self.allows(May::DisturbRoles) && !self.file.may.iter().all(is_harmless) {
+
+        if !self.allows(May::DisturbRoles) && !is_harmless(&self.file) {
             let roles = groups().filter(|it| !like_ours(it));
             let roles = listed("it has", roles.chain(&self.setup.storage));
             let remedy = "add `disturb-roles` to `may` if they may move and go offline";
@@ -316,6 +333,13 @@ impl Survey {
         let roles = self.look.groups.iter().filter(|it| it.state == "Online");
         roles.map(|it| &it.name).chain(&self.setup.storage)
     }
+}
+
+/// Returns whether a subject file allows nothing but groups of the suite's own.
+pub(crate) fn is_harmless(file: &RealCluster) -> bool {
+    file.may
+        .iter()
+        .all(|it| matches!(it, May::Read | May::OwnGroups))
 }
 
 fn listed<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {

@@ -12,13 +12,13 @@ use file::{ClusterKind, Hooks, May, RealCluster};
 use sessions::Finding;
 
 use crate::dialect::Dialect;
+use crate::hazards::weakness;
 use crate::journal::Journal;
 use crate::look::{Adapter, Held, Look, Setup};
 use crate::observer::Observer;
 use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
-use crate::subject::weakness;
 use crate::survey::Survey;
 use crate::undo::in_order;
 
@@ -80,6 +80,7 @@ fn two_nodes(may: &[May]) -> Survey {
         look: Look::default(),
         records,
         generation: V2022,
+        poll: Duration::ZERO,
     }
 }
 

@@ -11,6 +11,7 @@ mod polling;
 use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive};
+use base::GroupState;
 
 use super::secs;
 use crate::case::{Case, Stop};
@@ -39,6 +40,56 @@ fn form(trial: &mut Trial<'_>, nodes: u8, policy: &str) -> Result<(), Stop> {
     let script = format!("{{ type: generic-script, script: 'true', policy: {{ {policy} }} }}");
     let group = format!("{{ resources: {{ script: {script} }} }}");
     trial.form(&Lab::at_least(nodes).group("app", &group))
+}
+
+/// Moves each group to its node, and waits until all are online there.
+///
+/// Fails as soon as a node has not started its group, if another node has started one.
+fn place(trial: &mut Trial<'_>, places: &[(&str, &str)], bound: Duration) -> Result<(), Stop> {
+    let mark = mark(trial);
+    for (group, node) in places {
+        if trial.owner(group)? != *node {
+            trial.act(format!("{{ do: move, group: {group}, to: {node} }}"))?;
+        }
+    }
+    let is_there = |seen: &Observation, (group, node): &(&str, &str)| {
+        seen.online(group) && seen.owner(group) == Some(node)
+    };
+    let has_not_started = |seen: &Observation, (group, node): &(&str, &str)| match seen.owner(group)
+    {
+        Some(owner) if owner == *node => seen.group_state(group) == GroupState::Failed,
+        _ => since(seen, mark).any(|it| {
+            it.entry == EntryName::Online
+                && it.node != *node
+                && it.resource.split('/').next() == Some(group)
+        }),
+    };
+    trial.needs(bound, "each role is on its node", |seen| {
+        places
+            .iter()
+            .all(|it| is_there(seen, it) || has_not_started(seen, it))
+    })?;
+    let is_rehearsal = trial.is_rehearsal();
+    let seen = trial.seen();
+    let unable = Vec::from_iter(
+        places
+            .iter()
+            .filter(|it| has_not_started(seen, it))
+            .map(|it| it.1),
+    );
+    let able = seen.calls.iter().find(|it| {
+        it.entry == EntryName::Online && !it.failed && !unable.contains(&it.node.as_str())
+    });
+    match (unable.join(", "), able) {
+        (unable, _) if unable.is_empty() || is_rehearsal => Ok(()),
+        (unable, Some(call)) => Err(Stop::Failed(format!(
+            "{unable} cannot start a resource that {} can",
+            call.node
+        ))),
+        (unable, None) => Err(Stop::Inconclusive(format!(
+            "the script of the case does not start on {unable}"
+        ))),
+    }
 }
 
 /// Returns the number of calls so far, as a mark for later calls.

@@ -46,7 +46,9 @@ impl Html<'_> {
         Page {
             title: format!("Conformance of {name}"),
             verdict: (report.label(), report.verdict.into()),
-            lead: self.lead(),
+            lead: self
+                .lead()
+                .or_else(|| report.cluster.as_ref().map(|_| report.scope())),
             facts: self.facts(),
             body: fmt::from_fn(|f| self.body(f)).to_string(),
         }
@@ -94,6 +96,9 @@ impl Html<'_> {
     }
 
     fn body(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        if let Some(health) = &self.0.health {
+            f.write_str(&html::list("Broken now", &health.lines()))?;
+        }
         self.cases(f, "Failed", |it| it.verdict == Verdict::Failed)?;
         self.cases(f, "Inconclusive", |it| it.verdict == Verdict::Inconclusive)?;
         self.nodes(f)?;

@@ -196,6 +196,10 @@ fn write_first(
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = self.0;
+        report
+            .health
+            .iter()
+            .try_for_each(|it| writeln!(f, "{it}"))?;
         let mut open: Vec<&Row> = report
             .cases
             .iter()

@@ -83,6 +83,12 @@ pub trait Subject {
         Vec::new()
     }
 
+    /// Returns the errors that the cluster has logged during the case, in its own words. They are
+    /// reported if the case does not pass.
+    fn logged_errors(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns the names of the invariants that this subject does not check, for reports. By
     /// default it checks none.
     fn unchecked(&self) -> Vec<&'static str> {

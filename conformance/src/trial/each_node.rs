@@ -26,7 +26,10 @@ impl Trial<'_> {
         (what, expected): (&str, &str),
         results: impl IntoIterator<Item = NodeResult>,
     ) {
-        for result in results {
+        for mut result in results {
+            if self.is_cut_short && result.problem.take().is_some() {
+                "not finished".clone_into(&mut result.measured);
+            }
             let holds = result.problem.is_none();
             let measurement = Measurement {
                 what: what.to_owned(),
@@ -54,6 +57,11 @@ impl Trial<'_> {
             if let Some(problem) = problem {
                 problems.entry(problem).or_default().push(node);
             }
+        }
+        if problems.is_empty() && self.is_cut_short {
+            return Err(Stop::Inconclusive(
+                "the case ended before all nodes were measured".to_owned(),
+            ));
         }
         if problems.is_empty() || self.rehearsing {
             return Ok(());

@@ -77,6 +77,7 @@ check() {
 says() {
     code=$1 pattern=$2 ended=0
     shift 2
-    timeout 900 "$program" "$@" --subject "$folder/cluster.yaml" >"$folder/said" 2>&1 || ended=$?
+    timeout "${seconds_max:-900}" "$program" "$@" --subject "$folder/cluster.yaml" \
+        >"$folder/said" 2>&1 || ended=$?
     [ "$ended" = "$code" ] && grep -q -e "$pattern" "$folder/said"
 }

@@ -75,6 +75,16 @@ subject() {
 import() {
     timeout 120 "$program" import --subject "$folder/cluster.yaml" >"$folder/real.lab.yaml"
 }
+# is_repeated COMMAND
+is_repeated() {
+    "$program" "$1" "$folder/$1/looksalive-$1.zip" --format json | diff - "$folder/$1/$1.json"
+}
+is_collected_when_constrained() (
+    cd "$folder" && "$program" import --commands >collect.ps1 &&
+        "$program" pwsh -- -NoProfile -Command \
+            "\$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'; ./collect.ps1" &&
+        "$program" audit cluster.json
+)
 # The agent defines commands that change a cluster, so only requests count.
 only_reads() {
     grep '^{"run"' "$folder/commands" >"$folder/requests"
@@ -86,10 +96,15 @@ subject clu7 'gone: gone, n1: n1, n2: n2'
 check "the cluster becomes a lab" import
 check "it has what only the second node knows" grep -q 'memory: 4' "$folder/real.lab.yaml"
 check "the lab loses each node" timeout 120 "$program" run "$folder/real.lab.yaml"
-check "the audit passes" says 0 '^passed' audit
-check "the logs of each node are gathered" says 0 '"name": "n2/n2_cluster.log"' why --format json
+check "the audit passes" says 0 '^passed' audit --report "$folder/audit"
+check "its zip gives the same audit" is_repeated audit
+check "the logs of each node are gathered" \
+    says 0 '"name": "n2/n2_cluster.log"' why --format json --report "$folder/why"
+check "their zip gives the same answer" is_repeated why
+check "the collector works in constrained language" is_collected_when_constrained
 subject clu7 'n1: n1, n2: gone'
 check "without the second node it does not" says 2 'n2: ssh failed' audit
+check "that contact is kept" test -s "$LOOKSALIVE_STATE/clusters/looksalive-audit.zip"
 check "nothing but reading was sent" only_reads
 subject other 'n1: n1'
 check "another cluster is left alone" says 64 'belongs to the cluster CLU7' import

@@ -20,6 +20,7 @@ const CALLS = {
 };
 
 const planted = (fault) => fs.existsSync(path.join(standIn, "planted", fault));
+const sleep = (seconds) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1000);
 
 function onHost(file) {
   if (!/^C:\\[^/]*$/.test(file)) throw new Error(`not a path of Windows: ${file}`);
@@ -49,7 +50,7 @@ const OBJECTS = {
     Run(command, _window, waits) {
       const pings = /^ping\.exe -n (\d+) 127\.0\.0\.1$/.exec(command);
       if (!pings || !waits) throw new Error(`cannot run ${command}`);
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, (pings[1] - 1) * 1000);
+      sleep(pings[1] - 1);
       return 0;
     },
   },
@@ -81,6 +82,8 @@ function withoutSecondOpinion() {
 }
 
 function answer() {
+  if (planted(`no-scripts@${node}`) && entry === "Online") return false;
+  if (planted(`stop-hangs@${node}`) && entry === "Terminate") sleep(25);
   if (planted(`never-${entry}@${node}`)) return true;
   if (planted("no-second-opinion")) return withoutSecondOpinion();
   if (planted("no-looks-alive") && entry === "LooksAlive") return true;

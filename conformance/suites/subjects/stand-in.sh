@@ -8,7 +8,9 @@
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
 #   never-LooksAlive@NODE, never-IsAlive@NODE                    health checks of one node
+#   no-scripts@NODE, stop-hangs@NODE                             Online fails; Terminate takes 25 s
 #   slow-restart                             shows a RestartDelay 30 s shorter than is in effect
+#   slow-cmdlets                             a sound cluster whose cmdlets take up to 1.5 s
 #   orphan                                   a program goes on running on the node that it has left
 #   ignores-threshold                        shows SameSubnetThreshold 10, whatever is in effect
 #   slow-by-a-third                          shows three quarters of the SameSubnetDelay in effect
@@ -82,6 +84,7 @@ EOF
     done >>"$folder/ssh.conf"
     may "$everything"
     soon all_up
+    "$program" pwsh -- -NoProfile -File "$here/built-in.ps1" || exit 1
     [ -z "${SEED:-}" ] || tune
 }
 
@@ -92,6 +95,15 @@ tune() {
     while IFS='|' read -r of object property value; do
         "$program" cluster set "$of" ${object:+"$object"} "$property" "$value" >/dev/null || exit 1
     done <"$folder/settings"
+}
+
+# Gives this machine a powershell.exe that reaches the nodes by remoting.
+workstation() {
+    mkdir "$folder/workstation"
+    printf '#!/bin/sh\nexec "%s" "$@"\n' "$here/workstation.sh" \
+        >"$folder/workstation/powershell.exe"
+    chmod +x "$folder/workstation/powershell.exe"
+    export PATH="$folder/workstation:$PATH"
 }
 
 plant() {

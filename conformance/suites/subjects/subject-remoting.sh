@@ -17,11 +17,7 @@ speed=1
 . "$here/stand-in.sh"
 stand_in 2 share 1
 
-mkdir "$folder/workstation"
-printf '#!/bin/sh\nexec "%s" "$@"\n' "$here/workstation.sh" \
-    >"$folder/workstation/powershell.exe"
-chmod +x "$folder/workstation/powershell.exe"
-export PATH="$folder/workstation:$PATH"
+workstation
 client=${2:-$program} on_node=--cluster=.
 if [ $# -gt 1 ]; then
     on_node=--subject=local

@@ -10,6 +10,7 @@ use base::Generation;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
+use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::import::{Refusal, Sources};
@@ -59,7 +60,8 @@ pub(crate) struct Audit {
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 
-    /// Write audit.json and a lab file for each finding into this folder
+    /// Write audit.json, a lab file for each finding and a zip of what was gathered into this
+    /// folder
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
 
@@ -74,7 +76,11 @@ fn kinds() -> PossibleValuesParser {
 
 impl Audit {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let subject = match self.subject()? {
+        Contact::during("audit", self.report.as_deref(), |it| self.audit(it))
+    }
+
+    fn audit(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
+        let subject = match self.subject(contact)? {
             Ok(subject) => subject,
             Err(exit) => return Ok(exit),
         };
@@ -103,12 +109,12 @@ impl Audit {
     }
 
     /// Loads the cluster to audit. On bad input, prints the error and returns the exit code.
-    fn subject(&self) -> anyhow::Result<Result<Subject, Exit>> {
+    fn subject(&self, contact: &mut Contact) -> anyhow::Result<Result<Subject, Exit>> {
         let lab = match self.sources.files.as_slice() {
             [name] if !name.exists() && name.as_os_str() != "-" => {
                 check::load_with(name, &Variables::default())
             }
-            files => match self.sources.inputs()? {
+            files => match self.sources.inputs(contact)? {
                 Ok(read) if read.files.len() == 1 && !import::is_listing(&read.files[0]) => {
                     lab_of(files.first(), &read.files[0])
                 }

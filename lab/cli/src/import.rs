@@ -1,16 +1,16 @@
 //! `looksalive import`: writes a lab file from PowerShell listings of a real cluster.
 
-pub(crate) mod collect;
 mod sources;
 
 use base::Generation;
 use clap::Args;
 use import::{Model, NoteKind};
 
+use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::output;
 
-pub(crate) use sources::{Inputs, Refusal, Sources};
+pub(crate) use sources::{Refusal, Sources};
 
 /// Create a lab file from PowerShell listings of a real cluster
 ///
@@ -63,7 +63,10 @@ impl Import {
     }
 
     fn lab_file(&self) -> anyhow::Result<Result<String, Refusal>> {
-        let listed = self.sources.inputs()?.and_then(|it| it.listed());
+        let listed = self
+            .sources
+            .inputs(&mut Contact::default())?
+            .and_then(|it| it.listed());
         Ok(listed.and_then(|listed| {
             let model = Model::of(&listed, self.generation);
             let lost = self

@@ -7,6 +7,7 @@ mod built_in;
 mod check;
 mod cluster_name;
 mod completion;
+mod contact;
 mod exit;
 mod format;
 mod github;

@@ -12,6 +12,7 @@ use logs::{Options, Reader};
 use why::Report;
 
 use crate::cluster_name::ClusterFlags;
+use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
@@ -57,7 +58,7 @@ pub(crate) struct Why {
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 
-    /// Write why.json and the lab file of each replay into this folder
+    /// Write why.json, the lab file of each replay and a zip of what was gathered into this folder
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
 
@@ -84,8 +85,12 @@ impl Why {
             output::print(&import::collector_with_logs(self.last))?;
             return Ok(Exit::Good);
         }
+        Contact::during("why", self.report.as_deref(), |it| self.explain(it))
+    }
+
+    fn explain(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
         let mut reader = Reader::default();
-        if let Err(refusal) = self.read(&mut reader)? {
+        if let Err(refusal) = self.read(&mut reader, contact)? {
             refusal.tell();
             return Ok(Exit::Usage);
         }

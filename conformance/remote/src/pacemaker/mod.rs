@@ -19,7 +19,7 @@ const AGENT: &str = concat!(
 pub(crate) struct Pacemaker;
 
 impl Dialect for Pacemaker {
-    fn agent(&self) -> Agent {
+    fn agent(&self, _: &RealCluster) -> Agent {
         Agent::Shell {
             script: AGENT,
             request: |command| format!("answer {}", word(command)),

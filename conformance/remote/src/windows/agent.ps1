@@ -1,8 +1,10 @@
 # The commands that requests run on a node. They follow request.ps1, recorder.ps1 and faults.ps1,
 # and $Transport says how the node was reached: ssh, remoting, or local for this very machine.
+# Without $WithFaults no node is taken away, so polls leave out what only faults change.
 $Provider = 'Microsoft-Windows-FailoverClustering'
 $Logs = 'System', "$Provider/Operational"
 $SystemGroups = 'Cluster', 'AvailableStorage', 'CoreSddc', 'UserManager', 'KeyValueStoreManager'
+$Known = @{}
 
 # The last events that this node itself has logged, newest first.
 function Get-Logged([int]$Log) {
@@ -16,7 +18,9 @@ function Get-Logged([int]$Log) {
 # Those after a record, oldest first.
 function Get-News([int]$Log, [long]$After) {
     $news = @(foreach ($it in Get-Logged $Log) {
-        if ($it.RecordId -gt $After) { @{ log = $Log; record = $it.RecordId; id = $it.Id } }
+        if ($it.RecordId -le $After) { continue }
+        $text = if ($it.Level -le 3) { $it.Message }
+        @{ log = $Log; record = $it.RecordId; id = $it.Id; text = "$text" -replace '\s+', ' ' }
     })
     [array]::Reverse($news)
     $news
@@ -51,11 +55,19 @@ function Get-Storage {
     }
 }
 
+# Get-Cluster is slow on a busy node. Without faults its result is good until $Key changes.
+function Get-KnownCluster([string]$Key = $Known.Key) {
+    if ($WithFaults -or -not $Known.Cluster -or $Key -ne $Known.Key) {
+        $Known.Cluster, $Known.Key = (Get-Cluster), $Key
+    }
+    $Known.Cluster
+}
+
 function Get-Setup {
     # Those for clients come first, as in the labs of cases.
     $used = Get-ClusterNetwork | Where-Object { [int]$_.Role -ne 0 } |
         Sort-Object { - [int]$_.Role }, Name
-    $cluster, $votes, $settings = (Get-Cluster), @{}, @{}
+    $cluster, $votes, $settings = (Get-KnownCluster), @{}, @{}
     foreach ($it in Get-ClusterNode) { $votes[$it.Name] = [int]$it.NodeWeight }
     foreach ($it in 'SameSubnetDelay', 'SameSubnetThreshold') { $settings[$it] = [int]$cluster.$it }
     ConvertTo-Json -Compress -Depth 5 @{
@@ -64,11 +76,11 @@ function Get-Setup {
         builds = @(foreach ($it in Get-ClusterNode) { [int]$it.BuildNumber })
         networks = @(foreach ($it in $used) { , @(Get-Adapters $it) })
         witness = Get-WitnessKind (Get-ClusterQuorum)
-        dynamic = [bool](Get-Cluster).DynamicQuorum
+        dynamic = [bool]$cluster.DynamicQuorum
         records = @(foreach ($log in 0, 1) { [long]@(Get-Logged $log)[0].RecordId })
-        no_firewall = "$(Get-FirewallProblem)"
-        no_logon = "$(Get-LogonProblem)"
-        storage = @(Get-Storage)
+        no_firewall = "$(if ($WithFaults) { Get-FirewallProblem })"
+        no_logon = "$(if ($WithFaults) { Get-LogonProblem })"
+        storage = @(if ($WithFaults) { Get-Storage })
         broken_interfaces = @(foreach ($it in Get-ClusterNetworkInterface) {
             if ("$($it.Network)" -in $used.Name -and "$($it.State)" -ne 'Up') { $it.Name }
         })
@@ -94,8 +106,8 @@ function Get-Held($It, $By) { @{ name = $It.Name; by = "$($By.Name)"; state = "$
 
 # Only a member with quorum answers these.
 function Get-Membership {
-    $cluster, $nodes = (Get-Cluster), @(Get-ClusterNode)
-    $witness = (Get-ClusterQuorum).QuorumResource
+    $nodes, $witness = @(Get-ClusterNode), (Get-ClusterQuorum).QuorumResource
+    $cluster = Get-KnownCluster "$($nodes.State) $($witness.State)"
     $told = @{ cluster = $cluster.Name; quorate = $true }
     $told.votes = Get-Votes $cluster $nodes $witness
     $told.nodes = @(foreach ($it in $nodes) {
@@ -107,7 +119,9 @@ function Get-Membership {
         if ("$($it.GroupType)" -notin $SystemGroups) { Get-Held $it $it.OwnerNode }
     })
     $told.resources = @(foreach ($it in Get-ClusterResource) {
-        if ($it.Name -like 'la-*') { Get-Held $it $it.OwnerGroup }
+        if ($it.Name -notlike 'la-*') { continue }
+        $told.has_programs = $told.has_programs -or "$($it.ResourceType.Name)" -ne 'Generic Script'
+        Get-Held $it $it.OwnerGroup
     })
     if ($witness) { $told.witness = Get-Held $witness $witness.OwnerNode }
     $told
@@ -139,7 +153,9 @@ function Get-Look([long[]]$After) {
             "$($PSVersionTable.PSVersion) lacks $($_.Exception.CommandName))")
     } catch { $look.why = "$($_.Exception.Message) (error $(Get-Code $_.Exception))" }
     $look.host, $look.service = $env:COMPUTERNAME, $runs
-    $look.programs = @(Get-Programs)
+    # The search for processes is the slowest part of a poll.
+    $mayRun = $WithFaults -or -not $look.quorate -or $look.has_programs -or $Known.Programs
+    $look.programs = $Known.Programs = @(if ($mayRun) { Get-Programs })
     if ($After.Count) { $look.events = @(foreach ($log in 0, 1) { Get-News $log $After[$log] }) }
     ConvertTo-Json -Compress -Depth 5 $look
 }

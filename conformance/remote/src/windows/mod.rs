@@ -7,16 +7,22 @@ use sessions::powershell::text;
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
+use crate::survey::is_harmless;
 
-/// The agent's script, which defines the commands that requests use.
-const AGENT: &str = concat!(
-    "$RecorderScript = @'\n",
-    include_str!("recorder.js"),
-    "'@\n",
-    include_str!("recorder.ps1"),
-    include_str!("faults.ps1"),
-    include_str!("agent.ps1"),
-);
+/// Expands to the agent's script, which defines the commands that requests use.
+macro_rules! agent {
+    ($settings:literal) => {
+        concat!(
+            $settings,
+            "$RecorderScript = @'\n",
+            include_str!("recorder.js"),
+            "'@\n",
+            include_str!("recorder.ps1"),
+            include_str!("faults.ps1"),
+            include_str!("agent.ps1")
+        )
+    };
+}
 /// The default command line of a Generic Application: it only sleeps, and contains the name of its
 /// resource.
 const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # {resource}\"";
@@ -24,8 +30,11 @@ const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # 
 pub(crate) struct Windows;
 
 impl Dialect for Windows {
-    fn agent(&self) -> Agent {
-        Agent::PowerShell(AGENT)
+    fn agent(&self, file: &RealCluster) -> Agent {
+        Agent::PowerShell(match is_harmless(file) {
+            true => agent!("$WithFaults = $false\n"),
+            false => agent!("$WithFaults = $true\n"),
+        })
     }
 
     fn ask_setup(&self) -> &'static str {

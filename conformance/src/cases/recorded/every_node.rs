@@ -11,12 +11,12 @@ mod restarts;
 
 use std::time::Duration;
 
-use base::EntryName;
+use base::{EntryName, GroupState};
 
 use crate::case::{Case, Stop};
 use crate::cases::secs;
 use crate::lab::Lab;
-use crate::observation::{Call, Observation};
+use crate::observation::{Call, GroupSeen, Observation};
 use crate::trial::Trial;
 
 pub(super) fn cases() -> Vec<Case> {
@@ -92,17 +92,15 @@ fn form(
             role: name,
         }));
     }
-    trial.form(&lab)?;
-    for Script { node, role, .. } in &firsts {
-        if trial.owner(role)? != *node {
-            trial.act(format!("{{ do: move, group: {role}, to: {node} }}"))?;
-        }
+    let formed = trial.form(&lab);
+    let is_failed = |it: &GroupSeen| it.state == GroupState::Failed;
+    // If a role has failed, `place` finds out whether its node is to blame.
+    if !matches!(formed, Err(Stop::Inconclusive(_))) || !trial.seen().groups.values().any(is_failed)
+    {
+        formed?;
     }
-    trial.needs(secs(60), "each node has its role", |seen| {
-        let is_there =
-            |it: &Script| seen.online(&it.role) && seen.owner(&it.role) == Some(&it.node);
-        firsts.iter().all(is_there)
-    })?;
+    let places = Vec::from_iter(firsts.iter().map(|it| (it.role.as_str(), it.node.as_str())));
+    super::place(trial, &places, secs(60))?;
     Ok(firsts)
 }
 

@@ -146,10 +146,7 @@ fn checks_follow_the_owner() -> Case {
             } else {
                 "n1"
             };
-            trial.act(format!("{{ do: move, group: app, to: {other} }}"))?;
-            trial.needs(EVENTUALLY, "the group has moved", |seen| {
-                seen.online("app") && seen.owner("app") == Some(other)
-            })?;
+            super::place(trial, &[("app", other)], EVENTUALLY)?;
             checked_on_the_owner(trial)
         }),
     }

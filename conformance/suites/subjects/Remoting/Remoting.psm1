@@ -11,7 +11,7 @@ function New-PSSessionOption([int]$OpenTimeout, [int]$IdleTimeout, [switch]$NoMa
 function New-PSSession {
     [CmdletBinding()]
     param([string]$ComputerName, $SessionOption)
-    $node = $ComputerName.Split('.')[0].ToLower()
+    $node = $ComputerName.Split('.')[0].ToLower() -replace '^localhost$', $env:COMPUTERNAME
     $refusal = Get-Item "$env:STAND_IN/planted/winrm-*@$node" | ForEach-Object { $_.Name -replace 'winrm-|@.*' }
     # Kerberos knows no WinRM service under a cluster's own name.
     if ($node -notlike 'srv*') { $refusal = 'NetworkPathNotFound' }

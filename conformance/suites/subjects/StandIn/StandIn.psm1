@@ -8,6 +8,8 @@ function Test-Planted([string]$Fault) {
     [IO.File]::Exists($planted) -or [IO.File]::Exists("$planted@$env:COMPUTERNAME")
 }
 
+function Wait-Slow([int]$Ms) { if (Test-Planted slow-cmdlets) { Start-Sleep -Milliseconds $Ms } }
+
 function Send-Fault([string]$Words) {
     $said = & $env:LOOKSALIVE fault "{ $Words }" 2>&1
     if ($LASTEXITCODE) { throw "$said" }
@@ -127,6 +129,7 @@ function Unregister-ScheduledTask([string]$TaskName, [switch]$Confirm) {
 # Services and power
 
 function Get-CimInstance([string]$ClassName, [string]$Filter) {
+    Wait-Slow 1500
     if ($Filter -notmatch 'ssh|WinRM') { return LabWindows\Get-CimInstance @PSBoundParameters }
     $mode = if (Test-Planted manual-sshd) { 'Manual' } else { 'Auto' }
     [pscustomobject]@{ Name = 'sshd'; Started = $true; StartMode = $mode }
@@ -173,6 +176,7 @@ function Add-ClusterResource {
 }
 
 function Get-ClusterResource {
+    Wait-Slow 300
     $found = FailoverClusters\Get-ClusterResource @args -ErrorAction Stop
     if (-not $args -or -not (Test-Planted slow-restart)) { return $found }
     $get = { (FailoverClusters\Get-ClusterResource $this.Name).RestartDelay - 30000 }
@@ -196,6 +200,7 @@ function Move-ClusterGroup {
 function Get-ExecutionPolicy { if (Test-Planted all-signed) { 'AllSigned' } else { 'RemoteSigned' } }
 
 function Get-Cluster($Name) {
+    Wait-Slow 700
     if ((Test-Planted no-module) -or (Test-Planted all-signed)) { Get-ClusterOfAModuleThatIsNotInstalled }
     if (Test-Planted no-admin) { throw [ComponentModel.Win32Exception]::new(5, 'Access is denied.') }
     while (Test-Planted blocked) { Start-Sleep -Milliseconds 200 }

@@ -5,20 +5,23 @@
 function Get-LooksaliveCluster([string]$replicaQuery) {
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
-    $failures = New-Object Collections.ArrayList
-    $done = New-Object Collections.ArrayList
+    # Constrained language has no lists, so nested functions append to these arrays.
+    $noted = @{ Errors = @(); Done = @() }
     $document = [ordered]@{ looksalive = 3; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
         "$it"
     }
+    # The text of a type may be its translated DisplayName.
+    function TypeName($it) { if ($it.ResourceType.Name) { $it.ResourceType.Name } else { "$($it.ResourceType)" } }
     function Rows($objects, $names) {
         $objects | Where-Object { $_ } | Select-Object $names | ForEach-Object {
             $row = [ordered]@{}
             foreach ($it in $_.PSObject.Properties) {
                 if ($it.Name -notmatch 'Description$') { $row[$it.Name] = Plain $it.Value }
             }
+            if ($_.ResourceType) { $row['ResourceType'] = TypeName $_ }
             $row
         }
     }
@@ -31,7 +34,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
                     $_.CategoryInfo.Category -eq 'NotImplemented'
                 if (-not $isAbsent -or $section -notmatch 'FaultDomain|AffinityRule|VolumeState') {
                     $failure = @{ Section = $section; Object = "$object"; Message = "$_" }
-                    $null = $failures.Add($failure)
+                    $noted.Errors += $failure
                 }
             }
         })
@@ -44,9 +47,9 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         $wanted = @(foreach ($object in $objects) {
             $node = "$($object | ForEach-Object $nodeOf)"
             $note = @{ Section = $section; Object = "$object"; Message = "$node did not answer" }
-            if ($LooksalivePart -eq 'cluster') { $null = $failures.Add($note) }
+            if ($LooksalivePart -eq 'cluster') { $noted.Errors += $note }
             elseif (-not $LooksalivePart) { $object }
-            elseif ($node -eq $env:COMPUTERNAME) { $null = $done.Add($note); $object }
+            elseif ($node -eq $env:COMPUTERNAME) { $noted.Done += $note; $object }
         })
         $getThere = $get
         Section $section {
@@ -61,6 +64,9 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         $node = "$($group.OwnerNode)"
         if (Get-Command Get-LabAvailabilityReplica -ErrorAction Ignore) {
             return Get-LabAvailabilityReplica "SQLSERVER:\SQL\$node\DEFAULT\AvailabilityGroups\$group"
+        }
+        if ("$($ExecutionContext.SessionState.LanguageMode)" -ne 'FullLanguage') {
+            throw 'constrained language forbids SQL queries; add the result of `looksalive import --query`'
         }
         $table = New-Object Data.DataTable
         $why = "no instance of SQL Server on $node shows it"
@@ -86,7 +92,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $cluster = Quietly { Get-Cluster }
     $resources = @(Quietly { Get-ClusterResource })
     $volumes = @(Quietly { Get-ClusterSharedVolume })
-    function OfType($name) { $resources | Where-Object { "$($_.ResourceType)" -eq $name } }
+    function OfType($name) { $resources | Where-Object { (TypeName $_) -eq $name } }
     $hosts = @(if (OfType 'Virtual Machine') {
         Quietly { Get-ClusterNode } | Where-Object { "$($_.State)" -in 'Up', 'Paused' }
     })
@@ -109,7 +115,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     NodeSection AvailabilityReplica { Replicas $_ } '*' @(
         OfType 'SQL Server Availability Group') { $_.OwnerNode }
     if ($LooksalivePart -eq 'node') {
-        $document.Errors, $document.Done = @($failures), @($done)
+        $document.Errors, $document.Done = $noted.Errors, $noted.Done
         'looksalive', 'Counts' | ForEach-Object { $document.Remove($_) }
         return $document | ConvertTo-Json -Depth 4 -Compress
     }
@@ -144,7 +150,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         (Column VirtualDisk { $object.FriendlyName })) @(if ($cluster.S2DEnabled) {
         Quietly { Get-VirtualDisk } | Where-Object { -not $_.ResiliencySettingName }
     })
-    $document.Errors = @($failures)
+    $document['Errors'] = $noted.Errors
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)
 }

@@ -28,7 +28,7 @@ use admin::Snapshot;
 
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
-pub use gathering::{collector_with_logs, gathered_logs, logs_script};
+pub use gathering::{collector_with_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};

@@ -1,5 +1,5 @@
-# Gathers the logs of the last $hours of these nodes for `looksalive why`, and returns the bytes of
-# a zip: cluster.log, events as XML, and the ERRORLOG of each SQL Server on this machine.
+# Gathers the logs of the last $hours of these nodes for `looksalive why`, and returns the path of a
+# temporary zip: cluster.log, events as XML, and the ERRORLOG of each SQL Server on this machine.
 function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onError) {
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
@@ -15,11 +15,12 @@ function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onErr
             $at = @{}
             if ($node -ne $env:COMPUTERNAME) { $at.ComputerName = $node }
             Attempt "the System log of $node" {
-                try { $events = Get-WinEvent @at -FilterHashtable @{ LogName = 'System'; StartTime = $since } }
-                catch { if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') { throw } }
                 $wanted = 'FailoverClustering|Service Control Manager|Kernel-Power|^(EventLog|User32|disk)$'
-                $events | Where-Object { $_.ProviderName -match $wanted } | ForEach-Object { $_.ToXml() } |
-                    Set-Content (Join-Path $folder "${node}_System.xml") -Encoding UTF8
+                try {
+                    Get-WinEvent @at -FilterHashtable @{ LogName = 'System'; StartTime = $since } |
+                        Where-Object { $_.ProviderName -match $wanted } | ForEach-Object { $_.ToXml() } |
+                        Set-Content (Join-Path $folder "${node}_System.xml") -Encoding UTF8
+                } catch { if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') { throw } }
             }
         }
         $instances = 'HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\*\MSSQLServer\Parameters'
@@ -35,8 +36,8 @@ function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onErr
         }
         Add-Type -AssemblyName System.IO.Compression.FileSystem
         [IO.Compression.ZipFile]::CreateFromDirectory($folder, "$folder.zip")
-        , [IO.File]::ReadAllBytes("$folder.zip")
+        "$folder.zip"
     } finally {
-        Remove-Item $folder, "$folder.zip" -Recurse -Force -ErrorAction Ignore
+        Remove-Item $folder -Recurse -Force -ErrorAction Ignore
     }
 }

@@ -11,11 +11,22 @@ const UNPACKED_MAX: u64 = 32 << 30;
 
 impl Reader {
     pub(crate) fn read_zip(&mut self, name: &str, input: impl Read + Seek) -> io::Result<()> {
+        self.read_entries(name, input, &|it| Some(format!("{name}/{it}")));
+        Ok(())
+    }
+
+    /// Reads those files of the zip `name` for whose path `name_of` returns a name.
+    pub fn read_entries(
+        &mut self,
+        name: &str,
+        input: impl Read + Seek,
+        name_of: &dyn Fn(&str) -> Option<String>,
+    ) {
         let mut archive = match zip::ZipArchive::new(input) {
             Ok(archive) => archive,
             Err(why) => {
                 self.skip(name, &why.to_string());
-                return Ok(());
+                return;
             }
         };
         let is_too_large = archive.decompressed_size() > Some(UNPACKED_MAX.into());
@@ -25,14 +36,14 @@ impl Reader {
                 name,
                 &format!("it has more than {limit}; unpack the logs that matter"),
             );
-            return Ok(());
+            return;
         }
         for index in 0..archive.len() {
             let own = archive
                 .name_for_index(index)
                 .and_then(Result::ok)
                 .unwrap_or_default();
-            let name = format!("{name}/{own}");
+            let Some(name) = name_of(&own) else { continue };
             // A wrong checksum or a missing password affects only one file, so go on with the
             // others.
             let result = archive
@@ -49,6 +60,5 @@ impl Reader {
                 self.skip(&format!("Some or all of {name}"), &why.to_string());
             }
         }
-        Ok(())
     }
 }

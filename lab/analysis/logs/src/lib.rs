@@ -26,6 +26,7 @@ mod text;
 pub use align::Options;
 pub use fact::{Fact, File, Logs, Name, Time};
 pub use kind::Kind;
+pub use lines::for_each as for_each_line;
 pub use reader::{Reader, is_log};
 pub use stamp::parse_utc_offset;
 pub use store::FACTS_MAX;

@@ -11,7 +11,10 @@ const CHUNK: usize = 64 << 10;
 const LINE_MAX: usize = 64 << 10;
 
 /// Calls `each` with the number and the text of every line. LF, CRLF and CR end a line.
-pub(crate) fn for_each(input: &mut dyn Read, each: &mut dyn FnMut(u32, &str)) -> io::Result<()> {
+///
+/// # Errors
+/// Reading fails.
+pub fn for_each(input: &mut dyn Read, each: &mut dyn FnMut(u32, &str)) -> io::Result<()> {
     let (mut chunk, mut text, mut encoding) = (Vec::with_capacity(CHUNK), Vec::new(), None);
     let (mut number, mut follows_cr) = (1_u32, false);
     loop {

@@ -55,14 +55,14 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
     (
         NO_INPUT,
-        "update OpenSSH on the node, and report this with the transcript of `doctor --report DIR`",
+        "update OpenSSH on the node, and report this with the zip of `doctor --report DIR`",
         None,
     ),
     (
         NO_AGENT,
         "see whether endpoint protection has stopped PowerShell; otherwise report this with the \
-         transcript of `doctor --report DIR`",
-        Some("report this with the transcript of `doctor --report DIR`"),
+         zip of `doctor --report DIR`",
+        Some("report this with the zip of `doctor --report DIR`"),
     ),
     (
         NO_SHELL,
@@ -222,5 +222,5 @@ pub fn advice(kind: ClusterKind, transport: Transport, why: &str) -> &'static st
         ClusterKind::Pacemaker => pacemaker.unwrap_or(usual),
     });
     let advice = remoting.map(|it| it.1).or(common);
-    advice.unwrap_or("correct that, or report it with the transcript of `doctor --report DIR`")
+    advice.unwrap_or("correct that, or report it with the zip of `doctor --report DIR`")
 }

@@ -24,3 +24,4 @@ pub use discovery::{THIS_NODE, discover};
 pub use link::{Answer, Link};
 pub use pool::{Session, Sessions};
 pub use reader::Reader;
+pub use secrets::Secrets;

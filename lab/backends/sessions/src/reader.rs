@@ -1,8 +1,11 @@
 //! Runs read-only scripts on the nodes of a Windows cluster, and fetches their output.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::time::{Duration, Instant};
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use file::RealCluster;
 
 use crate::agent::Agent;
@@ -28,6 +31,8 @@ pub struct Reader {
     pub nodes: Vec<String>,
     /// The other nodes, each with the cause and the remedy.
     pub silent: BTreeMap<String, String>,
+    /// The versions of Windows, PowerShell and the cluster's module on each node that answers.
+    pub versions: BTreeMap<String, String>,
 }
 
 impl Reader {
@@ -36,15 +41,22 @@ impl Reader {
     pub fn connect(file: &RealCluster) -> Self {
         let mut sessions = Sessions::new(file.clone(), AGENT);
         let mut nodes: Vec<String> = file.nodes.iter().map(|(node, _)| node.clone()).collect();
-        let answers = ask_each(&mut sessions, &nodes, "$null", DIAGNOSIS_MAX).into_iter();
+        let answers = ask_each(&mut sessions, &nodes, "Get-Version", DIAGNOSIS_MAX);
+        let versions = answers
+            .iter()
+            .filter_map(|(node, it)| Some((node.clone(), it.clone().ok()?)))
+            .collect();
         let explain = |why: String| format!("{why}; {}", advice(file.kind, file.transport, &why));
-        let silent = answers.filter_map(|(node, it)| Some((node, explain(it.err()?))));
+        let silent = answers
+            .into_iter()
+            .filter_map(|(node, it)| Some((node, explain(it.err()?))));
         let silent: BTreeMap<String, String> = silent.collect();
         nodes.retain(|it| !silent.contains_key(it));
         Self {
             sessions,
             nodes,
             silent,
+            versions,
         }
     }
 
@@ -67,15 +79,42 @@ impl Reader {
         lengths.into_iter().map(fetch).collect()
     }
 
+    /// Copies the file that a script on a node has passed to `Open-Download`, piece by piece.
+    ///
+    /// # Errors
+    /// The session or `to` fails, or the file has more than `bytes_max`.
+    pub fn download(
+        &mut self,
+        node: &str,
+        to: &mut dyn Write,
+        bytes_max: usize,
+    ) -> Result<(), String> {
+        for _ in 0..=bytes_max / CHUNK {
+            let bytes = STANDARD
+                .decode(self.ask(node, &format!("Read-Download {CHUNK}"))?)
+                .map_err(|why| why.to_string())?;
+            if bytes.is_empty() {
+                return Ok(());
+            }
+            to.write_all(&bytes).map_err(|why| why.to_string())?;
+        }
+        Err(format!("it has more than {} MiB", bytes_max >> 20))
+    }
+
+    fn ask(&mut self, node: &str, command: &str) -> Result<String, String> {
+        self.sessions.link(node, Session::Main)?.send(command);
+        self.sessions
+            .answer(node, Instant::now() + DIAGNOSIS_MAX)?
+            .done()
+    }
+
     fn fetch(&mut self, node: &str, length: &str, bytes_max: usize) -> Result<String, String> {
         let length = length.parse().ok().filter(|it: &usize| *it <= bytes_max);
         let length = length.ok_or_else(|| format!("it prints more than {bytes_max} bytes"))?;
         let mut output = String::new();
         for start in (0..length).step_by(CHUNK) {
             let command = format!("Read-Output {start} {}", CHUNK.min(length - start));
-            self.sessions.link(node, Session::Main)?.send(&command);
-            let chunk = self.sessions.answer(node, Instant::now() + DIAGNOSIS_MAX)?;
-            output += &chunk.done()?;
+            output += &self.ask(node, &command)?;
         }
         Ok(output)
     }

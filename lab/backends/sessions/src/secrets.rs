@@ -23,10 +23,12 @@ const KEY_MIN: usize = 40;
 
 /// The parts of a subject file (the user's description of a real cluster) that must not be stored.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Secrets(Vec<(String, String)>);
+pub struct Secrets(Vec<(String, String)>);
 
 impl Secrets {
-    pub(crate) fn of(file: &RealCluster) -> Self {
+    /// Collects the secrets of a subject file.
+    #[must_use]
+    pub fn of(file: &RealCluster) -> Self {
         let mut known = Vec::new();
         for (_, destination) in &file.nodes {
             let address = destination.trim_start_matches("ssh://");
@@ -49,7 +51,19 @@ impl Secrets {
         Self(known)
     }
 
-    pub(crate) fn hide(&self, text: &str) -> String {
+    /// Hides secrets like [`Self::hide`] in the text of XML, and leaves its tags alone.
+    #[must_use]
+    pub fn hide_in_xml(&self, xml: &str) -> String {
+        let hide = |piece: &str| {
+            let (text, tag) = piece.split_at(piece.find('<').unwrap_or(piece.len()));
+            self.hide(text).replace(HIDDEN, "&lt;hidden&gt;") + tag
+        };
+        xml.split_inclusive('>').map(hide).collect()
+    }
+
+    /// Replaces the file's secrets, the values of names such as `password`, and long keys.
+    #[must_use]
+    pub fn hide(&self, text: &str) -> String {
         let known = self.0.iter();
         let text = known.fold(text.to_owned(), |text, (it, by)| text.replace(it, by));
         hide_keys(&hide_values(&text))

@@ -148,3 +148,13 @@ fn secrets_are_hidden_and_the_rest_stays() {
         assert_eq!(secrets.hide(plain), plain);
     }
 }
+
+#[test]
+fn a_secret_in_an_event_is_hidden_and_the_xml_stays_whole() {
+    let hidden = crate::Secrets::default()
+        .hide_in_xml("<Data Name='Key'>run.exe password=abc</Data><Data>5</Data>");
+    assert_eq!(
+        hidden,
+        "<Data Name='Key'>run.exe password=&lt;hidden&gt;</Data><Data>5</Data>"
+    );
+}

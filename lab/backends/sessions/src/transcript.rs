@@ -1,11 +1,11 @@
-//! The transcript of `--report`: every request to a node and every reply, one JSON object a line.
+//! The transcript: every request to a node and every reply, one JSON object a line.
 //!
 //! Each line is written at once, so the file is complete however the process ends. Callers remove
 //! secrets first.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use parking_lot::Mutex;
@@ -24,20 +24,19 @@ struct Line<'a> {
     text: &'a str,
 }
 
-/// From now on, appends all traffic with real clusters to a file in this folder; returns its path.
-///
-/// # Errors
-/// When the folder or the file cannot be made.
-pub fn keep_in(folder: &Path) -> io::Result<PathBuf> {
-    fs::create_dir_all(folder)?;
-    let path = folder.join("transcript.ndjson");
-    *TRANSCRIPT.lock() = Some(File::options().create(true).append(true).open(&path)?);
+/// From now on, appends all traffic with real clusters to this file.
+pub fn start(file: File) {
+    *TRANSCRIPT.lock() = Some(file);
     write(
         "",
         "start",
         concat!("looksalive ", env!("CARGO_PKG_VERSION")),
     );
-    Ok(path)
+}
+
+/// Ends the transcript, and returns its file.
+pub fn finish() -> Option<File> {
+    TRANSCRIPT.lock().take()
 }
 
 /// Appends a line about a node to the transcript. With an empty `node`, the line is about the run.

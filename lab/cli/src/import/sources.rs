@@ -8,8 +8,8 @@ use anyhow::Context;
 use clap::Args;
 use import::{INPUT_BYTES_MAX, Input, Listed, Problem};
 
-use super::collect::collect;
 use crate::cluster_name::{ClusterFlags, ClusterName};
+use crate::contact::{Bundle, Contact, windows_cluster};
 use crate::output;
 
 /// The file extensions that are read in a folder.
@@ -17,8 +17,9 @@ const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
 
 #[derive(Debug, Args)]
 pub(crate) struct Sources {
-    /// Files or folders with the output, in any order, or `-` for standard input. Without one,
-    /// standard input; on a Windows node, its cluster is asked if nothing comes from there
+    /// Files or folders with the output, in any order, the zip of an earlier --report, or `-` for
+    /// standard input. Without one, standard input; on a Windows node, its cluster is asked if
+    /// nothing comes from there
     #[arg(conflicts_with = "real_cluster")]
     pub(crate) files: Vec<PathBuf>,
 
@@ -66,14 +67,11 @@ pub(crate) struct Inputs {
 impl Inputs {
     pub(crate) fn listed(&self) -> Result<Listed, Refusal> {
         let listed = import::read(&self.files)?;
-        let (name, node) = (
-            &listed.snapshot.cluster.name,
-            self.files.first().map_or("", |it| &it.name),
-        );
+        let name = &listed.snapshot.cluster.name;
         match &self.expected {
             Some((file, wanted)) if !name.is_empty() && !wanted.eq_ignore_ascii_case(name) => {
                 Err(Refusal::of(format!(
-                    "{node} belongs to the cluster {name}, and {} says {wanted}",
+                    "the first node belongs to the cluster {name}, and {} says {wanted}",
                     file.display()
                 )))
             }
@@ -83,11 +81,11 @@ impl Inputs {
 }
 
 impl Sources {
-    pub(crate) fn inputs(&self) -> anyhow::Result<Result<Inputs, Refusal>> {
+    pub(crate) fn inputs(&self, contact: &mut Contact) -> anyhow::Result<Result<Inputs, Refusal>> {
         let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());
         let at_console = this_node.clone().filter(|_| stdin().is_terminal());
         if let Some(name) = self.cluster.name().or(at_console) {
-            return collect(&name);
+            return collect(&name, contact);
         }
         let standard = [PathBuf::from("-")];
         let mut files = Vec::new();
@@ -102,13 +100,29 @@ impl Sources {
         }
         // Standard input is empty, as in a scheduled task, so ask the cluster of this node.
         if let Some(name) = this_node.filter(|_| files.iter().all(|it| it.bytes.is_empty())) {
-            return collect(&name);
+            return collect(&name, contact);
         }
         Ok(Ok(Inputs {
             files,
             expected: None,
         }))
     }
+}
+
+/// Returns the listings of a cluster. Only commands that read are sent.
+fn collect(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Result<Inputs, Refusal>> {
+    contact.begin()?;
+    let cluster = match windows_cluster(name)? {
+        Ok(cluster) => cluster,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let mut reader = contact.connect(&cluster);
+    let files = vec![contact.list(&mut reader)?];
+    let expected = match name {
+        ClusterName::File(path) => cluster.name.map(|it| (path.clone(), it)),
+        _ => None,
+    };
+    Ok(Ok(Inputs { files, expected }))
 }
 
 /// Returns `path` if it is a file, or else the files in that folder. If some are named after
@@ -143,6 +157,14 @@ fn files_of(path: &Path) -> std::io::Result<Vec<PathBuf>> {
 }
 
 fn read(path: &Path) -> anyhow::Result<Input> {
+    let because = || format!("cannot read {}", path.display());
+    if path.is_file()
+        && let Some(bundle) = File::open(path)
+            .and_then(Bundle::open)
+            .with_context(because)?
+    {
+        return bundle.listing().with_context(because);
+    }
     let (mut bytes, limit) = (Vec::new(), INPUT_BYTES_MAX as u64 + 1);
     let (name, result) = match path.as_os_str() == "-" {
         true => (

@@ -3,36 +3,31 @@
 
 mod kept;
 mod listing;
+mod opening;
 pub(crate) mod printing;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base::Generation;
 use clap::{Args, Subcommand, ValueEnum};
-use conformance::{
-    Factory, Heard, Html, Report, Selection, Simulator, Table, list, run_silently,
-    run_with_progress,
-};
+use conformance::{Heard, Html, Report, Selection, Table, list, run_silently, run_with_progress};
 use file::{May, RealCluster};
 use libtest_mimic::Arguments;
-use remote::Remote;
 
 use super::subject;
 use crate::backend::Backend;
 use crate::cluster_name::ClusterName;
+use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real::conformance as linux;
 use crate::shard::{self, Shard};
 use crate::{output, units};
 use kept::KeptRuns;
+use opening::Opened;
 use printing::{Style, annotate, counting, print, progress, write_page};
-
-/// The time limit for the cases of the profile `safe`: its 15 minutes, less the time for the last
-/// rollback.
-const SAFE_TIME_LIMIT: Duration = Duration::from_secs(870);
 
 /// Test a cluster, an array or the emulator against documented behaviour
 #[derive(Debug, Args)]
@@ -160,20 +155,6 @@ impl Suite {
         self.timeout.map_or(usual, Duration::from_secs)
     }
 
-    /// Connects to a real cluster, and prints a forecast of the run.
-    fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
-        let cluster = self.choice.restrict(cluster);
-        let mut remote = Remote::open(&cluster, self.timeout(true), output::error)?;
-        if self.choice.is_safe() {
-            remote = remote.with_time_limit(SAFE_TIME_LIMIT);
-        }
-        let mut selection = self.choice.selection();
-        selection.generation = selection.generation.or(remote.shared());
-        output::error("rehearsing the cases in the simulator");
-        output::error(&remote.forecast(&selection).to_string());
-        Ok(remote)
-    }
-
     /// Interprets the subjects as clusters.
     fn chosen(&self) -> Vec<Chosen> {
         if let Some(name) = &self.cluster {
@@ -194,42 +175,6 @@ impl Suite {
     fn has_real_cluster(&self) -> bool {
         self.chosen().iter().any(|it| matches!(it, Chosen::Real(_)))
     }
-
-    /// Returns the clusters to test, or the exit code if a file is invalid or the user declines.
-    fn clusters(&self, has_consent: bool) -> anyhow::Result<Result<Clusters, Exit>> {
-        let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
-        let mut access = None;
-        for chosen in self.chosen() {
-            factories.push(match chosen {
-                Chosen::Labs(Backend::Sim) => Arc::new(Simulator),
-                Chosen::Labs(backend) => linux::labs(backend, self.timeout(false), self.speed)?,
-                Chosen::Real(name) => {
-                    let Some(cluster) = name.find()? else {
-                        return Ok(Err(Exit::Usage));
-                    };
-                    let (selection, timeout) = (self.choice.selection(), self.timeout(true));
-                    if !has_consent
-                        && !matches!(name, ClusterName::File(_))
-                        && let Some(exit) = subject::confirm(&cluster, selection, timeout)?
-                    {
-                        return Ok(Err(exit));
-                    }
-                    if matches!(name, ClusterName::File(_)) {
-                        access = Some(format!("{:?}", (&cluster.nodes, &cluster.may)));
-                    }
-                    Arc::new(self.open(cluster)?)
-                }
-            });
-        }
-        Ok(Ok(Clusters { factories, access }))
-    }
-}
-
-/// The opened clusters of a run.
-struct Clusters {
-    factories: Vec<Arc<dyn Factory>>,
-    /// The destinations and permissions of a subject file, as part of the run's identity.
-    access: Option<String>,
 }
 
 /// A cluster to test.
@@ -299,7 +244,9 @@ impl Conformance {
             Verb::Run(run) if linux::applies(&run) => linux::run(&run),
             Verb::Run(run) if run.suite.choice.profile == Some(Profile::Windows) => Ok(no_array()),
             Verb::Run(run) if run.dry_run => run.rehearse(),
-            Verb::Run(run) => run.run(),
+            Verb::Run(run) => {
+                Contact::during("conformance", run.report.as_deref(), |it| run.run(it))
+            }
         }
     }
 
@@ -323,15 +270,10 @@ impl Run {
         Style::or_usual(self.format)
     }
 
-    fn run(self) -> anyhow::Result<Exit> {
-        if self.suite.has_real_cluster() {
-            self.report
-                .as_deref()
-                .map(subject::keep_transcript)
-                .transpose()?;
-        }
-        let (clusters, access) = match self.suite.clusters(self.yes)? {
-            Ok(opened) => (opened.factories, opened.access),
+    fn run(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
+        let began = Instant::now();
+        let clusters = match self.suite.clusters(self.yes, contact)? {
+            Ok(opened) => opened,
             Err(exit) => return Ok(exit),
         };
         if self.report.is_some() && clusters.len() != 1 {
@@ -341,7 +283,7 @@ impl Run {
             return Ok(Exit::Usage);
         }
         let mut selection = self.suite.choice.selection();
-        let release = clusters.iter().find_map(|it| it.shared());
+        let release = clusters.iter().find_map(|it| it.factory.shared());
         selection.generation = selection.generation.or(release);
         if list(&selection).is_empty() {
             return nothing(&self.suite.choice);
@@ -355,7 +297,13 @@ impl Run {
             return Ok(Exit::Usage);
         }
         match clusters.as_slice() {
-            [one] => self.on_one(selection, one, access.as_deref()),
+            [one] => {
+                let exit = self.on_one(selection, one)?;
+                if exit == Exit::Inconclusive || (exit == Exit::Failed && self.report.is_some()) {
+                    one.gather_logs(contact, began);
+                }
+                Ok(exit)
+            }
             several => self.on_all(&selection, several),
         }
     }
@@ -379,17 +327,13 @@ impl Run {
         }
     }
 
-    fn on_one(
-        &self,
-        selection: Selection,
-        factory: &Arc<dyn Factory>,
-        access: Option<&str>,
-    ) -> anyhow::Result<Exit> {
+    fn on_one(&self, selection: Selection, opened: &Opened) -> anyhow::Result<Exit> {
+        let factory = &opened.factory;
         let Some(folder) = &self.report else {
             let nobody: Heard = Arc::new(|_| {});
-            return print(self.style(), &self.play(&selection, factory, &nobody));
+            return print(self.style(), &self.play(&selection, opened, &nobody));
         };
-        let work = kept::work(&self.suite, factory.as_ref(), access)?;
+        let work = kept::work(&self.suite, factory.as_ref(), opened.access.as_deref())?;
         let kept = KeptRuns::open(folder, work, selection.shard)?;
         if selection.shard.is_none() {
             printing::remove_page(folder)?;
@@ -399,15 +343,16 @@ impl Run {
             ..selection
         };
         // Drop this result: the report is built from the saved runs, which include the new ones.
-        let _runs_of_now = self.play(&selection, factory, &kept.saver());
-        let report = self.described(kept.end(factory.name())?, factory.as_ref());
+        let _runs_of_now = self.play(&selection, opened, &kept.saver());
+        let report = self.described(kept.end(factory.name())?, opened);
         if selection.shard.is_none() {
             write_page(folder, &Html(&report))?;
         }
         print(self.style(), &report)
     }
 
-    fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
+    fn play(&self, selection: &Selection, opened: &Opened, heard: &Heard) -> Report {
+        let factory = &opened.factory;
         let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
         let report = match self.style() {
@@ -424,26 +369,23 @@ impl Run {
                 run_with_progress(selection, Arc::clone(factory), &arguments, heard)
             }
         };
-        self.described(report, factory.as_ref())
+        self.described(report, opened)
     }
 
     /// Adds the cluster and the profile to a report.
-    fn described(&self, report: Report, factory: &dyn Factory) -> Report {
+    fn described(&self, report: Report, opened: &Opened) -> Report {
         Report {
-            cluster: factory.cluster(),
+            cluster: opened.factory.cluster(),
+            health: opened.health.clone(),
             profile: self.suite.choice.is_safe().then_some("safe"),
             ..report
         }
     }
 
     /// Runs the selection on one cluster after the other, and shows them side by side.
-    fn on_all(
-        &self,
-        selection: &Selection,
-        factories: &[Arc<dyn Factory>],
-    ) -> anyhow::Result<Exit> {
+    fn on_all(&self, selection: &Selection, clusters: &[Opened]) -> anyhow::Result<Exit> {
         let nobody: Heard = Arc::new(|_| {});
-        let reports = factories.iter().map(|it| self.play(selection, it, &nobody));
+        let reports = clusters.iter().map(|it| self.play(selection, it, &nobody));
         let reports: Vec<Report> = reports.collect();
         reports
             .iter()

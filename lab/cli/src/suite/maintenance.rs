@@ -9,6 +9,7 @@ use clap::Args;
 use super::subject;
 use crate::backend::Backend;
 use crate::cluster_name::{ClusterFlags, ClusterName};
+use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real;
@@ -34,8 +35,10 @@ pub(crate) struct Doctor {
     backend: Option<Backend>,
     #[command(flatten)]
     cluster: ClusterFlags,
-    /// Keep the requests to the nodes and their replies in this folder, for a bug report
-    #[arg(long, value_name = "DIR", requires = "real_cluster")]
+    /// Write a zip with the listing, the requests and the replies into this folder, for a bug
+    /// report
+    #[arg(long, value_name = "DIR")]
+    #[arg(conflicts_with = "backend")]
     report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
@@ -66,12 +69,17 @@ impl Doctor {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let default = ClusterName::by_default().filter(|_| self.backend.is_none());
         let Some(name) = self.cluster.name().or(default) else {
+            if self.report.is_some() {
+                crate::output::error(
+                    "--report is for a real cluster: name it with --subject or --cluster",
+                );
+                return Ok(Exit::Usage);
+            }
             return real::doctor(self.backend, self.format);
         };
-        if let Some(folder) = &self.report {
-            subject::keep_transcript(folder)?;
-        }
-        subject::doctor(&name, self.format)
+        Contact::during("doctor", self.report.as_deref(), |it| {
+            subject::doctor(&name, self.format, it)
+        })
     }
 }
 

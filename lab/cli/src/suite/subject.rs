@@ -6,19 +6,19 @@ mod coverage;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::Context;
 use clap::ValueEnum;
-use conformance::{Evidence, Selection};
+use conformance::{Evidence, HealthCheck, Selection};
 use file::RealCluster;
 use remote::{Forecast, Survey};
 use serde::Serialize;
 use serde_json::{Value, json};
-use sessions::{Finding, transcript};
+use sessions::{DIAGNOSIS_MAX, Finding};
 
 use crate::backend::Backend;
 use crate::cluster_name::ClusterName;
+use crate::contact::{Collecting, Contact};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
@@ -68,6 +68,7 @@ pub(super) fn confirm(
     cluster: &RealCluster,
     selection: Selection,
     timeout: Duration,
+    health: impl FnOnce(&Survey) -> HealthCheck,
 ) -> anyhow::Result<Option<Exit>> {
     let (complaints, survey) = examine(cluster);
     let Some(survey) = survey.filter(|_| complaints.is_empty()) else {
@@ -76,11 +77,12 @@ pub(super) fn confirm(
     let cases = plan(&survey, selection, timeout);
     let count = cases.iter().filter(|it| it.why.is_none()).count();
     output::error_text(&format!(
-        "\n{}\n{count} of {} cases apply. {}\n\
+        "\n{}\n{}\n{count} of {} cases apply. {}\n\
          They create, move, fail and delete roles named la-…, and files in the folder \
          Cluster\\la-recorder of Windows.\n\
          The cluster will log errors such as event 1069, so monitoring may alert.\n\
          All is rolled back at the end or on Ctrl-C. --dry-run prints every command.\n",
+        health(&survey),
         head(&survey.document()),
         cases.len(),
         total(&cases),
@@ -111,14 +113,6 @@ fn total(cases: &[Planned]) -> Forecast {
     let mut whole = Forecast::default();
     cases.iter().for_each(|it| whole.add(&it.forecast));
     whole
-}
-
-/// Starts to record all requests to real clusters and their replies in this folder.
-pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
-    let because = || format!("cannot write a transcript into {}", folder.display());
-    let path = transcript::keep_in(folder).with_context(because)?;
-    output::error(&format!("requests and replies go to {}", path.display()));
-    Ok(())
 }
 
 /// The dry-run plan for one case.
@@ -182,9 +176,36 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
 }
 
 /// Prints the prerequisites for testing the cluster, and which are missing.
-pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit> {
+pub(super) fn doctor(
+    name: &ClusterName,
+    format: Format,
+    contact: &mut Contact,
+) -> anyhow::Result<Exit> {
+    contact.begin()?;
+    let mut health = None;
     let (mut findings, survey) = match name.locate()? {
-        Ok(Some(cluster)) => remote::diagnose(&cluster),
+        Ok(Some(cluster)) => {
+            let (began, collecting) = (Instant::now(), Collecting::start(&cluster));
+            let (mut findings, survey) = remote::diagnose(&cluster);
+            // A node that hangs must not delay its diagnosis.
+            let timeout = if survey.is_some() {
+                TIMEOUT
+            } else {
+                DIAGNOSIS_MAX.saturating_sub(began.elapsed())
+            };
+            let is_listed = collecting.is_some() && survey.is_some();
+            let health = health.insert(contact.health(collecting, survey.as_ref(), timeout));
+            let remedy =
+                "`audit` and `import` need it; report this with the zip that is named below";
+            findings.extend(is_listed.then(|| {
+                Finding::new(
+                    "a listing by the collector",
+                    health.incomplete.clone(),
+                    remedy,
+                )
+            }));
+            (findings, survey)
+        }
         Ok(None) => return Ok(Exit::Usage),
         Err(finding) => (vec![finding], None),
     };
@@ -209,9 +230,17 @@ pub(super) fn doctor(name: &ClusterName, format: Format) -> anyhow::Result<Exit>
         json!({ "needs": it.needs, "missing": it.missing, "mend": remedy })
     };
     let needs: Value = findings.iter().map(need).collect();
-    let mut text: String = findings.iter().map(line).collect();
+    let mut text: String = health
+        .iter()
+        .map(|it| format!("{it}\n"))
+        .chain(findings.iter().map(line))
+        .collect();
     text.extend(coverage.as_ref().map(Coverage::text));
-    print(format, json!({ "needs": needs, "cases": coverage }), &text)?;
+    print(
+        format,
+        json!({ "needs": needs, "cases": coverage, "health": health }),
+        &text,
+    )?;
     let lacks = findings.iter().any(|it| it.missing.is_some());
     Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
 }

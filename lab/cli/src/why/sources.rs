@@ -1,7 +1,7 @@
 //! Reads logs from files, folders, standard input, or the nodes of a real cluster.
 
 use std::fs::{self, File};
-use std::io::{self, BufRead, Cursor, IsTerminal, Read, Seek, SeekFrom, stdin};
+use std::io::{self, BufRead, IsTerminal, Read, Seek, SeekFrom, stdin};
 use std::path::{Path, PathBuf};
 
 use audit::Progress;
@@ -9,7 +9,8 @@ use logs::Reader;
 
 use super::Why;
 use crate::cluster_name::ClusterName;
-use crate::import::{Refusal, collect};
+use crate::contact::{Bundle, Contact, windows_cluster};
+use crate::import::Refusal;
 use crate::output;
 use crate::progress::with_progress;
 
@@ -20,12 +21,16 @@ const ENDINGS: [&str; 9] = [
 ];
 /// The maximum number of files in a folder and its subfolders.
 const FILES_MAX: usize = 10_000;
-/// The maximum size of a zip from a pipe or from a node.
+/// The maximum size of a zip from a pipe.
 const ZIP_BYTES_MAX: usize = 128 << 20;
 
 impl Why {
     /// Reads all logs that the arguments name.
-    pub(super) fn read(&self, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
+    pub(super) fn read(
+        &self,
+        reader: &mut Reader,
+        contact: &mut Contact,
+    ) -> anyhow::Result<Result<(), Refusal>> {
         // A scheduled task has no terminal, but its empty standard input also means that no logs
         // are piped in.
         let has_no_input =
@@ -36,7 +41,7 @@ impl Why {
             .name()
             .or_else(|| this_node.filter(|_| has_no_input()))
         {
-            return self.ask(&name, reader);
+            return self.ask(&name, reader, contact);
         }
         if self.files.is_empty() && stdin().is_terminal() {
             output::error(
@@ -58,31 +63,24 @@ impl Why {
 
     /// Gathers the logs of each node and, if a node has quorum, the listings of the cluster's
     /// configuration.
-    fn ask(&self, name: &ClusterName, reader: &mut Reader) -> anyhow::Result<Result<(), Refusal>> {
-        let (mut nodes, _) = match collect::connect(name)? {
-            Ok(connected) => connected,
+    fn ask(
+        &self,
+        name: &ClusterName,
+        reader: &mut Reader,
+        contact: &mut Contact,
+    ) -> anyhow::Result<Result<(), Refusal>> {
+        contact.begin()?;
+        let cluster = match windows_cluster(name)? {
+            Ok(cluster) => cluster,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        for (node, why) in &nodes.silent {
-            reader.skip(&format!("The log of {node}"), why);
-        }
-        let (names, script) = (nodes.nodes.clone(), import::logs_script(self.last));
-        for (node, printed) in nodes.run(&names, &script, ZIP_BYTES_MAX) {
-            let gathered = printed.and_then(|json| import::gathered_logs(&json));
-            match gathered {
-                Ok((zip, problems)) => {
-                    reader.read(&node, Cursor::new(zip))?;
-                    problems
-                        .iter()
-                        .for_each(|why| reader.skip(&format!("A log of {node}"), why));
-                }
-                Err(why) => reader.skip(&format!("The log of {node}"), &why),
-            }
-        }
-        match collect::listings(&mut nodes) {
-            Ok(listings) => reader.read("cluster.json", Cursor::new(listings.bytes))?,
-            Err(why) => reader.skip("The configuration", &why.to_string().replace('\n', " ")),
-        }
+        let mut nodes = contact.connect(&cluster);
+        contact.gather_logs(&mut nodes, &cluster, self.last);
+        let _noted_in_the_bundle = contact.list(&mut nodes);
+        contact
+            .bundle()?
+            .into_iter()
+            .for_each(|it| it.read_into(reader));
         Ok(Ok(()))
     }
 }
@@ -118,6 +116,10 @@ fn read_file(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
     let metadata = file.metadata()?;
     if !metadata.is_file() {
         return reader.read_stream(&name, file, ZIP_BYTES_MAX as u64);
+    }
+    if let Some(bundle) = Bundle::open(File::open(path)?)? {
+        bundle.read_into(reader);
+        return Ok(());
     }
     let mebibytes = |bytes: u64| usize::try_from(bytes >> 20).unwrap_or(usize::MAX);
     let show = |bytes| progress("reading MiB", mebibytes(bytes), mebibytes(metadata.len()));

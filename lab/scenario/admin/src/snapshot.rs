@@ -346,6 +346,32 @@ api! {
 }
 
 impl Snapshot {
+    /// Returns the snapshot of a real cluster of which no object is known yet.
+    #[must_use]
+    pub fn empty(cluster: ClusterInfo) -> Self {
+        Self {
+            version: VERSION,
+            up_ms: 0,
+            time_ms: 0,
+            cluster,
+            lab: String::new(),
+            backend: String::new(),
+            generation: String::new(),
+            reported_by: String::new(),
+            nodes: Vec::new(),
+            groups: Vec::new(),
+            resources: Vec::new(),
+            networks: Vec::new(),
+            interfaces: Vec::new(),
+            types: Vec::new(),
+            disks: Vec::new(),
+            endpoints: Vec::new(),
+            fault_domains: Vec::new(),
+            pools: Vec::new(),
+            advice: Vec::new(),
+        }
+    }
+
     /// Returns the node of this name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<&NodeInfo> {

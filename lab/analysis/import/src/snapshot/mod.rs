@@ -10,7 +10,7 @@ pub(crate) mod storage;
 mod topology;
 pub(crate) mod values;
 
-use admin::snapshot::{ClusterInfo, NodeInfo, VERSION};
+use admin::snapshot::{ClusterInfo, NodeInfo};
 use admin::{AccessPoint, Properties, Snapshot, Value};
 use base::Generation;
 
@@ -97,27 +97,7 @@ fn empty(cluster: Option<&Record>) -> Snapshot {
         properties: cluster.map(values::properties).unwrap_or_default(),
         private: Properties::new(),
     };
-    Snapshot {
-        version: VERSION,
-        lab: String::new(),
-        backend: String::new(),
-        generation: String::new(),
-        up_ms: 0,
-        time_ms: 0,
-        reported_by: String::new(),
-        cluster,
-        nodes: Vec::new(),
-        groups: Vec::new(),
-        resources: Vec::new(),
-        networks: Vec::new(),
-        interfaces: Vec::new(),
-        types: Vec::new(),
-        disks: Vec::new(),
-        endpoints: Vec::new(),
-        fault_domains: Vec::new(),
-        pools: Vec::new(),
-        advice: Vec::new(),
-    }
+    Snapshot::empty(cluster)
 }
 
 /// Returns the cluster's release: by its functional level (from 2016), or else by its oldest node.

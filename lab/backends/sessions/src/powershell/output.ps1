@@ -7,3 +7,21 @@ function Save-Output([string]$Json) {
 }
 
 function Read-Output([int]$Start, [int]$Length) { $global:SavedOutput.Substring($Start, $Length) }
+
+function Get-Version {
+    $module = Get-Module -ListAvailable FailoverClusters -ErrorAction Ignore | Select-Object -First 1
+    "$([Environment]::OSVersion); PowerShell $($PSVersionTable.PSVersion); " +
+        "FailoverClusters $($module.Version); culture $PSCulture"
+}
+
+# Keeps a temporary file for Read-Download. The system deletes it, however the session ends.
+function Open-Download([string]$Path) {
+    $global:Download = New-Object IO.FileStream ($Path, 'Open', 'Read', 'None', 4096, 'DeleteOnClose')
+}
+
+# Returns the next bytes in Base64, and nothing at the end.
+function Read-Download([int]$Length) {
+    $bytes = New-Object byte[] $Length
+    $count = $global:Download.Read($bytes, 0, $Length)
+    if ($count) { [Convert]::ToBase64String($bytes, 0, $count) } else { $global:Download.Close() }
+}

@@ -32,6 +32,8 @@ function Invoke-Request([string]$Line) {
         $answer = @{ ok = $true; text = "$printed" }
     } catch {
         $answer = @{ ok = $false; text = $_.Exception.Message; code = Get-Code $_.Exception }
+        # Only the transcript keeps these.
+        $answer.id, $answer.stack = "$($_.FullyQualifiedErrorId)", "$($_.ScriptStackTrace)"
     }
     ConvertTo-Ascii (ConvertTo-Json -Compress $answer)
 }

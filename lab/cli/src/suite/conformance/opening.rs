@@ -1,0 +1,123 @@
+//! Opens the clusters of a conformance run, and checks the health of real ones.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use conformance::{Factory, HealthCheck, Simulator};
+use file::{ClusterKind, RealCluster};
+use remote::{Remote, Survey};
+
+use super::{Chosen, Suite, linux, subject};
+use crate::backend::Backend;
+use crate::cluster_name::ClusterName;
+use crate::contact::{Collecting, Contact};
+use crate::exit::Exit;
+use crate::output;
+
+/// The time limit for the cases of the profile `safe`: its 15 minutes, less the time for the last
+/// rollback.
+const SAFE_TIME_LIMIT: Duration = Duration::from_secs(870);
+
+/// A cluster that is ready for cases.
+pub(super) struct Opened {
+    pub(super) factory: Arc<dyn Factory>,
+    /// The destinations and permissions of a subject file, as part of the run's identity.
+    pub(super) access: Option<String>,
+    pub(super) health: Option<HealthCheck>,
+    real: Option<RealCluster>,
+}
+
+impl Opened {
+    fn emulated(factory: Arc<dyn Factory>) -> Self {
+        Self {
+            factory,
+            access: None,
+            health: None,
+            real: None,
+        }
+    }
+
+    /// Gathers what the nodes of a Windows cluster have logged since the run began.
+    pub(super) fn gather_logs(&self, contact: &mut Contact, began: Instant) {
+        if let Some(cluster) = self
+            .real
+            .as_ref()
+            .filter(|it| it.kind == ClusterKind::Windows)
+        {
+            let mut reader = contact.connect(cluster);
+            contact.gather_logs(
+                &mut reader,
+                cluster,
+                began.elapsed() + Duration::from_secs(60),
+            );
+            if let Err(why) = contact.unpack_logs() {
+                output::error(&format!("the logs cannot be unpacked: {why}"));
+            }
+        }
+    }
+}
+
+impl Suite {
+    /// Returns the clusters to test, or the exit code if a file is invalid or the user declines.
+    pub(super) fn clusters(
+        &self,
+        has_consent: bool,
+        contact: &mut Contact,
+    ) -> anyhow::Result<Result<Vec<Opened>, Exit>> {
+        let open = |chosen| match chosen {
+            Chosen::Labs(Backend::Sim) => Ok(Ok(Opened::emulated(Arc::new(Simulator)))),
+            Chosen::Labs(backend) => Ok(Ok(Opened::emulated(linux::labs(
+                backend,
+                self.timeout(false),
+                self.speed,
+            )?))),
+            Chosen::Real(name) => self.open(&name, has_consent, contact),
+        };
+        self.chosen().into_iter().map(open).collect()
+    }
+
+    /// Connects to a real cluster, and prints its health and a forecast of the run.
+    fn open(
+        &self,
+        name: &ClusterName,
+        has_consent: bool,
+        contact: &mut Contact,
+    ) -> anyhow::Result<Result<Opened, Exit>> {
+        contact.begin()?;
+        let Some(cluster) = name.find()? else {
+            return Ok(Err(Exit::Usage));
+        };
+        let (mut selection, timeout) = (self.choice.selection(), self.timeout(true));
+        let access = matches!(name, ClusterName::File(_))
+            .then(|| format!("{:?}", (&cluster.nodes, &cluster.may)));
+        let (cluster, mut checked) = (self.choice.restrict(cluster), None);
+        let mut health = |survey: &Survey| {
+            checked
+                .get_or_insert_with(|| {
+                    contact.health(Collecting::start(&cluster), Some(survey), subject::TIMEOUT)
+                })
+                .clone()
+        };
+        if !has_consent
+            && access.is_none()
+            && let Some(exit) = subject::confirm(&cluster, selection.clone(), timeout, &mut health)?
+        {
+            return Ok(Err(exit));
+        }
+        let mut remote = Remote::open(&cluster, timeout, output::error)?;
+        let health = health(remote.survey());
+        output::error_text(&health.to_string());
+        if self.choice.is_safe() {
+            remote = remote.with_time_limit(SAFE_TIME_LIMIT);
+        }
+        selection.generation = selection.generation.or(remote.shared());
+        output::error("rehearsing the cases in the simulator");
+        output::error(&remote.forecast(&selection).to_string());
+        Ok(Ok(Opened {
+            factory: Arc::new(remote),
+            access,
+            health: Some(health),
+            real: Some(cluster),
+        }))
+    }
+}
