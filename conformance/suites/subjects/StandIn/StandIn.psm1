@@ -148,6 +148,25 @@ function shutdown.exe { & "$PSScriptRoot/../machine.sh" reboot $env:COMPUTERNAME
 
 # The cluster
 
+# The properties that Microsoft's module of 2025 has, and ours lacks.
+$More = @{
+    Cluster = 'DetectedCloudPlatform DetectManagedEvents DetectManagedEventsThreshold CsvTimeToWait
+        WprSessionCount WprSessionCoolOffTime RolloutAudience DpcWatchdogProfileSingleDpcThreshold
+        DpcWatchdogProfileCumulativeDpcThreshold GlobalWprSessionConfig SetSMBBandwidthLimit
+        SMBBandwidthLimitFactor SharedVolumeSecurityDescriptor UseRdmaForStorage
+        RdmaConnectionsPerInterfaceForStorage AcceleratedNetworkingNodeReserve AcceleratedNetworkingEnabled'
+    ClusterNode = 'DrainErrorCode FailbackStatus DetectedCloudPlatform HyperthreadingEnabled'
+    ClusterGroup = 'UpdateDomain'
+    ClusterResource = 'Characteristics'
+}
+foreach ($type in $More.Keys) {
+    $data = [Management.Automation.Runspaces.TypeData]::new("Microsoft.FailoverClusters.PowerShell.$type")
+    foreach ($it in -split $More[$type]) {
+        $data.Members[$it] = [Management.Automation.Runspaces.NotePropertyData]::new($it, 0)
+    }
+    Update-TypeData $data -Force
+}
+
 function Start-ClusterNode($Name, [switch]$ClearQuarantine, $Wait) {
     if ($env:SSH_CONNECTION) { throw [ComponentModel.Win32Exception]::new(5, 'Access is denied.') }
     FailoverClusters\Start-ClusterNode @PSBoundParameters -ErrorAction Stop
