@@ -31,7 +31,7 @@ one-node)
     chmod +x "$folder/looksalive"
     check "a machine with a cluster is refused" on_node "& '$script'; exit \$LASTEXITCODE - 64"
     check "the checks hold" on_node ". '$script' '$folder/looksalive' '$folder/reports'
-        \$complaints = @(Test-Program state-follows); \$complaints; exit \$complaints.Count"
+        \$complaints = @(Test-Program called-at-its-own); \$complaints; exit \$complaints.Count"
     ;;
 damaged)
     stand_in 2 share 2
@@ -45,11 +45,13 @@ damaged)
     check "the cluster's own words are quoted" grep 'srv2 logged event 1069: .*script' "$folder/report"
     plant stop-hangs@srv2
     check "a stop that hangs is blamed on its node alone" \
-        says 1 'On srv2, a failed script' conformance run every-node-restarts
+        says 1 'script runs on srv2, and the cluster shows it Failed on srv2$' \
+        conformance run every-node-restarts
     plant
     "$program" fault '{ nic: srv2/back, do: down }' >/dev/null
     "$program" fault '{ witness: share, do: unreachable }' >/dev/null
-    "$program" expect '{ witness: failed, within: 3m, once: true }' >/dev/null
+    "$program" expect '{ witness: failed, within: 3m }' >/dev/null
+    "$program" expect '{ nic: srv2/back, is: failed, within: 1m }' >/dev/null
     check "doctor names the witness" says 0 '^  the witness is Failed' doctor
     check "a run names the adapter" \
         says 0 '^  the adapter of srv2 on back is Failed' conformance run state-follows

@@ -77,7 +77,12 @@ endpoints:
   cloud: { kind: cloud-blob, network: front, address: 10.93.1.9 }
 cluster: { name: CLU7, address: 10.93.1.100, generation: ${RELEASE:-2022}, $witness }
 EOF
-    "$program" up "$folder/stand-in.lab.yaml" --backend local --speed "$speed" \
+    bring_up "$folder/stand-in.lab.yaml"
+}
+
+# bring_up FILE: a lab named stand-in, with the cluster CLU7 of `size` nodes named srv1 and so on.
+bring_up() {
+    "$program" up "$1" --backend local --speed "$speed" \
         >"$folder/said" 2>&1 || { cat "$folder/said" >&2 && exit 1; }
     for node in $(seq -f srv%g "$size"); do
         printf 'Host %s\nPort %s\nSetEnv STANDS_FOR=%s\n' "$node" "$port" "$node"

@@ -65,8 +65,8 @@ function Test-Program([string[]]$Cases = @()) {
     Add-SampleRole
     Test-Command doctor 0 'Broken now: nothing' ('doctor', '--cluster', '.')
     # One node cannot survive its own loss.
-    Test-Command audit 1 '^failed' ('audit', '--cluster', '.')
-    Test-Command audit-again 1 '^failed' ('audit', (Join-Path $Folder 'audit/looksalive-audit.zip'))
+    Test-Command audit 1 '(?m)^failed' ('audit', '--cluster', '.')
+    Test-Command audit-again 1 '(?m)^failed' ('audit', (Join-Path $Folder 'audit/looksalive-audit.zip'))
     $null = Test-ClusterResourceFailure sleeper
     Start-Sleep 5
     Test-Command why 0 sleeper ('why', '--cluster', '.', '--last', '10m')

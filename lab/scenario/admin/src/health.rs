@@ -18,7 +18,7 @@ pub const UNREACHABLE_FROM: &str = "NoDiskConnectivity";
 pub enum DefectKind {
     /// A node is down or joining.
     Node,
-    /// The witness is offline or has failed.
+    /// The witness is not online.
     Witness,
     /// A network is down or partitioned.
     Network,
@@ -78,7 +78,10 @@ pub fn defects(snapshot: &Snapshot) -> Vec<Defect> {
     }
     for it in &snapshot.groups {
         if !it.core && it.state == GroupState::Failed {
-            add(DefectKind::Role, format!("role {} is Failed", it.name));
+            add(
+                DefectKind::Role,
+                format!("role {} is Failed{}", it.name, on(it.owner.as_ref())),
+            );
         }
     }
     let witness = snapshot.witness();
@@ -89,6 +92,13 @@ pub fn defects(snapshot: &Snapshot) -> Vec<Defect> {
     all
 }
 
+fn on(owner: Option<&String>) -> String {
+    owner
+        .filter(|it| !it.is_empty())
+        .map(|it| format!(" on {it}"))
+        .unwrap_or_default()
+}
+
 fn of_resource(
     resource: &ResourceInfo,
     is_witness: bool,
@@ -96,8 +106,13 @@ fn of_resource(
 ) {
     let ResourceInfo { name, group, .. } = resource;
     match resource.state {
-        state @ (ResourceState::Offline | ResourceState::Failed) if is_witness => {
-            add(DefectKind::Witness, format!("the witness is {state}"))
+        state @ (ResourceState::Offline | ResourceState::Failed | ResourceState::OnlinePending)
+            if is_witness =>
+        {
+            add(
+                DefectKind::Witness,
+                format!("the witness is {state}{}", on(resource.owner.as_ref())),
+            )
         }
         ResourceState::Failed => add(DefectKind::Resource, format!("{name} of {group} is Failed")),
         _ => {}
