@@ -4,15 +4,17 @@
 //! allowed on it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
 use std::time::{Duration, Instant};
 
 use file::RealCluster;
-use sessions::{Answer, Link, Session, Sessions};
+use sessions::{Answer, DIAGNOSIS_MAX, Link, Session, Sessions};
 
 use crate::dialect;
 use crate::hook::Hook;
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
+use crate::roles::Manual;
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
@@ -33,6 +35,8 @@ type Description = Result<(Look, Result<Setup, String>), String>;
 enum Begun {
     Hook(Hook),
     Sent,
+    /// The operator has been told what to do.
+    Told,
 }
 
 #[derive(Debug)]
@@ -147,16 +151,29 @@ impl Cluster {
         sessions.into_iter().map(read).collect()
     }
 
+    /// Runs a command on a node, and waits for at most `timeout`.
+    pub(crate) fn ask(
+        &mut self,
+        alias: &str,
+        command: &str,
+        timeout: Duration,
+    ) -> Result<Answer, String> {
+        self.link(alias, Session::Main)?.send(command);
+        self.sessions.answer(alias, Instant::now() + timeout)
+    }
+
+    /// Replaces the sessions of a node that was away and is known to answer again.
+    pub(crate) fn note_return(&mut self, alias: &str) {
+        if self.away.remove(alias) {
+            self.sessions.close(|it, _| it == alias);
+        }
+    }
+
     /// Lets one node search its processes, as a poll does once a case has a program.
     pub(crate) fn search_programs(&mut self) {
         let command = dialect::of(&self.file).ask_programs();
-        if let Some(node) = self.speaker.clone()
-            && self
-                .link(&node, Session::Main)
-                .map(|it| it.send(command))
-                .is_ok()
-        {
-            let _only_timed = self.sessions.answer(&node, self.limit(Instant::now()));
+        if let Some(node) = self.speaker.clone() {
+            let _only_timed = self.ask(&node, command, DIAGNOSIS_MAX);
         }
     }
 
@@ -249,7 +266,26 @@ impl Cluster {
     ) -> Result<(String, Begun), String> {
         self.abandon_poll();
         let command = dialect::command(operation, &self.file).map_err(|why| why.to_string())?;
-        let place = operation.place().map(|it| it.alias.as_str()).or(through);
+        if let RemoteOperation::Manual(Manual {
+            on: None,
+            is_command,
+            ..
+        }) = operation
+        {
+            if *is_command {
+                return Ok((
+                    String::new(),
+                    Begun::Hook(Hook::start("`by`", "", &command)?),
+                ));
+            }
+            let _no_terminal = writeln!(std::io::stderr(), "\n>>> Now: {command}\n");
+            return Ok((String::new(), Begun::Told));
+        }
+        let place = operation
+            .place()
+            .or(operation.sql_host())
+            .map(|it| it.alias.as_str())
+            .or(through);
         let alias = place.map(str::to_owned).or_else(|| self.speaker.clone());
         let alias = alias.ok_or("no node is a member with quorum")?;
         let begun = match operation {
@@ -274,6 +310,10 @@ impl Cluster {
     ) -> Result<Answer, String> {
         let end = self.limit(Instant::now());
         let answer = match begun {
+            Begun::Told => Ok(Answer {
+                ok: true,
+                ..Answer::default()
+            }),
             Begun::Hook(hook) => Ok(hook.finish(end)),
             Begun::Sent => self
                 .sessions
@@ -312,7 +352,7 @@ impl Cluster {
         (Instant::now(), failed)
     }
 
-    fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
+    pub(crate) fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
         let mut look = dialect::of(&self.file).look(&answer.done()?)?;
         for text in look
             .events

@@ -21,6 +21,12 @@ pub(crate) trait Dialect: Sync {
     fn ask_look(&self, after: Option<Records>) -> String;
     /// Returns the command that lists only the running programs, without using the cluster service.
     fn ask_programs(&self) -> &'static str;
+    /// Returns the command that reads a status like [`Self::ask_look`], with all of the user's
+    /// objects.
+    fn ask_roles(&self, after: Records) -> String;
+    /// Returns the command that runs a line of the user's. If that fails, the error begins with
+    /// `exit code N`.
+    fn run_line(&self, line: &str) -> String;
     fn look(&self, answer: &str) -> Result<Look, String>;
     /// Returns the command for an operation, or `None` if this product has none.
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String>;
@@ -36,6 +42,12 @@ pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
 /// Returns the command for an operation: either a power hook, which is the user's command that
 /// switches a node's power from this machine, or a command to run on a node.
 pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result<String, Refusal> {
+    if let RemoteOperation::Manual(it) = operation {
+        return Ok(it
+            .on
+            .as_ref()
+            .map_or_else(|| it.text.clone(), |_| of(file).run_line(&it.text)));
+    }
     let RemoteOperation::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = operation else {
         let lacks = || unfit("it needs a property, policy or order that only Windows has");
         return of(file).command(operation, file).ok_or_else(lacks);

@@ -14,7 +14,7 @@ use conformance::{
     Case, Factory, Refusal, Row, Selection, Shaped, Subject, TestedCluster, Timed, Verdict,
     simulated_times,
 };
-use file::RealCluster;
+use file::{May, RealCluster};
 use parking_lot::Mutex;
 use sessions::transcript;
 
@@ -31,6 +31,9 @@ pub(crate) type Shared = Arc<Mutex<Guarded>>;
 
 /// The clusters that this process may have changed.
 static TAKEN: Mutex<Vec<Weak<Mutex<Guarded>>>> = Mutex::new(Vec::new());
+
+pub(crate) const CHANGES_STAND: &str =
+    "earlier changes stand; run `looksalive gc` with the same --subject or --cluster";
 
 /// Makes subjects of one real cluster.
 #[derive(Debug)]
@@ -58,6 +61,16 @@ impl Remote {
         progress: fn(&str),
     ) -> Result<Self, Refusal> {
         let mut guarded = guard(file, progress)?;
+        // Moving the user's roles back interrupts them, which nobody expects of this run.
+        if guarded
+            .journal
+            .owed()
+            .map_err(broken)?
+            .iter()
+            .any(|it| it.needs() == May::DisturbRoles)
+        {
+            return Err(broken(CHANGES_STAND));
+        }
         // If the subject file only allows reading, do not even roll back.
         if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.is_empty() {
             progress("took back what an earlier run had left on the cluster");
@@ -67,8 +80,7 @@ impl Remote {
                 .map_err(broken)?
                 .timed(&mut guarded.cluster),
         );
-        let shared = Arc::new(Mutex::new(guarded));
-        TAKEN.lock().push(Arc::downgrade(&shared));
+        let shared = share(guarded);
         Ok(Self {
             shared,
             survey,
@@ -167,9 +179,7 @@ impl Factory for Remote {
             .map_err(broken)?
             .is_empty()
         {
-            return Err(broken(
-                "earlier changes stand; run `looksalive gc` with the same --subject or --cluster",
-            ));
+            return Err(broken(CHANGES_STAND));
         }
         let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));
         Ok(Box::new(Real::new(shared, survey, deadline)))
@@ -199,7 +209,14 @@ pub fn take_all_back() {
     }
 }
 
-fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
+/// Registers a cluster for [`take_all_back`].
+pub(crate) fn share(guarded: Guarded) -> Shared {
+    let shared = Arc::new(Mutex::new(guarded));
+    TAKEN.lock().push(Arc::downgrade(&shared));
+    shared
+}
+
+pub(crate) fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
     let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
     let journal = journal.map_err(broken)?;
     Ok(Guarded {

@@ -6,6 +6,8 @@
 //! records their rollback, a `dialect` translates them to commands, and the agent on a node runs
 //! those. `observer` turns the nodes' status reports (`look`) into observations for the case.
 //!
+//! [`scenario`] plays a lab file on the user's own roles through the same layers.
+//!
 //! Not supported: forming a cluster, and any change that could not be rolled back.
 
 mod cluster;
@@ -21,6 +23,8 @@ mod operation;
 mod pacemaker;
 mod recorder;
 mod rehearsal;
+mod roles;
+pub mod scenario;
 mod script;
 mod shape;
 mod snapshot;

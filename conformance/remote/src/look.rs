@@ -62,9 +62,15 @@ pub(crate) struct Look {
     /// The programs that really run on the node, whatever the cluster's resource states are.
     pub(crate) programs: Vec<Program>,
     pub(crate) events: Vec<Logged>,
+    /// The name of the core group. This field and the next are only read for a lab's scenario.
+    pub(crate) core: String,
+    /// The adapters, each named after its network.
+    pub(crate) adapters: Vec<Held>,
+    /// The replicas on this node, each named after its group; `by` has its role in SQL Server.
+    pub(crate) replicas: Vec<Held>,
 }
 
-#[derive(Debug, Clone, Default, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) id: u32,
@@ -87,7 +93,7 @@ pub(crate) struct Count {
 
 /// A group or a resource. `by` names the group's owner node, or the resource's group. States have
 /// their Windows names.
-#[derive(Debug, Clone, Default, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Held {
     pub(crate) name: String,
     pub(crate) by: String,

@@ -249,7 +249,7 @@ fn number(numbered: &mut Vec<String>, resource: &str) -> ResourceId {
     ResourceId(place.try_into().unwrap_or_default())
 }
 
-fn group_state(word: &str) -> GroupState {
+pub(crate) fn group_state(word: &str) -> GroupState {
     match word {
         "Online" => GroupState::Online,
         "Failed" => GroupState::Failed,

@@ -6,8 +6,11 @@
 //! The *recording resource* is a Generic Script of the suite that logs each call of its entry
 //! points.
 //!
-//! There is no operation for evicting, destroying, forcing quorum or touching storage, and none for
-//! a group or resource whose name does not begin with `la-`.
+//! There is no operation for evicting, destroying, forcing quorum or touching storage. Only
+//! [`RemoteOperation::Role`], which no conformance case uses, is for a group whose name does not
+//! begin with `la-`.
+
+use crate::roles::{Manual, Role, RoleCommand, RoleKind};
 
 use file::May;
 use serde::{Deserialize, Serialize};
@@ -73,7 +76,11 @@ pub(crate) struct Property {
 pub(crate) enum Turn {
     Pause,
     Drain,
+    /// Drains it, and returns when that has ended.
+    DrainAndWait,
     Resume,
+    /// Resumes it, and moves its roles back.
+    FailBack,
     /// Resumes it if it is paused.
     Unpause,
     Stop,
@@ -185,6 +192,12 @@ pub(crate) enum RemoteOperation {
     SwitchResource(Own, bool),
     Fail(Own),
     Node(Member, Turn),
+    Role(Role, RoleCommand),
+    /// Removes the constraints by which Pacemaker has moved roles.
+    Unpin,
+    Manual(Manual),
+    /// An entry of the ledger that cancels a manual undo, which must not run twice.
+    Undone(Manual),
     /// Schedules the node to remove a firewall rule after the subject file's `partition-timeout`.
     /// This operation is sent before the rule is added.
     Expire {
@@ -217,6 +230,7 @@ impl RemoteOperation {
             Self::Node(_, Turn::Reboot | Turn::PowerOff | Turn::PowerOn) => May::Reboot,
             Self::Node(..) => May::StopService,
             Self::Expire { .. } | Self::Cut { .. } | Self::Reconnect { .. } => May::Partition,
+            Self::Role(..) | Self::Unpin | Self::Manual(_) => May::DisturbRoles,
             _ => May::OwnGroups,
         }
     }
@@ -234,7 +248,9 @@ impl RemoteOperation {
         use Turn::{Kill, PowerOff, Reboot, Stop, StopCluster};
         matches!(
             self,
-            Self::Cut { .. } | Self::Node(_, Stop | StopCluster | Kill | Reboot | PowerOff)
+            Self::Manual(_)
+                | Self::Cut { .. }
+                | Self::Node(_, Stop | StopCluster | Kill | Reboot | PowerOff)
         )
     }
 
@@ -242,7 +258,14 @@ impl RemoteOperation {
     pub(crate) fn opposite(&self) -> Option<Self> {
         Some(match self.clone() {
             Self::AddGroup(group) => Self::Discard(group),
-            Self::Node(node, Turn::Pause | Turn::Drain) => Self::Node(node, Turn::Unpause),
+            Self::Manual(it) => Self::Manual(Manual {
+                text: it.undo?,
+                undo: None,
+                ..it
+            }),
+            Self::Node(node, Turn::Pause | Turn::Drain | Turn::DrainAndWait) => {
+                Self::Node(node, Turn::Unpause)
+            }
             Self::Node(node, Turn::Stop) => Self::Node(node, Turn::Start),
             Self::Node(node, Turn::PowerOff) => Self::Node(node, Turn::PowerOn),
             Self::Cut { node, rule, .. } => Self::Reconnect { node, rule },
@@ -275,13 +298,48 @@ impl RemoteOperation {
     /// Returns the node that the operation must run on, or `None` if any member will do.
     pub(crate) fn place(&self) -> Option<&Member> {
         match self {
-            Self::Node(_, Turn::Pause | Turn::Drain | Turn::Resume | Turn::Unpause) => None,
+            Self::Node(
+                _,
+                Turn::Pause
+                | Turn::Drain
+                | Turn::DrainAndWait
+                | Turn::FailBack
+                | Turn::Resume
+                | Turn::Unpause,
+            ) => None,
+            Self::Manual(it) => it.on.as_ref(),
             Self::Node(node, _)
             | Self::Recorder(node, _)
             | Self::Verify(node, _)
             | Self::Expire { node, .. }
             | Self::Cut { node, .. }
             | Self::Reconnect { node, .. } => Some(node),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the guests that the operation moves keep running.
+    pub(crate) fn migrates(&self) -> bool {
+        matches!(
+            self,
+            Self::Node(_, Turn::DrainAndWait | Turn::FailBack)
+                | Self::Role(
+                    Role {
+                        kind: RoleKind::Guest,
+                        ..
+                    },
+                    RoleCommand::Move(_)
+                )
+        )
+    }
+
+    /// Returns the node whose SQL Server has to get the command: the new primary.
+    pub(crate) fn sql_host(&self) -> Option<&Member> {
+        match self {
+            Self::Role(
+                role,
+                RoleCommand::Move(Some(owner)) | RoleCommand::Restore { owner, .. },
+            ) if role.kind == RoleKind::Replicated => Some(owner),
             _ => None,
         }
     }

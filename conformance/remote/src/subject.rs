@@ -58,8 +58,8 @@ pub(crate) struct Real {
     looked: Span,
     /// Whether nothing was changed since the last poll.
     is_fresh: bool,
-    /// Whether nothing but properties of roles was changed since the last poll, which then still shows
-    /// where the next command has to go.
+    /// Whether nothing but properties of roles was changed since the last poll, which then still
+    /// shows where the next command has to go.
     is_routable: bool,
     /// Whether the case is measuring a time that it asserts.
     is_timed: bool,

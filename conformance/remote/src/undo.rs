@@ -15,10 +15,13 @@ use crate::cluster::{Cluster, Looks};
 use crate::journal::Journal;
 use crate::look::Look;
 use crate::operation::{Files, Member, RemoteOperation, Turn};
+use crate::roles::Manual;
 use crate::{dialect, guard};
 
 /// How long a rollback is tried, besides the time that nodes may take to boot.
 const UNDO_MAX: Duration = Duration::from_secs(600);
+/// How long a move or a drain may take.
+pub(crate) const MOVE_MAX: Duration = Duration::from_secs(3_600);
 const AGAIN: Duration = Duration::from_secs(1);
 
 /// A cluster that is changed only through its ledger.
@@ -57,20 +60,82 @@ impl Guarded {
         if !owed.is_empty() {
             transcript::write("", "rollback", &format!("{} operations", owed.len()));
         }
+        let (mut manual, mut roles, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for it in owed.clone() {
+            match it {
+                RemoteOperation::Manual(it) => manual.push(it),
+                RemoteOperation::Role(..) => roles.push(it),
+                _ => others.push(it),
+            }
+        }
+        let mut problems =
+            Vec::from_iter(manual.iter().filter_map(|it| self.undo_manually(it).err()));
+        problems.extend(self.repeat_until_done(others));
+        problems.extend(self.restore_roles(&roles));
+        if !problems.is_empty() {
+            return Err(format!(
+                "the rollback is incomplete: {}; `looksalive gc` with the same --subject or \
+                 --cluster continues with {}",
+                problems.join("; "),
+                self.journal.path.display()
+            ));
+        }
+        self.journal.close().map_err(|why| self.of_ledger(&why))?;
+        let words = |it| dialect::command(it, &self.cluster.file).ok();
+        Ok(owed.iter().filter_map(words).collect())
+    }
+
+    /// Runs the user's own undo, and takes it off the ledger.
+    pub(crate) fn undo_manually(&mut self, undo: &Manual) -> Result<(), String> {
+        self.cluster
+            .run(&RemoteOperation::Manual(undo.clone()), None)?
+            .done()?;
+        self.owe(&[RemoteOperation::Undone(undo.clone())])
+    }
+
+    /// Adds entries to the ledger.
+    pub(crate) fn owe(&mut self, undo: &[RemoteOperation]) -> Result<(), String> {
+        self.journal
+            .enter(undo, || ())
+            .map_err(|why| self.of_ledger(&why))
+    }
+
+    /// Restores the user's roles, and returns the errors. Each attempt may interrupt a service, so
+    /// there are only two.
+    fn restore_roles(&mut self, roles: &[RemoteOperation]) -> Vec<String> {
+        let (mut left, mut problems) = (roles.to_vec(), Vec::new());
+        for pause in [Duration::ZERO, AGAIN * 10] {
+            if left.is_empty() {
+                break;
+            }
+            sleep(pause);
+            self.cluster.look(&BTreeMap::new());
+            problems.clear();
+            left.retain(|it| {
+                self.cluster.deadline = Some(Instant::now() + MOVE_MAX);
+                self.cluster
+                    .run(it, None)
+                    .and_then(Answer::done)
+                    .map_err(|why| problems.push(why))
+                    .is_err()
+            });
+            self.cluster.deadline = None;
+        }
+        problems
+    }
+
+    /// Tries undo operations until all are complete; returns why some are not at the time limit.
+    fn repeat_until_done(&mut self, owed: Vec<RemoteOperation>) -> Option<String> {
         let boot = self.cluster.file.boot_timeout;
         let boots =
             owed.iter().any(|it| it.needs() == May::Reboot) || !self.cluster.away.is_empty();
         let limit = UNDO_MAX + if boots { boot } else { Duration::ZERO };
-        let (mut left, began) = (owed.clone(), Instant::now());
+        let (mut left, began) = (owed, Instant::now());
         left.retain(|it| !self.heals_at_once(it));
         let mut tell_at = AGAIN * 15;
         while let Some(why) = self.attempt(&mut left, began.elapsed() + UNDO_MAX / 2 > limit) {
             if began.elapsed() > limit {
-                return Err(format!(
-                    "the rollback is incomplete: {why}; `looksalive gc` with the same --subject or \
-                     --cluster continues with {}",
-                    self.journal.path.display()
-                ));
+                return Some(why);
             }
             if began.elapsed() > tell_at {
                 tell_at *= 2;
@@ -78,9 +143,7 @@ impl Guarded {
             }
             sleep(AGAIN);
         }
-        self.journal.close().map_err(|why| self.of_ledger(&why))?;
-        let words = |it| dialect::command(it, &self.cluster.file).ok();
-        Ok(owed.iter().filter_map(words).collect())
+        None
     }
 
     /// Tries to end a partition before nodes are polled, because a poll may block for as long as
@@ -169,7 +232,9 @@ pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
             }
             _ => *known == operation,
         };
-        if !owed.iter().any(covers) {
+        if let RemoteOperation::Undone(done) = &operation {
+            owed.retain(|it| !matches!(it, RemoteOperation::Manual(it) if it == done));
+        } else if !owed.iter().any(covers) {
             owed.insert(0, operation);
         }
     }

@@ -1,6 +1,6 @@
 //! `looksalive audit`: what will take a cluster down, and what fixes it.
 
-mod files;
+pub(crate) mod files;
 
 use std::path::PathBuf;
 

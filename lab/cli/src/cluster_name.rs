@@ -62,13 +62,13 @@ impl ClusterName {
 }
 
 /// The flags that name a real cluster.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[group(id = "real_cluster", multiple = false)]
 pub(crate) struct ClusterFlags {
-    /// Ask the real cluster of this subject file; on Windows, `local` is the cluster of this node
+    /// The real cluster of this subject file; on Windows, `local` is the cluster of this node
     #[arg(long, value_name = "FILE")]
     subject: Option<PathBuf>,
-    /// Ask the Windows cluster of this name, by PowerShell remoting with your own log-on
+    /// The Windows cluster of this name, by PowerShell remoting with your own log-on
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
 }

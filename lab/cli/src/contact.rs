@@ -65,8 +65,8 @@ pub(crate) struct Contact {
 }
 
 impl Contact {
-    /// Runs a command. If that reaches for a cluster, saves the bundle into `folder`, or else into the
-    /// state folder if the command ends without a verdict.
+    /// Runs a command. If that reaches for a cluster, saves the bundle into `folder`, or else into
+    /// the state folder if the command ends without a verdict.
     pub(crate) fn during(
         command: &str,
         folder: Option<&Path>,

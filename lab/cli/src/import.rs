@@ -1,5 +1,6 @@
 //! `looksalive import`: writes a lab file from PowerShell listings of a real cluster.
 
+mod plan;
 mod sources;
 
 use base::Generation;
@@ -36,6 +37,9 @@ pub(crate) struct Import {
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
 
+    #[command(flatten)]
+    plan: plan::PlanFlags,
+
     /// The release of the cluster, if the listings do not show it; default: 2022
     #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
     generation: Option<Generation>,
@@ -69,6 +73,9 @@ impl Import {
             .and_then(|it| it.listed());
         Ok(listed.and_then(|listed| {
             let model = Model::of(&listed, self.generation);
+            if self.plan.test_plan {
+                return self.plan.lab_file(&model, self.sources.names_cluster());
+            }
             let lost = self
                 .lose
                 .as_deref()

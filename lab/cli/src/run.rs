@@ -1,9 +1,9 @@
 //! `looksalive run`: plays the scenario of a lab file and checks its expectations.
 
 mod annotated;
-mod case;
+pub(crate) mod case;
 mod folder;
-mod junit;
+pub(crate) mod junit;
 pub(crate) mod lesson;
 mod libtest;
 mod listed;
@@ -26,6 +26,7 @@ use play::report::{RunReport, Step, Verdict};
 use sim::Options;
 
 use crate::backend::{Backend, Expose};
+use crate::cluster_name::ClusterFlags;
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::variables::{self, Variables};
@@ -36,9 +37,12 @@ const DEFAULT_SEED: u64 = 1;
 /// The real time after which a run starts to print its progress on a terminal.
 const SILENCE: Duration = Duration::from_millis(500);
 
+const ONLY_FOR_LABS: [&str; 6] = ["backend", "expose", "seed", "ask", "svg", "windows_logs"];
+
 /// Run a lab's scenario and report the verdict
 #[derive(Debug, Default, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
+#[command(mut_group("real_cluster", |it| it.requires("file").conflicts_with_all(ONLY_FOR_LABS)))]
 pub(crate) struct Run {
     /// The lab file, or the name of a built-in lab; without one, the built-in labs are listed
     file: Option<PathBuf>,
@@ -81,6 +85,36 @@ pub(crate) struct Run {
     /// UTF-16, with sections
     #[arg(long, requires = "report")]
     windows_logs: bool,
+    #[command(flatten)]
+    real: RealFlags,
+}
+
+/// The flags of a run on a real cluster.
+#[derive(Debug, Default, Args)]
+#[command(next_help_heading = "On a real cluster")]
+pub(crate) struct RealFlags {
+    #[command(flatten)]
+    cluster: ClusterFlags,
+    /// Change nothing; show the roles that would be interrupted, and every command
+    #[arg(long, requires = "real_cluster")]
+    pub(crate) dry_run: bool,
+    /// Do not ask, provided that --allow names every role that is interrupted
+    #[arg(long, short, requires = "real_cluster")]
+    pub(crate) yes: bool,
+    /// The roles that may be interrupted
+    #[arg(
+        long,
+        value_name = "ROLES",
+        value_delimiter = ',',
+        requires = "real_cluster"
+    )]
+    pub(crate) allow: Vec<String>,
+    /// Go on although something in the cluster is broken
+    #[arg(long, requires = "real_cluster")]
+    pub(crate) despite_defects: bool,
+    /// Show what has become slower since this earlier report: its page, JSON or folder
+    #[arg(long, value_name = "REPORT", requires = "real_cluster")]
+    pub(crate) compare: Option<PathBuf>,
 }
 
 impl Run {
@@ -88,6 +122,17 @@ impl Run {
         let Some(file) = &self.file else {
             return listed::print(VerdictFormat::or_usual(self.format).printed());
         };
+        if let Some(name) = self.real.cluster.name() {
+            let Some(lab) = check::load_with(file, &self.variables) else {
+                return Ok(Exit::Usage);
+            };
+            let outputs = (
+                VerdictFormat::or_usual(self.format).printed(),
+                self.html.as_deref(),
+                self.report.as_deref(),
+            );
+            return crate::suite::failover::run(&lab, &name, &self.real, outputs);
+        }
         let Some(lab) = check::load_for(file, &self.variables, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
         };

@@ -134,6 +134,7 @@ impl Drawer<'_> {
             fault.position = position;
         }
         Step {
+            by: None,
             name: None,
             position,
             text: text.to_owned(),

@@ -116,6 +116,7 @@ pub(crate) fn by_hand(kind: StepKind, text: &str) -> Step {
         text: text.to_owned(),
         explain: None,
         backends: Backends::All,
+        by: None,
         kind,
     }
 }

@@ -158,12 +158,37 @@ prefer() {
 }
 
 settle() {
-    crm_resource --wait --timeout 60s
+    crm_resource --wait --timeout "${1:-60s}"
 }
 
 # A move is a constraint, which must not outlast it.
 move() {
     crm_resource --move --resource "$@" && settle && crm_resource --clear --resource "$1"
+}
+
+# pin ROLE NODE: moves a role of the user's by a constraint of our own, and leaves theirs alone.
+pin() {
+    cibadmin --modify --allow-create --scope constraints \
+        --xml-text "<rsc_location id='la-pin-$1' rsc='$1' node='$2' score='INFINITY'/>" && settle 30m
+}
+
+unpin() {
+    pins="//rsc_location[starts-with(@id, 'la-pin-')]"
+    constraints=$(cibadmin --query --scope constraints) || return
+    case $constraints in *la-pin-*) cibadmin --delete-all --force --xpath "$pins" ;; esac
+}
+
+runs_on() {
+    settle 30m && [ "$(crm_resource --locate --quiet --resource "$1" | sort -u)" = "$2" ]
+}
+
+# restore ROLE NODE
+restore() {
+    runs_on "$@" || { pin "$@" && unpin && runs_on "$@"; } || { echo "$1 is not on $2" && return 1; }
+}
+
+run_line() {
+    output=$(sh -c "$1" 2>&1) || { echo "exit code $?: $output" && return 1; }
 }
 
 discard() {

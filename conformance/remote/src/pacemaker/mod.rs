@@ -8,6 +8,7 @@ use sessions::Agent;
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Flag, Own, RemoteOperation, Turn, Verify};
+use crate::roles::RoleCommand;
 
 const AGENT: &str = concat!(
     "echo '#la-started'\nrecorder_script() {\ncat <<'END_OF_RECORDER'\n",
@@ -38,6 +39,14 @@ impl Dialect for Pacemaker {
         "look".to_owned()
     }
 
+    fn ask_roles(&self, _after: Records) -> String {
+        self.ask_look(None)
+    }
+
+    fn run_line(&self, line: &str) -> String {
+        format!("run_line {}", word(line))
+    }
+
     fn ask_programs(&self) -> &'static str {
         "programs"
     }
@@ -62,6 +71,13 @@ impl Dialect for Pacemaker {
             RemoteOperation::Verify(_, what) => verify(what),
             // The addresses in an nft rule expire by themselves, so only check that nft works.
             RemoteOperation::Expire { .. } => "nft list tables".to_owned(),
+            RemoteOperation::Role(role, RoleCommand::Move(Some(to))) => {
+                format!("pin {} {}", word(&role.name), word(&to.name))
+            }
+            RemoteOperation::Role(role, RoleCommand::Restore { owner, .. }) => {
+                format!("restore {} {}", word(&role.name), word(&owner.name))
+            }
+            RemoteOperation::Unpin => "unpin".to_owned(),
             RemoteOperation::Discard(group) => format!("discard {}", word(group)),
             RemoteOperation::Place(group, node) => {
                 format!("prefer {} {}", word(group), word(&node.name))
@@ -145,7 +161,8 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
     let standby = format!("crm_attribute --node {node} --name standby");
     Some(match turn {
         Turn::Drain => format!("{standby} --update on"),
-        Turn::Resume | Turn::Unpause => format!("{standby} --delete"),
+        Turn::DrainAndWait => format!("{standby} --update on && settle 30m"),
+        Turn::FailBack | Turn::Resume | Turn::Unpause => format!("{standby} --delete"),
         Turn::Stop => "systemctl stop pacemaker corosync && stopped".to_owned(),
         Turn::Start => "systemctl start corosync pacemaker".to_owned(),
         Turn::Pause

@@ -119,12 +119,16 @@ fn take(look: &mut Look, it: &Element) {
                 name: it.text("id"),
                 ..Held::default()
             });
+            if it.path.ends_with("/resource") {
+                look.resources
+                    .extend(look.groups.last().map(|own| resource(it, own)));
+            }
         }
         "resources/group/resource" => {
             look.resources
                 .extend(look.groups.last().map(|group| resource(it, group)));
         }
-        "resources/group/resource/node" => {
+        "resources/group/resource/node" | "resources/resource/node" => {
             if let Some(group) = look.groups.last_mut() {
                 group.by = it.text("name");
             }

@@ -5,6 +5,7 @@ use file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Side
 
 use super::{Operations, Script, never};
 use crate::operation::{Member, Own, RemoteOperation, Turn};
+use crate::survey::Survey;
 use crate::unfit;
 
 impl Script {
@@ -41,8 +42,7 @@ impl Script {
         }
     }
 
-    /// Returns the firewall rules for a partition. A rule blocks both directions, so each side
-    /// blocks only the sides before it.
+    /// Returns the firewall rules for a partition.
     fn cut(
         &mut self,
         sides: &[Selector],
@@ -50,10 +50,32 @@ impl Script {
         seen: &Observation,
     ) -> Operations {
         self.rules += 1;
-        let rule = Own::group(&format!("cut-{}", self.rules));
+        let sides = sides
+            .iter()
+            .map(|it| self.picked(it, seen))
+            .collect::<Result<Vec<_>, _>>()?;
+        let is_cut = |at: usize| {
+            self.networks
+                .get(at)
+                .is_some_and(|name| networks.is_none_or(|it| it.surely_picks(name, None, None)))
+        };
+        self.survey.partition(self.rules, &sides, &is_cut)
+    }
+}
+
+impl Survey {
+    /// Returns the operations of the partition with this number, on the networks whose index
+    /// `is_cut` accepts. A rule blocks both directions, so each side blocks only the sides before
+    /// it.
+    pub(crate) fn partition(
+        &self,
+        number: u32,
+        sides: &[Vec<Member>],
+        is_cut: &dyn Fn(usize) -> bool,
+    ) -> Operations {
+        let rule = Own::group(&format!("cut-{number}"));
         let (mut operations, mut from) = (Vec::new(), Vec::new());
         for side in sides {
-            let side = self.picked(side, seen)?;
             let cut = |node: &Member| RemoteOperation::Cut {
                 node: node.clone(),
                 rule: rule.clone(),
@@ -61,7 +83,7 @@ impl Script {
             };
             // A rule without addresses would block all nodes.
             operations.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
-            from.extend(self.addresses(&side, networks));
+            from.extend(self.addresses(side, is_cut));
         }
         let expire = operations
             .iter()
@@ -79,13 +101,12 @@ impl Script {
         }
     }
 
-    fn addresses(&self, nodes: &[Member], networks: Option<&Selector>) -> Vec<String> {
-        let meant = |name| networks.is_none_or(|it| it.surely_picks(name, None, None));
-        let all = self.networks.iter().zip(&self.survey.setup.networks);
-        let adapters = all.filter(|(name, _)| meant(name)).flat_map(|(_, it)| it);
+    fn addresses(&self, nodes: &[Member], is_cut: &dyn Fn(usize) -> bool) -> Vec<String> {
+        let networks = self.setup.networks.iter().enumerate();
+        let adapters = networks.filter(|it| is_cut(it.0)).flat_map(|it| it.1);
         let theirs = adapters.filter(|it| nodes.iter().any(|node| node.name == it.node));
-        let addresses = theirs.map(|it| it.address.clone());
-        addresses
+        theirs
+            .map(|it| it.address.clone())
             .filter(|it| it.parse::<std::net::IpAddr>().is_ok())
             .collect()
     }

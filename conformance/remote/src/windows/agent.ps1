@@ -105,7 +105,7 @@ function Get-Votes($Cluster, $Nodes, $Witness) {
 function Get-Held($It, $By) { @{ name = $It.Name; by = "$($By.Name)"; state = "$($It.State)" } }
 
 # Only a member with quorum answers these.
-function Get-Membership {
+function Get-Membership([bool]$WithRoles) {
     $nodes, $witness = @(Get-ClusterNode), (Get-ClusterQuorum).QuorumResource
     $cluster = Get-KnownCluster "$($nodes.State) $($witness.State)"
     $told = @{ cluster = $cluster.Name; quorate = $true }
@@ -115,6 +115,8 @@ function Get-Membership {
         $state = if ($kept) { 'Quarantined' } else { "$($it.State)" }
         @{ name = $it.Name; id = [int]$it.Id; state = $state }
     })
+    if ($witness) { $told.witness = Get-Held $witness $witness.OwnerNode }
+    if ($WithRoles) { return $told + (Get-RoleState) }
     $told.groups = @(foreach ($it in Get-ClusterGroup) {
         if ("$($it.GroupType)" -notin $SystemGroups) { Get-Held $it $it.OwnerNode }
     })
@@ -123,7 +125,6 @@ function Get-Membership {
         $told.has_programs = $told.has_programs -or "$($it.ResourceType.Name)" -ne 'Generic Script'
         Get-Held $it $it.OwnerGroup
     })
-    if ($witness) { $told.witness = Get-Held $witness $witness.OwnerNode }
     $told
 }
 
@@ -142,10 +143,10 @@ function Test-Service {
     }
 }
 
-function Get-Look([long[]]$After) {
+function Get-Look([long[]]$After, [switch]$WithRoles) {
     $runs = Test-Service
     $look = @{ why = 'Its cluster service is stopped.' }
-    try { if ($runs) { $look = Get-Membership } }
+    try { if ($runs) { $look = Get-Membership $WithRoles } }
     catch [Management.Automation.CommandNotFoundException] {
         $policy = "$(Get-ExecutionPolicy)"
         $blocked = if ($policy -in 'Restricted', 'AllSigned') { " under the execution policy $policy" }
@@ -155,7 +156,7 @@ function Get-Look([long[]]$After) {
     $look.host, $look.service = $env:COMPUTERNAME, $runs
     # The search for processes is the slowest part of a poll.
     $mayRun = $WithFaults -or -not $look.quorate -or $look.has_programs -or $Known.Programs
-    $look.programs = $Known.Programs = @(if ($mayRun) { Get-Programs })
+    $look.programs = $Known.Programs = @(if ($mayRun -and -not $WithRoles) { Get-Programs })
     if ($After.Count) { $look.events = @(foreach ($log in 0, 1) { Get-News $log $After[$log] }) }
     ConvertTo-Json -Compress -Depth 5 $look
 }

@@ -86,15 +86,18 @@ function Register-Task([string]$Name, [int]$Seconds, [string]$Command) {
     $null = Register-ScheduledTask @task
 }
 
+function Start-SystemTask([string]$Command) {
+    if (Skip-Missing { Get-ScheduledTask -TaskName la-task }) { return }
+    $remove = 'Unregister-ScheduledTask -TaskName la-task -Confirm:$false'
+    Register-Task la-task 120 "try { $Command } finally { $remove }"
+    Start-ScheduledTask -TaskName la-task
+}
+
 # A session of remoting, or one that logged on by key, has no credentials to pass on, which
 # Start-ClusterNode is documented to need. A task has those of the computer; it removes itself.
 function Invoke-WithCredentials([string]$Command) {
     try { & ([scriptblock]::Create($Command)) } catch {
-        $remove = 'Unregister-ScheduledTask -TaskName la-task -Confirm:$false'
-        if (-not (Skip-Missing { Get-ScheduledTask -TaskName la-task })) {
-            Register-Task la-task 120 "try { $Command } finally { $remove }"
-            Start-ScheduledTask -TaskName la-task
-        }
+        Start-SystemTask $Command
         throw "``$Command`` failed in the session, and is now tried as SYSTEM: $($_.Exception.Message)"
     }
 }

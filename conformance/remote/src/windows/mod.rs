@@ -7,6 +7,7 @@ use sessions::powershell::text;
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
+use crate::roles::{Role, RoleCommand, RoleKind};
 use crate::survey::is_harmless;
 
 /// Expands to the agent's script, which defines the commands that requests use.
@@ -19,6 +20,7 @@ macro_rules! agent {
             "'@\n",
             include_str!("recorder.ps1"),
             include_str!("faults.ps1"),
+            include_str!("roles.ps1"),
             include_str!("agent.ps1")
         )
     };
@@ -53,6 +55,14 @@ impl Dialect for Windows {
     fn ask_look(&self, after: Option<Records>) -> String {
         let after = after.map(|[system, operational]| format!("{system}, {operational}"));
         format!("Get-Look @({})", after.unwrap_or_default())
+    }
+
+    fn ask_roles(&self, [system, operational]: Records) -> String {
+        format!("Get-Look @({system}, {operational}) -WithRoles")
+    }
+
+    fn run_line(&self, line: &str) -> String {
+        format!("Invoke-Line {}", text(line))
     }
 
     fn ask_programs(&self) -> &'static str {
@@ -147,6 +157,10 @@ impl Dialect for Windows {
                     text(rule)
                 ))
             ),
+            RemoteOperation::Role(role, command) => of_role(role, command),
+            RemoteOperation::Unpin | RemoteOperation::Manual(_) | RemoteOperation::Undone(_) => {
+                return None;
+            }
             RemoteOperation::Cut { rule, from, .. } => cut(rule, from),
             RemoteOperation::Reconnect { rule, .. } => format!(
                 "Skip-Missing {{ Remove-NetFirewallRule -DisplayName {0} }}; \
@@ -169,6 +183,50 @@ fn cut(rule: &Own, from: &[String]) -> String {
         "foreach ($it in 'UDP', 'TCP') {{ {block} -Direction Inbound -LocalPort 3343; \
          {block} -Direction Outbound -RemotePort 3343 }}"
     )
+}
+
+fn of_role(role: &Role, command: &RoleCommand) -> String {
+    let (name, verb) = (
+        text(&role.name),
+        |on: bool| if on { "Start" } else { "Stop" },
+    );
+    let resource = |it: &String| format!("Get-RoleResource {name} {}", text(it));
+    let moving = |to: Option<&Member>| {
+        let node = to
+            .map(|it| format!(" -Node {}", text(&it.name)))
+            .unwrap_or_default();
+        match role.kind {
+            RoleKind::Plain => format!("Get-Role {name} | Move-ClusterGroup{node}"),
+            RoleKind::Guest => format!("Get-Role {name} | Move-Guest{node}"),
+            RoleKind::Volume => format!("Get-Role {name} | Move-ClusterSharedVolume{node}"),
+            RoleKind::Replicated => format!(
+                "Switch-Replica {name} {}",
+                text(format!(
+                    "ALTER AVAILABILITY GROUP [{}] FAILOVER",
+                    role.name.replace(']', "]]")
+                ))
+            ),
+        }
+    };
+    match command {
+        RoleCommand::Move(to) => moving(to.as_ref()),
+        RoleCommand::Switch(None, on) => format!("Get-Role {name} | {}-ClusterGroup", verb(*on)),
+        RoleCommand::Switch(Some(it), on) => {
+            format!("{} | {}-ClusterResource", resource(it), verb(*on))
+        }
+        RoleCommand::Fail(it) => format!("{} | Test-ClusterResourceFailure", resource(it)),
+        RoleCommand::Restore {
+            owner,
+            online,
+            offline,
+        } => format!(
+            "Restore-Role {name} {} {{ {} }} -Online @({}) -Offline @({})",
+            text(&owner.name),
+            moving(Some(owner)),
+            list(online),
+            list(offline)
+        ),
+    }
 }
 
 fn verify(what: &Verify) -> String {
@@ -211,6 +269,8 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
     Some(match turn {
         Turn::Pause => format!("Suspend-ClusterNode {node}"),
         Turn::Drain => format!("Suspend-ClusterNode {node} -Drain"),
+        Turn::DrainAndWait => format!("Suspend-ClusterNode {node} -Drain -Wait"),
+        Turn::FailBack => format!("Resume-ClusterNode {node} -Failback Immediate"),
         Turn::Resume => format!("Resume-ClusterNode {node}"),
         Turn::Unpause => {
             format!("Get-ClusterNode {node} | Where-Object State -eq Paused | Resume-ClusterNode")

@@ -37,7 +37,7 @@ pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::replicas::SERVERS;
 pub use unknown::{Fact, Unknown};
-pub use write::SETUP_STEP;
+pub use write::{OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]

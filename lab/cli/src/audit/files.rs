@@ -6,8 +6,8 @@ use std::path::Path;
 use anyhow::Context;
 use audit::Report;
 
-/// Checks that the output paths are writable, before an audit that may take long.
-pub(super) fn prepare(page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
+/// Checks that the output paths are writable, before work that may take long.
+pub(crate) fn prepare(page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
     if let Some(path) = page {
         let opened = OpenOptions::new().append(true).create(true).open(path);
         opened.with_context(|| format!("cannot write {}", path.display()))?;

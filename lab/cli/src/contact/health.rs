@@ -33,8 +33,8 @@ impl Collecting {
 }
 
 impl Contact {
-    /// Checks the collector's listing, for which it waits up to `timeout`. Without one, it checks what
-    /// the survey shows.
+    /// Checks the collector's listing, for which it waits up to `timeout`. Without one, it checks
+    /// what the survey shows.
     pub(crate) fn health(
         &mut self,
         collecting: Option<Collecting>,

@@ -81,6 +81,10 @@ impl Inputs {
 }
 
 impl Sources {
+    pub(super) fn names_cluster(&self) -> bool {
+        self.cluster.name().is_some()
+    }
+
     pub(crate) fn inputs(&self, contact: &mut Contact) -> anyhow::Result<Result<Inputs, Refusal>> {
         let this_node = ClusterName::by_default().filter(|_| self.files.is_empty());
         let at_console = this_node.clone().filter(|_| stdin().is_terminal());

@@ -12,3 +12,20 @@ pub(crate) mod svg {
         anyhow::bail!(lacks("the JavaScript engine of --svg"))
     }
 }
+
+pub(crate) mod failover {
+    use std::path::Path;
+
+    use crate::cluster_name::ClusterName;
+    use crate::exit::Exit;
+    use crate::format::Format;
+
+    pub(crate) fn run(
+        _: &file::model::Lab,
+        _: &ClusterName,
+        _: &crate::run::RealFlags,
+        _: (Format, Option<&Path>, Option<&Path>),
+    ) -> anyhow::Result<Exit> {
+        anyhow::bail!(crate::missing::lacks("runs on real clusters"))
+    }
+}

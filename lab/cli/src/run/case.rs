@@ -8,14 +8,14 @@ use play::report::{RunReport, Step, Verdict, WorkloadSeen};
 
 /// A test case.
 #[derive(Debug)]
-pub(super) struct Case {
+pub(crate) struct Case {
     /// Its name; for a step, the position in the lab file and the step's text.
-    pub(super) name: String,
-    pub(super) verdict: Verdict,
+    pub(crate) name: String,
+    pub(crate) verdict: Verdict,
     /// The reason for the verdict, or other details.
-    pub(super) detail: Option<String>,
+    pub(crate) detail: Option<String>,
     /// How long it took.
-    pub(super) took: Duration,
+    pub(crate) took: Duration,
 }
 
 /// Returns the test cases of a run, in order.
@@ -43,7 +43,7 @@ pub(super) fn cases(run: &RunReport) -> Vec<Case> {
     cases
 }
 
-fn of_step(step: &Step) -> Case {
+pub(crate) fn of_step(step: &Step) -> Case {
     let seconds = (step.until.0 - step.at.0).max(0.0) / 1_000.0;
     Case {
         name: format!("{}: {} {}", step.place(), step.step.label(), step.text),
@@ -53,7 +53,7 @@ fn of_step(step: &Step) -> Case {
     }
 }
 
-fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
+pub(crate) fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     let writes = seen.writes.as_ref()?;
     let verdict = match &writes.inconclusive {
         _ if writes.has_failed() => Verdict::Failed,
@@ -88,7 +88,7 @@ fn invariants(run: &RunReport) -> Case {
     of_run("invariants".to_owned(), verdict, detail)
 }
 
-fn of_run(name: String, verdict: Verdict, detail: Option<String>) -> Case {
+pub(crate) fn of_run(name: String, verdict: Verdict, detail: Option<String>) -> Case {
     Case {
         name,
         verdict,

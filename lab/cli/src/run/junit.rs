@@ -16,7 +16,13 @@ pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
     ] {
         suite.add_property((key, value.as_str()));
     }
-    suite.add_test_cases(cases(run).into_iter().map(|it| test_case(it, &run.lab)));
+    of_cases(suite, cases(run))
+}
+
+/// Returns the XML document of a suite with these cases.
+pub(crate) fn of_cases(mut suite: TestSuite, cases: Vec<Case>) -> anyhow::Result<String> {
+    let name = suite.name.to_string();
+    suite.add_test_cases(cases.into_iter().map(|it| test_case(it, &name)));
     let mut report = Report::new("looksalive");
     report.add_test_suite(suite);
     Ok(report.to_string()? + "\n")

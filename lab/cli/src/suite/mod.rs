@@ -5,6 +5,7 @@
 
 pub(crate) mod conformance;
 mod explain;
+pub(crate) mod failover;
 mod maintenance;
 pub(crate) mod merge;
 pub(crate) mod subject;
@@ -14,7 +15,11 @@ use clap::Subcommand;
 
 use crate::exit::Exit;
 
-pub(crate) use remote::take_all_back as roll_back;
+/// Ends the clients, and rolls back what this process has done to real clusters.
+pub(crate) fn roll_back() {
+    ::failover::abort();
+    remote::take_all_back();
+}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {

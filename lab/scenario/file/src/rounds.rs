@@ -349,6 +349,7 @@ impl<'a> Rounds<'a> {
             text,
             explain: None,
             backends: Backends::All,
+            by: None,
             kind,
         }
     }

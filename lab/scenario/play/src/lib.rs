@@ -52,7 +52,7 @@ pub use player::{
 pub use products::update_products;
 pub use session::Session;
 pub use settling::Rest;
-pub use target::{Emulated, Target};
+pub use target::{Emulated, Target, Workstation};
 pub use top::api::AdminCommand;
 pub use top::eventlog::EventRecord;
 pub use top::rcm::is_elsewhere;

@@ -3,34 +3,50 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Action, Fault, Lab};
+use file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
+use surroundings::net::Station;
 
 use crate::backend::{Backend, Stop, Unable};
-use crate::claims::ClusterView;
+use crate::claims::{ClusterView, Mismatch, Truth};
 use crate::operation::{Outcome, Underway};
-use crate::session::{Injection, Session, Unfit};
+use crate::session::{Session, Unfit};
 use crate::settling::{Reaction, Rest};
+use crate::shell::Shell;
+use crate::workload::Look;
 
 /// A cluster that the player can observe, disturb, operate and wait for.
 ///
-/// [`Emulated`] is one. On a target without a session, the steps that need the inside of a lab
-/// (`random`, `exec`, drills and questions) are reported as skipped, and no client runs.
+/// [`Emulated`] is one. A target without a session carries out its steps through [`Self::start`].
+/// There, the steps that need the inside of a lab (`random`, drills and questions) are skipped.
 pub trait Target: ClusterView {
     /// Returns the name that `backends` of a step and messages use.
     fn name(&self) -> &'static str;
     /// Returns the lab to play.
     fn lab(&self) -> &Lab;
-    /// Returns the time of the latest observation.
+    /// Returns the current time.
     fn now(&self) -> Timestamp;
-    /// Marks the state, and injects a fault; an error if that cannot be done.
-    fn inject(&mut self, fault: &Fault) -> Result<Injection, Unfit>;
-    /// Begins an action; an error if that cannot be done. Without a session the action has to
-    /// end in this call; see [`Underway::ended`].
-    fn act(&mut self, action: &Action) -> Result<Underway, Unfit>;
+
     /// Waits until an observation differs, at most to `limit`.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop;
     /// Returns when to ask again whether the cluster has reached `rest`; `None` if it has.
     fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp>;
+
+    /// Returns when the poll behind the current observation began.
+    fn observed_at(&self) -> Timestamp {
+        self.now()
+    }
+    /// Marks the state, and begins a fault or action; `id` identifies it from now on.
+    fn start(&mut self, _id: usize, _step: &Step) {}
+    /// Returns whether a fault or action has had its effect, once it has ended.
+    fn result(&mut self, _id: usize) -> Option<Truth> {
+        Some(Err(Mismatch::Unknown(
+            "this cluster can only be observed".to_owned(),
+        )))
+    }
+    /// Returns the machine that runs the clients of a target without a session.
+    fn workstation(&mut self) -> Option<&mut dyn Workstation> {
+        None
+    }
 
     /// Returns the emulated lab, if the target is one.
     fn session(&self) -> Option<&Session> {
@@ -42,7 +58,49 @@ pub trait Target: ClusterView {
     }
 }
 
+/// The operator's machine, on which the clients of a real cluster run.
+pub trait Workstation: Shell {
+    /// Returns the commands of a workload that writes, with the station to start them on.
+    fn commands(&self, workload: &Workload) -> Option<(Station, WorkloadCommands)>;
+    /// Takes the new results of a workload that only connects.
+    fn probes(&mut self, workload: &str) -> Vec<Look>;
+}
+
 impl dyn Target + '_ {
+    pub(crate) fn shell(&mut self) -> Option<&mut dyn Shell> {
+        match self.session() {
+            Some(_) => self.world_mut()?.shell(),
+            None => Some(self.workstation()?),
+        }
+    }
+
+    /// Checks that commands can be run.
+    pub(crate) fn can_run_commands(&mut self) -> Result<(), Unable> {
+        match self.workstation() {
+            Some(_) => Ok(()),
+            None => self.emulated()?.world().can_run_commands(),
+        }
+    }
+
+    /// Returns the machines on which the command of an action or expectation runs. The workstation
+    /// stands for all machines outside a real cluster.
+    pub(crate) fn command_machines(
+        &mut self,
+        nodes: &Selector,
+        is_expected: bool,
+    ) -> Result<Vec<Station>, Unfit> {
+        match self.session_mut() {
+            Some(session) if is_expected => session.expected_command_machines(nodes),
+            Some(session) => session.command_machines(nodes),
+            None => match (self.select(nodes), nodes) {
+                (Err(_), Selector::Name(_)) => Ok(vec![Station(
+                    self.plan().members.len().try_into().unwrap_or(u8::MAX),
+                )]),
+                (members, _) => Ok(members?.into_iter().map(Station::from).collect()),
+            },
+        }
+    }
+
     pub(crate) fn world(&self) -> Option<&dyn Backend> {
         Some(self.session()?.world())
     }
@@ -79,10 +137,7 @@ impl dyn Target + '_ {
 
     /// Returns the outcome of an operation once it has ended.
     pub(crate) fn outcome(&mut self, operation: &mut Underway) -> Option<Outcome> {
-        match self.world_mut() {
-            Some(world) => operation.poll(world),
-            None => operation.outcome(),
-        }
+        operation.poll(self.world_mut()?)
     }
 
     /// Describes what an operation still waits for.
@@ -107,14 +162,6 @@ impl Target for Emulated<'_> {
 
     fn now(&self) -> Timestamp {
         self.0.world().now()
-    }
-
-    fn inject(&mut self, fault: &Fault) -> Result<Injection, Unfit> {
-        self.0.inject(fault)
-    }
-
-    fn act(&mut self, action: &Action) -> Result<Underway, Unfit> {
-        self.0.act(action)
     }
 
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {

@@ -4,6 +4,7 @@
 //! modelled [`path`].
 
 mod outages;
+mod outside;
 mod path;
 mod prober;
 mod route;
@@ -91,6 +92,8 @@ enum Worker {
     Calling(Box<Caller>),
     Commands(Box<CommandClient>),
     Sql(Box<SqlClient>),
+    /// A client that the workstation of a real cluster runs.
+    Outside,
     /// A `command` client on a backend that cannot run commands.
     Unable,
 }
@@ -199,7 +202,7 @@ impl Record {
                 Some(shell) => client.work(now, shell),
                 None => return self.worker = Worker::Unable,
             },
-            Worker::Unable => return,
+            Worker::Outside | Worker::Unable => return,
         };
         looks.into_iter().for_each(|look| self.see(look));
         // An outage goes on between two attempts, however long one of them takes.
@@ -323,7 +326,7 @@ impl Record {
     /// Returns when the client has to run even if nothing changes.
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
-            Worker::Unable => None,
+            Worker::Outside | Worker::Unable => None,
             Worker::Commands(client) => client.next(self.last),
             Worker::Probing(client) => client.next(),
             Worker::Sql(client) => Some(client.path.next),
@@ -335,7 +338,7 @@ impl Record {
     /// Returns the `verify` rules that the replies have violated.
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
-            Worker::Probing(_) | Worker::Unable => Vec::new(),
+            Worker::Outside | Worker::Probing(_) | Worker::Unable => Vec::new(),
             Worker::Commands(_) | Worker::Sql(_) => {
                 let writes = self.writes.iter();
                 writes

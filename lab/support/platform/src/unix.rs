@@ -81,3 +81,10 @@ pub fn kill_this_process() -> ! {
 pub(crate) fn user_state() -> Option<PathBuf> {
     variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")))
 }
+
+/// Returns the command that kills a child with its descendants, if [`ignore_interrupt`] was used to
+/// start it.
+#[must_use]
+pub fn kill_tree(process: u32) -> Command {
+    shell(&format!("kill -KILL -{process}"))
+}

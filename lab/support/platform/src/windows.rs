@@ -92,3 +92,11 @@ fn system_program(name: &str) -> PathBuf {
     let root = variable("SystemRoot").unwrap_or_else(|| r"C:\Windows".into());
     root.join("System32").join(name)
 }
+
+/// Returns the command that kills a child with its descendants.
+#[must_use]
+pub fn kill_tree(process: u32) -> Command {
+    let mut command = Command::new(system_program("taskkill.exe"));
+    command.args(["/F", "/T", "/PID", &process.to_string()]);
+    command
+}

@@ -3,6 +3,7 @@
 mod keys;
 mod roles;
 mod scenario;
+mod test_plan;
 mod yaml;
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use keys::Setter;
 use yaml::{Yaml, list, map, raw, text};
 
 pub use scenario::SETUP_STEP;
+pub use test_plan::{OPERATOR, PlanClient, TestPlan, usual_port};
 
 /// The names of the witness's endpoint and of the router in the lab file.
 const WITNESS: &str = "witness";
@@ -31,7 +33,17 @@ impl Model {
     /// # Errors
     /// The listings describe a cluster that is not a valid lab.
     pub fn lab_file(&self, lost: Option<&str>) -> Result<String, Problem> {
-        self.file(self.losses(lost), self.snapshot.cluster.domain.as_deref())
+        let domain = self
+            .snapshot
+            .cluster
+            .domain
+            .as_deref()
+            .filter(|it| file::is_domain_name(it));
+        self.file(self.head(), self.losses(lost), |lab| {
+            domain
+                .iter()
+                .for_each(|it| lab.put("directory.ad.domain", text(it)))
+        })
     }
 
     /// Returns the lab file with only its first step, [`SETUP_STEP`]. It has no domain, on which no
@@ -40,19 +52,24 @@ impl Model {
     /// # Errors
     /// As [`Self::lab_file`].
     pub fn setup_file(&self) -> Result<String, Problem> {
-        self.file(Vec::new(), None)
+        self.file(self.head(), Vec::new(), |_| {})
     }
 
-    fn file(&self, steps: Vec<Yaml>, domain: Option<&str>) -> Result<String, Problem> {
+    /// Appends the lab to `file`; `extend` adds keys before its scenario.
+    fn file(
+        &self,
+        mut file: String,
+        steps: Vec<Yaml>,
+        extend: impl FnOnce(&mut Yaml),
+    ) -> Result<String, Problem> {
         let mut setter = Setter {
             generation: self.generation,
             steps: Vec::new(),
         };
         let mut lab = self.surroundings(&mut setter);
-        if let Some(domain) = domain.filter(|it| file::is_domain_name(it)) {
-            lab.put("directory.ad.domain", text(domain));
-        }
+
         lab.put("cluster", self.cluster(&mut setter));
+        extend(&mut lab);
         lab.put(
             "scenario",
             Yaml::List(
@@ -62,7 +79,7 @@ impl Model {
                     .collect(),
             ),
         );
-        let mut file = self.head();
+
         lab.block(0, &mut file);
         let checked = file::check("the lab", file.as_bytes());
         match checked

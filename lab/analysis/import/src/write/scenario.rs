@@ -16,13 +16,13 @@ use crate::notes::NoteKind;
 /// The name of the first step of an imported lab, after which the cluster is as it was listed.
 pub const SETUP_STEP: &str = "as-listed";
 
-fn act<const N: usize>(action: &str, keys: [(&str, &str); N]) -> Yaml {
+pub(super) fn act<const N: usize>(action: &str, keys: [(&str, &str); N]) -> Yaml {
     map([("do", raw(action))]
         .into_iter()
         .chain(keys.map(|(key, it)| (key, text(it)))))
 }
 
-fn fault(kind: &str, target: &str, action: &str) -> Yaml {
+pub(super) fn fault(kind: &str, target: &str, action: &str) -> Yaml {
     map([("fault", map([(kind, text(target)), ("do", raw(action))]))])
 }
 
@@ -30,7 +30,7 @@ fn run(time: &str) -> Yaml {
     map([("run", raw(time))])
 }
 
-fn within(time: &str, mut claim: Yaml) -> Yaml {
+pub(super) fn within(time: &str, mut claim: Yaml) -> Yaml {
     claim.put("within", raw(time));
     claim
 }
@@ -45,7 +45,7 @@ fn quorate() -> Yaml {
     map([("cluster", raw("quorate"))])
 }
 
-fn is(kind: &str, target: Yaml, state: &str) -> Yaml {
+pub(super) fn is(kind: &str, target: Yaml, state: &str) -> Yaml {
     map([
         (kind, target),
         ("is", raw(state.to_lowercase().replace(' ', "-"))),
@@ -93,7 +93,7 @@ impl Model {
         doubts.map(never).chain([checked]).collect()
     }
 
-    fn running(&self) -> impl Iterator<Item = &GroupInfo> {
+    pub(super) fn running(&self) -> impl Iterator<Item = &GroupInfo> {
         self.snapshot
             .groups
             .iter()

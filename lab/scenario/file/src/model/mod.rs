@@ -66,7 +66,7 @@ pub use resource::{
     Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
     ResourcePolicy, RestartPolicy,
 };
-pub use scenario::{Answer, Question, Start, Step, StepKind};
+pub use scenario::{Answer, Means, Question, Start, Step, StepKind};
 pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};

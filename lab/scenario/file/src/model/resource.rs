@@ -188,7 +188,8 @@ impl ResourceKind {
     }
 
     /// Returns the resource's type without its settings, as [`base::restype`] identifies it.
-    pub(crate) fn of_type(&self) -> base::restype::ResourceKind {
+    #[must_use]
+    pub fn of_type(&self) -> base::restype::ResourceKind {
         use base::restype::ResourceKind as Type;
         match self {
             Self::PhysicalDisk { .. } | Self::ClusterSharedVolume { .. } => Type::PhysicalDisk,

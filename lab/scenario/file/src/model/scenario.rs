@@ -27,6 +27,8 @@ pub struct Step {
     pub explain: Option<String>,
     /// The backends that run this step and the steps inside it.
     pub backends: Backends,
+    /// How its fault or action is carried out on a real cluster, if not by our own commands.
+    pub by: Option<Box<Means>>,
     /// The action of the step.
     pub kind: StepKind,
 }
@@ -130,4 +132,20 @@ pub enum Answer {
     Task(Box<Expectation>),
     /// This text.
     Text(String),
+}
+
+/// The user's own way to carry out a fault or action on a real cluster. In all texts, `{node}`
+/// stands for the nodes of the step.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Means {
+    /// A command line, or an instruction for the operator.
+    pub text: String,
+    /// Whether `text` and `undo` are command lines.
+    pub is_command: bool,
+    /// The member that runs the commands; the operator's machine if absent.
+    pub on: Option<Selector>,
+    /// What ends the fault.
+    pub undo: Option<String>,
+    /// A command for the operator's machine that succeeds once the fault is in effect.
+    pub check: Option<String>,
 }

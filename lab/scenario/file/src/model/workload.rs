@@ -26,6 +26,10 @@ pub struct Workload {
     pub every: Duration,
     /// Whether it tries all addresses of a name at once.
     pub multi_subnet_failover: bool,
+    /// The TCP port on a real cluster.
+    pub port: Option<u16>,
+    /// The host or folder on a real cluster, if it is not that of the target.
+    pub via: Option<String>,
     /// The relative weights of reads and writes in management calls.
     pub mix: (u32, u32),
     /// The consistency rules that its results must satisfy.

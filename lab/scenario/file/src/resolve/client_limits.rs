@@ -36,6 +36,7 @@ pub(super) fn move_to_end(parts: &mut Vec<Step>) {
             text: first.text.clone(),
             explain: None,
             backends: Backends::All,
+            by: None,
             kind: StepKind::Expect(limits),
         });
     }

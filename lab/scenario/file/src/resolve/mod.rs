@@ -26,6 +26,7 @@ mod length;
 mod links;
 mod machine_kinds;
 mod machines;
+mod means;
 mod mode;
 mod mount;
 mod names;

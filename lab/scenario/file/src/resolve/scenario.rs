@@ -54,6 +54,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     let mut parts = faults(spec, selecting, decoder);
     parts.extend(actions(spec, selecting, decoder));
     let acts = !parts.is_empty();
+    super::means::apply(spec, &mut parts, selecting, decoder);
     ending::check_attempt(spec, decoder);
     if let Some(run) = &spec.run {
         parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
@@ -92,6 +93,7 @@ fn frame(span: Span, kind: StepKind, decoder: &Decoder<'_>) -> Step {
         text: one_line(decoder.source.slice(span)),
         explain: None,
         backends: Backends::All,
+        by: None,
         kind,
     }
 }
@@ -211,6 +213,7 @@ fn assemble_step(
             text: String::new(),
             explain: explain.clone(),
             backends: Backends::All,
+            by: None,
             kind,
         }]
     };
@@ -222,9 +225,12 @@ fn assemble_step(
         let (condition, steps) = (Box::new(condition), parts);
         parts = around(StepKind::When { condition, steps });
     }
-    let kind = match (parts.pop(), parts.is_empty()) {
-        (Some(only), true) if only.backends == Backends::All => only.kind,
-        (last, _) => StepKind::Serial(parts.into_iter().chain(last).collect()),
+    let (kind, by) = match (parts.pop(), parts.is_empty()) {
+        (Some(only), true) if only.backends == Backends::All => (only.kind, only.by),
+        (last, _) => (
+            StepKind::Serial(parts.into_iter().chain(last).collect()),
+            None,
+        ),
     };
     Some(Step {
         name: spec.name.as_ref().map(|name| name.value.0.clone()),
@@ -232,6 +238,7 @@ fn assemble_step(
         text: one_line(decoder.source.slice(spec.span)),
         explain,
         backends: backends::of_step(spec, decoder),
+        by,
         kind,
     })
 }
@@ -313,6 +320,7 @@ fn with_healing(
         text: one_line(decoder.source.slice(heal.span)),
         explain: None,
         backends: Backends::All,
+        by: None,
         kind,
     };
     let mut steps = vec![step(drawn)];

@@ -62,6 +62,8 @@ fn workload(
         kind,
         target: target?,
         every,
+        port: port(spec, decoder),
+        via: spec.via.as_ref().map(|it| it.value.0.clone()),
         multi_subnet_failover: spec
             .multi_subnet_failover
             .as_ref()
@@ -218,6 +220,17 @@ fn named(
         );
     }
     found
+}
+
+fn port(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Option<u16> {
+    let given = spec.port.as_ref()?;
+    let port = u16::try_from(given.value.0).ok().filter(|it| *it > 0);
+    if port.is_none() {
+        decoder
+            .sink
+            .error(Rule::BadNumber, given.span, "a port is 1 to 65535");
+    }
+    port
 }
 
 fn every(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Duration {

@@ -43,6 +43,8 @@ record! {
         optional when: OneOrMany<ExpectationSpec>,
         /// Something that goes wrong; returns at once.
         optional fault: FaultSpec,
+        /// On a real cluster, your command or the operator carries out `fault` or `do`.
+        optional by: MeansSpec,
         /// The cluster has to refuse `do`: with this Windows error number, or with any for true.
         optional refused: At<ErrorNumber>,
         /// `do` has to be refused or to fail later: with this Windows error number, or with any for
@@ -99,6 +101,23 @@ impl StepSpec {
         ];
         lists.into_iter().flatten().map(Vec::as_slice)
     }
+}
+
+record! {
+    /// Your own way to carry out a step on a real cluster; `{node}` stands for the step's nodes.
+    MeansSpec {
+        /// A command line.
+        optional command: At<Text>,
+        /// Instead of `command`: an instruction for the operator.
+        optional ask: At<Text>,
+        /// The member that runs `command` and `undo`; by default the operator's machine.
+        optional on: SelectorSpec,
+        /// The command or instruction that ends the fault.
+        optional undo: At<Text>,
+        /// A command for the operator's machine that succeeds once the fault is in effect.
+        optional check: At<Text>,
+    }
+    later {}
 }
 
 record! {

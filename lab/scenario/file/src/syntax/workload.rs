@@ -31,6 +31,11 @@ record! {
         /// Whether it tries all addresses of a name at once, and not in turn for 21 s each; default
         /// false, for smb-io true. SQL Server: MultiSubnetFailover.
         optional multi_subnet_failover: At<bool>,
+        /// On a real cluster, the TCP port; default 445 for a file server, 1433 for SQL Server.
+        optional port: At<Natural>,
+        /// On a real cluster, the host to connect to or, for smb-io, the folder to write to; by
+        /// default that of the target.
+        optional via: At<Text>,
         /// For management-calls: the relative weights of reads and writes; default 9 to 1.
         optional mix: MixSpec,
         /// For command: a shell command that stores the number `{n}`. Exit code 0 acknowledges it.

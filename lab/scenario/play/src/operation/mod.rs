@@ -73,20 +73,6 @@ pub struct Underway {
 }
 
 impl Underway {
-    /// Creates an operation that has ended.
-    #[must_use]
-    pub fn ended(outcome: Outcome) -> Self {
-        Self {
-            outcome,
-            ..Self::of_requests(Vec::new())
-        }
-    }
-
-    /// Returns the outcome if the operation has ended.
-    pub(crate) fn outcome(&self) -> Option<Outcome> {
-        self.left.is_empty().then(|| self.outcome.clone())
-    }
-
     /// Creates the operation that consists of these requests to the cluster.
     #[must_use]
     pub fn of_requests(requests: Vec<RequestId>) -> Self {

@@ -89,7 +89,7 @@ impl<'s> Answers<'s> {
             if self.synchronizing(target).is_some() {
                 return None;
             }
-            match target.act(self.action) {
+            match target.session_mut()?.act(self.action) {
                 Ok(underway) => self.underway = Some(underway),
                 Err(Unfit::NobodyToAsk) => return None,
                 Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),

@@ -163,7 +163,7 @@ impl Player<'_> {
         latencies.max().unwrap_or_default()
     }
 
-    fn certain_failure(&self) -> Option<String> {
+    pub(super) fn certain_failure(&self) -> Option<String> {
         self.clients.iter().find_map(|record| {
             let why = record.command_client()?.certain_failure()?;
             Some(format!("workload {}: {why}", record.name()))

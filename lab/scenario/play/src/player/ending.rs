@@ -21,6 +21,9 @@ impl Player<'_> {
         let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
         self.each_client(Record::finish);
+        self.clients
+            .iter_mut()
+            .for_each(|it| it.finish_outside(self.target));
         loop {
             // The `always` expectations are checked until the run is really over.
             let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);

@@ -8,10 +8,10 @@ use surroundings::net::Station;
 
 use super::Player;
 use super::task::verdict_of;
-use crate::backend::Backend;
+use crate::Target;
 use crate::claims::Found;
 use crate::report::Verdict;
-use crate::session::Session;
+
 use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
 
 /// The interval at which an expectation's command is rerun, since no event tells the lab that the
@@ -30,7 +30,7 @@ pub(super) struct Run {
 
 impl Run {
     fn start(
-        world: &mut dyn Backend,
+        target: &mut dyn Target,
         machines: Result<Vec<Station>, String>,
         (line, exit): (&str, i32),
         timeout: Duration,
@@ -41,10 +41,10 @@ impl Run {
             output_max: MESSAGE_BYTES,
         };
         let failures = machines.as_ref().err().into_iter().cloned().collect();
-        let started = world.now();
+        let started = target.now();
         let start = |machine: Station| {
-            let name = world.plan.machine_name(machine.0.into())?.to_owned();
-            Some((name, world.shell()?.start(machine, command.clone())))
+            let name = target.plan().names.of_machine(machine.0.into());
+            Some((name, target.shell()?.start(machine, command.clone())))
         };
         Self {
             started,
@@ -79,12 +79,11 @@ impl Run {
         row: usize,
         (nodes, line, timeout): (&Selector, &str, Option<Duration>),
     ) -> Option<Self> {
-        let session = player.target.session_mut()?;
-        let able = session.world().can_run_commands().map_err(Into::into);
-        match able.and_then(|()| session.command_machines(nodes)) {
+        let able = player.target.can_run_commands().map_err(Into::into);
+        match able.and_then(|()| player.target.command_machines(nodes, false)) {
             Ok(machines) => {
-                let (world, timeout) = (session.world_mut(), timeout.unwrap_or(EXEC_TIMEOUT));
-                Some(Self::start(world, Ok(machines), (line, 0), timeout))
+                let timeout = timeout.unwrap_or(EXEC_TIMEOUT);
+                Some(Self::start(player.target, Ok(machines), (line, 0), timeout))
             }
             Err(why) => {
                 player.decide(row, verdict_of(&why), Some(why.to_string()));
@@ -95,7 +94,7 @@ impl Run {
 
     /// Decides the row of `do: exec` once the command has finished; returns whether it has.
     pub(super) fn poll_action(&mut self, player: &mut Player<'_>, row: usize) -> bool {
-        let shell = player.target.world_mut().and_then(|it| it.shell());
+        let shell = player.target.shell();
         match shell.and_then(|it| self.poll(it)) {
             None => return false,
             Some(Ok(())) => player.decide(row, Verdict::Passed, None),
@@ -181,8 +180,8 @@ impl Probe {
         }
     }
 
-    pub(super) fn start_if_due(&mut self, session: &mut Session, schedule: Schedule) {
-        let now = session.world().now();
+    pub(super) fn start_if_due(&mut self, target: &mut dyn Target, schedule: Schedule) {
+        let now = target.now();
         if self.next_start(schedule).is_none_or(|at| at > now) {
             return;
         }
@@ -192,10 +191,10 @@ impl Probe {
             None => schedule.within,
         };
         let timeout = self.timeout.unwrap_or(allowed.max(EXEC_TIMEOUT));
-        let machines = session.expected_command_machines(&self.nodes);
+        let machines = target.command_machines(&self.nodes, true);
         let machines = machines.map_err(|why| why.to_string());
         let command = (self.line.as_str(), self.exit);
-        let run = Run::start(session.world_mut(), machines, command, timeout);
+        let run = Run::start(target, machines, command, timeout);
         self.runs.push(run);
         self.last_start = Some(now);
     }

@@ -8,6 +8,17 @@ use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Injection, Unfit};
 
 impl Player<'_> {
+    /// Begins the row of a step's fault.
+    pub(super) fn begin_fault(&mut self, step: &Step, fault: &Fault) -> usize {
+        let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
+        self.begin(
+            fault.position,
+            step.name.as_ref(),
+            StepType::Fault,
+            text.trim_start(),
+        )
+    }
+
     /// Injects the fault of a step; `row` is the step's row in the report.
     pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
         let lengthened = fault.outlasts_write.then(|| Fault {
@@ -21,7 +32,7 @@ impl Player<'_> {
     }
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
-        let injection = self.target.inject(fault)?;
+        let injection = self.target.emulated()?.inject(fault)?;
         if self.target.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);
         }

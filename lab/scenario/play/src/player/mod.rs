@@ -6,6 +6,8 @@
 
 mod action;
 mod acts;
+mod asked;
+mod polled;
 
 mod answers;
 mod check;
@@ -131,14 +133,21 @@ fn play_all(
 /// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
 /// the steps as a report has them.
 pub fn prepare(session: &mut Session) -> Vec<Step> {
-    play_on(&mut Emulated(session)).steps
+    play_on(&mut Emulated(session), &mut |_| {}).steps
 }
 
-/// Plays the scenario of a lab on any target, without its workloads.
-pub fn play_on(target: &mut dyn Target) -> Played {
-    let (lab, mut progress, mut pupil) = (target.lab().clone(), |_: &Step| {}, Nobody);
+/// Plays the scenario of a lab on any target. Its workloads run if that has a workstation.
+pub fn play_on(target: &mut dyn Target, progress: &mut dyn FnMut(&Step)) -> Played {
+    let (lab, mut pupil) = (target.lab().clone(), Nobody);
     let watch: &mut Watcher<'_> = &mut |_| true;
-    let mut player = Player::new(target, (&mut progress, watch, &mut pupil));
+    let mut player = Player::new(target, (progress, watch, &mut pupil));
+    if let Some(machine) = player.target.workstation() {
+        player.clients = lab
+            .workloads
+            .iter()
+            .map(|it| Record::on(machine, it))
+            .collect();
+    }
     player.play(&lab, &Acts::default());
     Played::of(player)
 }
@@ -288,6 +297,9 @@ impl<'p> Player<'p> {
 
     fn run_clients(&mut self) {
         self.each_client(Record::work);
+        self.clients
+            .iter_mut()
+            .for_each(|it| it.work_outside(self.target));
     }
 
     fn each_client(&mut self, call: impl Fn(&mut Record, &mut dyn Backend)) {
@@ -424,7 +436,7 @@ impl<'p> Player<'p> {
             _ => false,
         };
         match runs_commands {
-            true => self.target.emulated()?.world().can_run_commands(),
+            true => self.target.can_run_commands(),
             false => Ok(()),
         }
     }

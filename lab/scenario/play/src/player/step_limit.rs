@@ -56,10 +56,21 @@ impl Player<'_> {
         for limit in &mut limits {
             let timing = limit.watch.expectation().timing;
             let is_once = timing.mode == Mode::Once && timing.held_for.is_none();
-            if limit.missed.is_none() && !limit.was_seen && (is_once || now >= limit.limit) {
+            if !matches!(limit.missed, Some(Mismatch::False(_)))
+                && !limit.was_seen
+                && (is_once || now >= limit.limit)
+            {
                 let found = limit.watch.check_in_passing(&mut self.facts());
                 limit.was_seen = is_once && found.is_ok();
-                limit.missed = found.err().filter(|_| now >= limit.limit);
+                let is_current = self.target.observed_at() >= limit.limit;
+                let missed = found.err().filter(|_| now >= limit.limit).map(|it| {
+                    if is_current {
+                        it
+                    } else {
+                        super::polled::between_polls()
+                    }
+                });
+                limit.missed = missed.or(limit.missed.take());
             }
         }
         self.step_limits = limits;

@@ -63,11 +63,21 @@ impl Played {
         }
     }
 
-    /// Returns the verdict of a run without clients and measurements, with a reason if no single
-    /// step explains it.
-    #[must_use]
-    pub fn verdict(&self, lab: &Lab) -> (Verdict, Option<String>) {
-        self.verdict_with(self.doubt(lab, &[]).or_else(|| self.unmeasured(lab, &[])))
+    /// Returns the verdict of a run of [`play_on`](super::play_on), a reason if no single step
+    /// explains it, and what its clients have seen.
+    pub fn conclude(&mut self, lab: &Lab) -> (Verdict, Option<String>, Vec<WorkloadSeen>) {
+        let steps = self.disruptions();
+        let failures = Vec::from_iter(
+            self.clients
+                .iter_mut()
+                .filter_map(|it| it.assess_outside(&steps)),
+        );
+        let seen = Vec::from_iter(self.clients.iter().map(Record::seen));
+        let (verdict, why) = match failures.is_empty() {
+            true => self.verdict_with(self.doubt(lab, &seen).or_else(|| self.unmeasured(lab, &[]))),
+            false => (Verdict::Failed, Some(failures.join("; "))),
+        };
+        (verdict, why, seen)
     }
 
     /// Ends the lab and reports the run.

@@ -4,21 +4,18 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use base::Timestamp;
-use file::model::{
-    Action, Answer, DrillStep, Ending, Expectation, Mode, Question, RandomFaults, Step, StepKind,
-    Timing,
-};
+use file::model::{Action, DrillStep, Ending, Expectation, Mode, RandomFaults, Step, StepKind};
 
 use super::Player;
 use super::action::{action_text, is_disruptive};
 use super::answers::Answers;
+use super::asked::Asked;
 use super::check::Check;
 use super::crash_states::CrashTest;
 use super::drill::{self, Awaiting};
 use super::exec::Run;
 use super::shutdown::Shutdown;
 use super::start::Starting;
-use super::watch::Watch;
 use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 
@@ -61,6 +58,8 @@ pub(super) enum Task<'s> {
     Awaiting(Awaiting<'s>),
     /// A server is started on crash states: disk contents as a power loss could leave them.
     CrashStates(Box<CrashTest<'s>>),
+    /// A target without a session carries out the fault or action of this row.
+    HandedOver(usize),
     /// Over.
     Done,
 }
@@ -74,7 +73,7 @@ impl<'s> Task<'s> {
 
     /// Begins the parts of one step, such as its fault and its expectations. The expectations'
     /// `within` may count from this moment.
-    fn parts(steps: &'s [Step], player: &mut Player<'_>) -> Self {
+    pub(super) fn parts(steps: &'s [Step], player: &mut Player<'_>) -> Self {
         player.begin_step_limits(steps);
         Self::serial(steps)
     }
@@ -151,6 +150,7 @@ impl<'s> Task<'s> {
             Self::Asked(asked) => asked.poll(player),
             Self::Awaiting(awaiting) => awaiting.poll(player),
             Self::CrashStates(test) => test.poll(player),
+            Self::HandedOver(row) => player.poll_handed_over(*row),
             Self::Done => false,
         };
         is_over.then_some(Self::Done)
@@ -159,7 +159,7 @@ impl<'s> Task<'s> {
     /// Returns when the task has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self {
-            Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
+            Self::HandedOver(_) | Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
             Self::Serial { left } => left.front().and_then(Task::deadline),
             Self::Parallel(tasks) => tasks.iter().filter_map(Task::deadline).min(),
             Self::Until { at, .. } => Some(*at),
@@ -169,10 +169,7 @@ impl<'s> Task<'s> {
                 ..
             } => (!awaits_read).then(|| drawing.deadline()),
             Self::Guarded { check, .. } => check.deadline(),
-            Self::Asked(asked) => asked
-                .inner
-                .deadline()
-                .or_else(|| asked.answer.as_ref()?.deadline()),
+            Self::Asked(asked) => asked.deadline(),
             Self::Awaiting(awaiting) => Some(awaiting.deadline),
             Self::CrashStates(test) => Some(test.deadline),
             Self::Answers(answers) => Some(answers.deadline()),
@@ -229,7 +226,7 @@ fn needs_read(step: &Step) -> bool {
 fn emulated_type(step: &Step) -> Option<StepType> {
     match &step.kind {
         StepKind::Random(_) => Some(StepType::Fault),
-        StepKind::Do(Action::Exec { .. }, _) | StepKind::Do(_, Ending::Any) => Some(StepType::Do),
+        StepKind::Do(_, Ending::Any) => Some(StepType::Do),
         StepKind::Drill(part) => Some(drill::step_type(part)),
         StepKind::Ask { .. } => Some(StepType::Ask),
         _ => None,
@@ -248,6 +245,13 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
         let row = player.begin(step.position, step.name.as_ref(), step_type, &step.text);
         player.decide(row, Verdict::NotApplicable, Some(why.to_string()));
         return Task::Done;
+    }
+    if let Some((row, is_begun)) = player.hand_over(step) {
+        return if is_begun {
+            Task::HandedOver(row)
+        } else {
+            Task::Done
+        };
     }
     let name = step.name.as_ref();
     match &step.kind {
@@ -286,8 +290,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
         }
         StepKind::Fault(fault) => {
             player.call_watcher();
-            let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
-            let row = player.begin(fault.position, name, StepType::Fault, text.trim_start());
+            let row = player.begin_fault(step, fault);
             if fault.may_miss {
                 let _was_hit = player.attempt_fault(row, fault);
                 return Task::Done;
@@ -383,85 +386,6 @@ fn watches(
         }
     }
     waiting
-}
-
-/// A question that was asked and is not graded yet.
-pub(super) struct Asked<'s> {
-    step: &'s Step,
-    question: &'s Question,
-    row: usize,
-    /// The student's answer and, for a task, whether it was achieved.
-    given: (Option<String>, bool),
-    /// The steps that run before the answer is graded.
-    inner: Box<Task<'s>>,
-    /// If the question is whether an expectation holds: checks that expectation once the steps are
-    /// over.
-    answer: Option<Box<Watch>>,
-}
-
-impl<'s> Asked<'s> {
-    fn put(
-        step: &'s Step,
-        question: &'s Question,
-        steps: &'s [Step],
-        player: &mut Player<'_>,
-    ) -> Self {
-        let name = step.name.as_ref();
-        let row = player.begin(question.position, name, StepType::Ask, &question.text);
-        let given = player.put(step, question);
-        let inner = Box::new(Task::parts(steps, player));
-        Self {
-            step,
-            question,
-            row,
-            given,
-            inner,
-            answer: None,
-        }
-    }
-
-    /// Returns whether the question's claim holds; `None` while its command runs.
-    fn holds(&mut self, player: &mut Player<'_>) -> Option<bool> {
-        let claim = match &self.question.answer {
-            Answer::Holds(claim) if player.can_evaluate(claim).is_ok() => claim,
-            _ => return Some(false),
-        };
-        let watch = self.answer.get_or_insert_with(|| {
-            let now = Expectation {
-                position: self.question.position,
-                text: String::new(),
-                timing: Timing::default(),
-                follows_action: false,
-                claim: claim.clone(),
-            };
-            Box::new(Watch::new(now, player.now()))
-        });
-        watch.poll(&mut player.facts()).map(|it| it.is_ok())
-    }
-
-    /// Grades the answer once the steps are over; returns whether the answer has been graded. A
-    /// wrong answer does not fail the lab.
-    fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        if !self.inner.poll(player) {
-            return false;
-        }
-        let Some(holds) = self.holds(player) else {
-            return false;
-        };
-        let given = std::mem::take(&mut self.given);
-        match player.answered(self.step, self.question, given, holds) {
-            Err(why) => player.decide(self.row, Verdict::Inconclusive, Some(why.to_string())),
-            Ok(answered) => {
-                player.decide(self.row, Verdict::Passed, None);
-                player.note_check(true);
-                player.pupil.hear(&answered, self.step.explain.as_deref());
-                if let Some(row) = player.rows.get_mut(self.row) {
-                    row.answer = Some(answered);
-                }
-            }
-        }
-        true
-    }
 }
 
 /// Returns the verdict of a step that could not run: not applicable if the backend lacks the

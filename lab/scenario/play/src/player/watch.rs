@@ -11,6 +11,7 @@ use file::model::{Claim, Expectation, Mode, Timing};
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
 use super::leftover::may_be_leftover;
+use super::polled;
 use crate::Target;
 use crate::claims::{self, Found, Mismatch, Truth};
 use crate::settling::Rest;
@@ -32,12 +33,14 @@ impl Facts<'_> {
     /// connected again; `None` if that is so.
     pub(super) fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
         self.target.unsettled_until(rest).or_else(|| {
-            let world = self.target.world()?;
-            let is_awaited = self
-                .clients
+            let is_awaited = |it: &Record| match self.target.world() {
+                Some(world) => it.is_reconnecting(world, rest == Rest::Final),
+                None => it.may_recover(self.target),
+            };
+            self.clients
                 .iter()
-                .any(|it| it.is_reconnecting(world, rest == Rest::Final));
-            is_awaited.then(|| world.now() + CLIENT_POLL)
+                .any(is_awaited)
+                .then(|| self.target.now() + CLIENT_POLL)
         })
     }
 
@@ -49,7 +52,8 @@ impl Facts<'_> {
             pause_max,
         } = claim
         else {
-            return claims::evaluate(claim, self.target, blocker);
+            return claims::evaluate(claim, self.target, blocker)
+                .and_then(|()| polled::check_clients(claim, self));
         };
         let found = match self.clients.iter().find(|it| it.name() == name) {
             Some(client) => check_pause(
@@ -116,6 +120,8 @@ pub(super) struct Watch {
     open_deadline: Option<Timestamp>,
     /// The claim has been found to be false.
     was_false: bool,
+    /// The claim was false in the last poll that began before its deadline.
+    was_false_when_due: bool,
     /// It has held after that.
     came_true: bool,
     /// While the claim is unknown: when to check it again.
@@ -160,6 +166,7 @@ impl Watch {
             open_deadline: is_open.then_some(now),
             was_false: false,
             came_true: false,
+            was_false_when_due: false,
             unknown_until: None,
             is_postponed: is_open && mode == Mode::Settled && probe.is_some(),
             evidence,
@@ -264,9 +271,8 @@ impl Watch {
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe)
             && !self.is_postponed
-            && let Some(session) = facts.target.session_mut()
         {
-            probe.start_if_due(session, schedule);
+            probe.start_if_due(facts.target, schedule);
         }
         result
     }
@@ -286,7 +292,7 @@ impl Watch {
         }
         let found = match &mut self.probe {
             Some(probe) => {
-                let found = probe.result(facts.target.world_mut()?.shell()?)?;
+                let found = probe.result(facts.target.shell()?)?;
                 found
                     .and_then(|()| self.check_in_time(facts.target))
                     .map_err(Mismatch::False)
@@ -306,11 +312,21 @@ impl Watch {
         if self.awaits_write {
             return None;
         }
+        if found.is_ok() && self.was_false_when_due {
+            return Some(Err(polled::between_polls()));
+        }
         if found.is_ok() {
             // Success counts even after the deadline: had the claim been false at the deadline, the
             // poll at that time would have failed it.
             return self.note_holding(facts).then_some(found);
         }
+        let why = found.err()?;
+        self.note_mismatch(why, facts).map(Err)
+    }
+
+    /// Records that the claim does not hold now; returns the reason if that ends the expectation.
+    fn note_mismatch(&mut self, why: Mismatch, facts: &mut Facts<'_>) -> Option<Mismatch> {
+        let now = facts.target.now();
         // While a claim is unknown, it counts as what it was before.
         let timing = self.expectation.timing;
         let is_lasting = timing.mode == Mode::Settled || timing.always;
@@ -332,11 +348,24 @@ impl Watch {
         };
         let is_broken = has_held && self.expectation.timing.always;
         let is_over = is_broken || (now >= self.first_by() && !self.is_running());
-        is_over.then(|| {
-            found.map_err(|why| match why {
-                Mismatch::False(it) => self.explain(it).into(),
-                Mismatch::Unknown(_) => why,
-            })
+        if is_over
+            && !is_broken
+            && timing.within.is_some()
+            && self.probe.is_none()
+            && facts.target.observed_at() < self.first_by()
+        {
+            (self.was_false_when_due, self.unknown_until) = (true, Some(now + CLIENT_POLL));
+            return None;
+        }
+        let may_be_missed = timing.mode == Mode::Once
+            && facts.target.session().is_none()
+            && !self.claim().is_event();
+        is_over.then(|| match why {
+            Mismatch::False(it) if may_be_missed => {
+                Mismatch::Unknown(format!("{it}; polls can miss a passing state"))
+            }
+            Mismatch::False(it) => self.explain(it).into(),
+            Mismatch::Unknown(_) => why,
         })
     }
 

@@ -74,16 +74,6 @@ pub struct Injection {
 }
 
 impl Injection {
-    /// Creates the record of a fault whose effect on one target has been observed.
-    #[must_use]
-    pub fn observed(target: &str, effect: &str) -> Self {
-        let finding = Finding::hit(effect);
-        Self {
-            targets: vec![((target.to_owned(), Probe::Known(finding.clone())), finding)],
-            unconfirmed: None,
-        }
-    }
-
     /// Records the targets and their state before the fault is injected.
     pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
         let mut targets: Vec<Named> = made

@@ -24,16 +24,21 @@ pub(super) fn of(workload: &Workload, plan: &Plan) -> BTreeSet<GroupId> {
 /// Returns the roles whose name or address the commands mention. If none of those has a mounted
 /// disk the data may be anywhere, so every role that runs a program counts too.
 fn of_commands(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
-    let lines = [Some(&commands.write), commands.read.as_ref()];
-    let is_named = |host: &str| lines.iter().flatten().any(|line| mentions(line, host));
-    let resources = plan.model.resources.values();
-    let named = resources.filter(|it| host(&it.parameters).is_some_and(is_named));
-    let mut roles: BTreeSet<GroupId> = named.map(|it| it.group).collect();
+    let mut roles = mentioned(commands, plan);
     if roles.iter().all(|it| mounted_disks(plan, *it).is_empty()) {
         let programs = plan.programs_of_resources();
         roles.extend(programs.map(|(_, settings)| settings.group));
     }
     roles
+}
+
+/// Returns the roles whose name or address the commands mention.
+pub(super) fn mentioned(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
+    let lines = [Some(&commands.write), commands.read.as_ref()];
+    let is_named = |host: &str| lines.iter().flatten().any(|line| mentions(line, host));
+    let resources = plan.model.resources.values();
+    let named = resources.filter(|it| host(&it.parameters).is_some_and(is_named));
+    named.map(|it| it.group).collect()
 }
 
 /// Returns the resources of a role that run a program of the user's.

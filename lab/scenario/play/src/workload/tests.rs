@@ -15,6 +15,8 @@ fn record(looks: &[(u64, bool)]) -> Record {
         target: Some(("app".to_owned(), "ip".to_owned())),
         every: Duration::from_millis(100),
         multi_subnet_failover: false,
+        port: None,
+        via: None,
         mix: (9, 1),
         verify: Vec::new(),
         commands: None,

@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState, Timestamp};
-use file::model::{Action, Fault, Lab, Selector};
+use file::model::{Lab, Selector, Step, StepKind};
 use plan::Plan;
-use play::claims::{ClusterView, Membership, NodeView, Observed};
+use play::claims::{ClusterView, Membership, NodeView, Observed, Truth};
 use play::observation::GroupSeen;
 use play::operation::Underway;
 use play::report::Verdict;
-use play::session::{Injection, Mark, Unfit};
+use play::session::{Mark, Unfit};
 use play::{Emulated, Rest, Stop, Target};
 
 const POLL: Duration = Duration::from_secs(1);
 
 /// A simulated cluster with only the required methods of a target.
-struct Polled<'a>(Emulated<'a>);
+struct Polled<'a>(Emulated<'a>, Option<Underway>);
 
 impl ClusterView for Polled<'_> {
     fn plan(&self) -> &Plan {
@@ -51,18 +51,26 @@ impl Target for Polled<'_> {
     fn now(&self) -> Timestamp {
         self.0.now()
     }
-    fn inject(&mut self, fault: &Fault) -> Result<Injection, Unfit> {
-        self.0.inject(fault)?;
-        Ok(Injection::observed("the node", "it went down"))
+    fn observed_at(&self) -> Timestamp {
+        self.now() - POLL
     }
-    fn act(&mut self, action: &Action) -> Result<Underway, Unfit> {
-        let mut underway = self.0.act(action)?;
-        loop {
-            match underway.poll(self.0.0.world_mut()) {
-                Some(outcome) => return Ok(Underway::ended(outcome)),
-                None => self.run_to_change(Timestamp::NEVER),
-            };
+    fn start(&mut self, _: usize, step: &Step) {
+        match &step.kind {
+            StepKind::Fault(fault) => self.0.0.fault(fault).unwrap(),
+            StepKind::Do(action, _) => self.1 = Some(self.0.0.act(action).unwrap()),
+            _ => unreachable!(),
         }
+    }
+    fn result(&mut self, _: usize) -> Option<Truth> {
+        let Some(underway) = &mut self.1 else {
+            return Some(Ok(()));
+        };
+        Some(
+            underway
+                .poll(self.0.0.world_mut())?
+                .error()
+                .map_or(Ok(()), |it| Err(it.into())),
+        )
     }
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         self.0.0.run_to(limit.min(self.now() + POLL));
@@ -76,8 +84,8 @@ impl Target for Polled<'_> {
 fn verdict(steps: &str) -> Verdict {
     let lab = super::lab(5, steps);
     let mut session = sim::open(lab.clone(), sim::Options::new(1)).unwrap();
-    play::play_on(&mut Polled(Emulated(&mut session)))
-        .verdict(&lab)
+    play::play_on(&mut Polled(Emulated(&mut session), None), &mut |_| {})
+        .conclude(&lab)
         .0
 }
 
@@ -125,4 +133,20 @@ fn what_polls_do_not_show_is_inconclusive() {
         let both = (verdict(steps), super::run(5, steps).verdict);
         assert_eq!(both, (Verdict::Inconclusive, Verdict::Passed), "{steps}");
     }
+}
+
+#[test]
+fn a_deadline_between_two_polls_is_inconclusive() {
+    let within = |seconds| {
+        verdict(&format!(
+            "- fault: {{ node: n1, do: power-off }}\n\
+     - expect: {{ role: fs, is: online, within: {seconds}s }}"
+        ))
+    };
+    let mut verdicts = Vec::from_iter((1..45).map(within));
+    verdicts.dedup();
+    assert_eq!(
+        verdicts,
+        [Verdict::Failed, Verdict::Inconclusive, Verdict::Passed]
+    );
 }

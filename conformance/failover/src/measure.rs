@@ -1,0 +1,170 @@
+//! Derives what each step has done to each role, from a simulated or a real run.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use base::{GroupId, Timestamp};
+use play::report::{Millis, Step, StepType, WorkloadSeen};
+use remote::scenario::{Binding, Owners, RoleState};
+
+use crate::record::Impact;
+
+/// The line and column of a fault or action, and how often it was played before.
+pub(crate) type Place = (u32, u32, usize);
+
+/// Numbers the repetitions of steps.
+#[derive(Default)]
+pub(crate) struct Places(BTreeMap<(u32, u32), usize>);
+
+impl Places {
+    pub(crate) fn next(&mut self, line: u32, column: u32) -> Place {
+        (
+            line,
+            column,
+            *self
+                .0
+                .entry((line, column))
+                .and_modify(|it| *it += 1)
+                .or_default(),
+        )
+    }
+}
+
+/// A run of a plan.
+#[derive(Debug)]
+pub(crate) struct Run {
+    pub(crate) steps: Vec<Step>,
+    pub(crate) states: Vec<RoleState>,
+    pub(crate) workloads: Vec<WorkloadSeen>,
+}
+
+/// A fault or action, with the time up to the next.
+pub(crate) struct Period {
+    pub(crate) row: usize,
+    pub(crate) time: Range<Timestamp>,
+}
+
+pub(crate) fn time(at: Millis) -> Timestamp {
+    Timestamp::ZERO + at.duration()
+}
+
+impl Run {
+    pub(crate) fn periods(&self) -> BTreeMap<Place, Period> {
+        let acts = Vec::from_iter(self.steps.iter().enumerate().filter(|(_, it)| {
+            matches!(it.step, StepType::Fault | StepType::Do) && !it.for_other_backends
+        }));
+        let ends = acts
+            .iter()
+            .skip(1)
+            .map(|it| time(it.1.at))
+            .chain([Timestamp::NEVER]);
+        let mut places = Places::default();
+        acts.iter()
+            .zip(ends)
+            .map(|((row, it), end)| {
+                (
+                    places.next(it.line, it.column),
+                    Period {
+                        row: *row,
+                        time: time(it.at)..end,
+                    },
+                )
+            })
+            .collect()
+    }
+
+    /// Returns how many states precede a step that begins at `at`. A step can begin at the instant at
+    /// which a role comes online, and a fault takes it down in the same instant.
+    fn count_before(&self, at: Timestamp) -> usize {
+        // Reports round times to microseconds.
+        let (from, to) = (
+            self.states.partition_point(|it| it.at < at),
+            self.states
+                .partition_point(|it| it.at.since(at).as_micros() < 2),
+        );
+        from + self.states[from..to]
+            .iter()
+            .take_while(|it| it.is_up)
+            .count()
+    }
+
+    pub(crate) fn before(&self, at: Timestamp) -> BTreeMap<GroupId, RoleState> {
+        self.states[..self.count_before(at)]
+            .iter()
+            .map(|it| (it.role, *it))
+            .collect()
+    }
+
+    pub(crate) fn owners(&self, at: Timestamp) -> Owners {
+        self.before(at)
+            .into_iter()
+            .filter_map(|(role, it)| Some((role, it.owner?)))
+            .collect()
+    }
+
+    /// Returns the roles that have changed in a period.
+    pub(crate) fn impacts(&self, period: &Period, binding: &Binding) -> BTreeMap<GroupId, Impact> {
+        let Range { start, end } = period.time;
+        let changes = &self.states[self.count_before(start)..self.count_before(end)];
+        let (after, node) = (
+            |it: &RoleState| it.at.since(start).as_secs_f64(),
+            |it: &RoleState| it.owner.map(|it| binding.plan.names.of_node(it)),
+        );
+        let impact = |(role, was): (GroupId, RoleState)| {
+            let own = Vec::from_iter(changes.iter().filter(|it| it.role == role));
+            let last = *own.last()?;
+            let is_down = |it: &&&RoleState| !it.is_up;
+            // Polls show a fault only when the cluster has noticed it.
+            let down_from = if self.steps[period.row].step == StepType::Fault {
+                Some(0.0)
+            } else {
+                own.iter().find(is_down).map(|it| after(it))
+            };
+            Some((
+                role,
+                Impact {
+                    role: binding.role_name(role),
+                    from: node(&was),
+                    to: node(last),
+                    noticed_s: own.first().map(|it| after(it)),
+                    placed_s: own
+                        .iter()
+                        .find(|it| it.owner == last.owner && it.owner != was.owner)
+                        .map(|it| after(it)),
+                    online_s: last.is_up.then(|| after(last)),
+                    down_s: last
+                        .is_up
+                        .then(|| down_from.map_or(0.0, |from| after(last) - from)),
+                    ..Impact::default()
+                },
+            ))
+        };
+        self.before(start)
+            .into_iter()
+            .filter(|it| {
+                it.0 != play::CORE_GROUP
+                    && (it.1.is_up || changes.iter().any(|now| now.role == it.0 && now.is_up))
+            })
+            .filter_map(impact)
+            .collect()
+    }
+
+    /// Returns, for each client, the seconds of the outages that lie mostly in a period.
+    pub(crate) fn outages(&self, period: &Period) -> BTreeMap<String, f64> {
+        let of_client = |it: &WorkloadSeen| {
+            it.outages
+                .iter()
+                .filter(|it| {
+                    period
+                        .time
+                        .contains(&(time(it.at) + it.took.duration() / 2))
+                })
+                .fold(0.0, |sum, it| sum + it.took.duration().as_secs_f64())
+        };
+        self.workloads
+            .iter()
+            .filter(|it| it.answered)
+            .map(|it| (it.name.clone(), of_client(it)))
+            .collect()
+    }
+}

@@ -1,0 +1,267 @@
+//! Decides whether a plan may be played, and describes what it will do.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use base::{GroupId, NodeSet, Timestamp};
+use file::model::{Action, Backends, Step, StepKind};
+use play::report::{StepType, Verdict};
+use remote::scenario::{Binding, Translator};
+use serde::Serialize;
+
+use crate::measure::{Place, Places, Run, time};
+
+/// What a plan will do to a cluster.
+#[derive(Debug, Default, Serialize)]
+pub struct Preview {
+    /// The roles that it interrupts, each with the predicted seconds of each interruption.
+    pub roles: BTreeMap<String, Vec<f64>>,
+    /// What it uses of FailoverThreshold and QuarantineThreshold.
+    pub thresholds: Vec<String>,
+    /// The steps that fail in the simulator.
+    pub warnings: Vec<String>,
+    /// Every command, given the predicted owners; those of the rollback come last.
+    pub commands: Vec<String>,
+    #[serde(skip)]
+    pub(crate) touched: BTreeSet<GroupId>,
+    /// The nodes that each step takes away without notice.
+    #[serde(skip)]
+    losses: BTreeMap<Place, NodeSet>,
+}
+
+/// Appends the steps that act on the cluster, in the order in which they are played.
+fn flatten<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
+    for step in steps.iter().filter(|it| it.backends == Backends::All) {
+        match &step.kind {
+            StepKind::Repeat { times, steps } => (0..*times).for_each(|_| flatten(steps, all)),
+            StepKind::Serial(steps) | StepKind::Parallel(steps) | StepKind::When { steps, .. } => {
+                flatten(steps, all)
+            }
+            StepKind::Expect(_) | StepKind::Run(_) => {}
+            _ => all.push(step),
+        }
+    }
+}
+
+impl Preview {
+    pub(crate) fn of(binding: &Binding, predicted: &Run) -> Result<Self, String> {
+        let mut preview = Self::default();
+        preview.translate(binding, predicted)?;
+        check_roles(binding, predicted)?;
+        for period in predicted.periods().values() {
+            for (role, it) in predicted
+                .impacts(period, binding)
+                .into_iter()
+                .filter(|it| binding.is_service(it.0))
+            {
+                preview.touched.insert(role);
+                preview.roles.entry(it.role).or_default().extend(it.down_s);
+            }
+        }
+        let failed = predicted
+            .steps
+            .iter()
+            .filter(|it| it.verdict == Verdict::Failed);
+        preview.warnings = failed
+            .map(|it| {
+                format!(
+                    "{} fails in the simulator: {}",
+                    it.place(),
+                    it.detail.as_deref().unwrap_or_default()
+                )
+            })
+            .take(5)
+            .collect();
+        preview.thresholds = preview.thresholds_after(binding, predicted);
+        Ok(preview)
+    }
+
+    fn translate(&mut self, binding: &Binding, predicted: &Run) -> Result<(), String> {
+        let (mut steps, mut refusals, periods) = (Vec::new(), Vec::new(), predicted.periods());
+        let (mut translator, mut places, mut owners) = (
+            Translator::new(binding),
+            Places::default(),
+            binding.first_owners(),
+        );
+        flatten(&binding.lab.scenario, &mut steps);
+        for (id, step) in steps.into_iter().enumerate() {
+            let (position, is_timed) = match &step.kind {
+                StepKind::Do(Action::Exec { nodes, command, .. }, _) => {
+                    self.commands.push(format!("{nodes}: {command}"));
+                    continue;
+                }
+                StepKind::Fault(it) => (it.position, it.heal_after.is_some()),
+                _ => (step.position, false),
+            };
+            let place = places.next(position.line, position.column);
+            owners.extend(
+                periods
+                    .get(&place)
+                    .map(|it| predicted.owners(it.time.start))
+                    .unwrap_or_default(),
+            );
+            match translator.job(id, step, owners.clone()) {
+                Ok(job) => {
+                    self.commands.extend(job.commands(binding));
+                    self.losses.insert(place, job.lost);
+                    self.touched.extend(job.roles);
+                }
+                Err(why) => {
+                    refusals.push(format!("line {}:{}: {why}", position.line, position.column))
+                }
+            }
+            if is_timed {
+                self.commands.extend(translator.heal(id).commands(binding));
+            }
+        }
+        self.commands
+            .extend(translator.rollback(&self.touched).commands(binding));
+        let services = self.touched.iter().filter(|it| binding.is_service(**it));
+        self.roles = services
+            .map(|it| (binding.role_name(*it), Vec::new()))
+            .collect();
+        refusals.dedup();
+        if refusals.is_empty() {
+            Ok(())
+        } else {
+            Err(refusals.join("\n"))
+        }
+    }
+
+    /// Describes what a run uses of the thresholds. The cluster does not tell what was used before.
+    pub(crate) fn thresholds_after(&self, binding: &Binding, run: &Run) -> Vec<String> {
+        let (mut failovers, mut losses, plan) = (
+            BTreeMap::<_, u32>::new(),
+            BTreeMap::<_, u32>::new(),
+            &binding.plan,
+        );
+        for (place, period) in run.periods() {
+            let step = &run.steps[period.row];
+            let is_failure = step.step == StepType::Fault || step.text.starts_with("fail,");
+            // A role that fails on the target of its move comes back by a failover.
+            let counted = run.impacts(&period, binding).into_iter().filter(|(_, it)| {
+                (is_failure && it.from != it.to) || step.verdict == Verdict::Failed
+            });
+            counted.for_each(|it| *failovers.entry(it.0).or_default() += 1);
+            self.losses
+                .get(&place)
+                .into_iter()
+                .flat_map(|it| it.iter())
+                .for_each(|it| *losses.entry(it).or_default() += 1);
+        }
+        let left = |limit: u32, used: u32| {
+            format!(
+                "{used} of {limit}, which leaves at most {}",
+                limit.saturating_sub(used)
+            )
+        };
+        let of_role = |(role, used): (GroupId, u32)| {
+            let it = plan.model.groups.get(&role)?;
+            let limit = it
+                .failover_threshold
+                .unwrap_or(plan.all().len().saturating_sub(1).max(1));
+            Some(format!(
+                "failovers of {} in {} (FailoverThreshold): up to {}",
+                binding.role_name(role),
+                file::span_text(it.failover_period),
+                left(limit, used)
+            ))
+        };
+        let limit = plan.settings.resiliency.quarantine_threshold;
+        let of_node = |(node, used)| {
+            format!(
+                "losses of {} in 1h until its quarantine: {}",
+                plan.names.of_node(node),
+                left(limit, used)
+            )
+        };
+        let all = failovers
+            .into_iter()
+            .filter_map(of_role)
+            .chain(losses.into_iter().filter(|_| limit > 0).map(of_node));
+        all.filter(|_| binding.is_windows()).collect()
+    }
+}
+
+/// Refuses a plan that leaves a role down in the simulator: at its end, or for good at a step that
+/// fails.
+fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
+    let running = predicted.before(
+        predicted
+            .steps
+            .first()
+            .map_or(Timestamp::NEVER, |it| time(it.at)),
+    );
+    let periods = predicted.periods();
+    let failed = predicted
+        .steps
+        .iter()
+        .filter(|it| it.verdict == Verdict::Failed);
+    // A role that is only late is back before the next step.
+    let next_step = |at: Timestamp| {
+        periods
+            .values()
+            .map(|it| it.time.start)
+            .filter(|it| *it >= at)
+            .min()
+            .unwrap_or(Timestamp::NEVER)
+    };
+    for (at, when) in failed
+        .map(|it| (next_step(time(it.until)), format!("in {}", it.place())))
+        .chain([(Timestamp::NEVER, "at its end".to_owned())])
+    {
+        let is_lost = |role: &GroupId| {
+            binding.is_service(*role) && running.get(role).is_some_and(|it| it.is_up)
+        };
+        let down = Vec::from_iter(
+            predicted
+                .before(at)
+                .into_iter()
+                .filter(|it| !it.1.is_up && is_lost(&it.0))
+                .map(|it| binding.role_name(it.0)),
+        );
+        if !down.is_empty() {
+            return Err(format!(
+                "the plan is predicted to leave {} down {when}; `looksalive run` without a cluster \
+                 shows why, and `looksalive audit` what fixes it",
+                import::some_of(&down)
+            ));
+        }
+    }
+    Ok(())
+}
+
+impl fmt::Display for Preview {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let width = self
+            .roles
+            .keys()
+            .map(|it| it.chars().count())
+            .max()
+            .unwrap_or_default();
+        writeln!(
+            f,
+            "Roles that will be interrupted{}",
+            if self.roles.is_empty() { ": none" } else { "" }
+        )?;
+        for (role, times) in &self.roles {
+            let (count, sum, longest) = (
+                times.len(),
+                times.iter().sum::<f64>(),
+                times.iter().copied().fold(0.0, f64::max),
+            );
+            match count {
+                0 => writeln!(
+                    f,
+                    "  {role:<width$}  possibly; the simulator predicts no outage"
+                )?,
+                _ => writeln!(
+                    f,
+                    "  {role:<width$}  {count} ×, predicted {sum:.1} s in all, at most {longest:.1} s at once"
+                )?,
+            }
+        }
+        crate::record::section(f, "Thresholds that it uses up", &self.thresholds)?;
+        crate::record::section(f, "Warnings", &self.warnings)
+    }
+}

@@ -1,0 +1,348 @@
+//! The record of a failover test; these types also define its JSON.
+
+mod compare;
+mod page;
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use base::Timestamp;
+use play::report::{Step, Verdict, WorkloadSeen};
+use remote::scenario::Binding;
+use serde::Serialize;
+
+use crate::measure::{Period, Run, time};
+
+pub use compare::Times;
+
+/// The version of the JSON format.
+const VERSION: u32 = 1;
+/// How many of the cluster's own errors a step that does not pass quotes.
+const QUOTED_MAX: usize = 5;
+
+/// What a step has done to a role. Times are seconds from the start of the step to a poll.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Impact {
+    /// The role's name in the cluster.
+    pub role: String,
+    /// Its owner before.
+    pub from: Option<String>,
+    /// Its owner afterwards.
+    pub to: Option<String>,
+    /// When its state or owner first changed.
+    pub noticed_s: Option<f64>,
+    /// When it had its new owner.
+    pub placed_s: Option<f64>,
+    /// When it was online for good; absent if it was not.
+    pub online_s: Option<f64>,
+    /// How long it was down.
+    #[serde(skip)]
+    pub(crate) down_s: Option<f64>,
+    /// The simulator's `online_s`.
+    pub predicted_s: Option<f64>,
+}
+
+/// A step with its measurements.
+#[derive(Clone, Debug, Serialize)]
+pub struct RecordedStep {
+    /// Its place, text and verdict.
+    #[serde(flatten)]
+    pub step: Step,
+    /// The roles that changed up to the next fault or action.
+    pub roles: Vec<Impact>,
+    /// The seconds for which each client had no answer.
+    pub outages_s: BTreeMap<String, f64>,
+    /// The same in the simulator.
+    pub predicted_outages_s: BTreeMap<String, f64>,
+    /// How many acknowledged writes it has lost.
+    pub lost_writes: usize,
+    /// The cluster's own words for a failure.
+    pub reasons: Vec<String>,
+}
+
+/// The result of a failover test.
+#[derive(Clone, Debug, Serialize)]
+pub struct Record {
+    /// The version of this format.
+    pub failover_record: u32,
+    /// The name of the plan.
+    pub lab: String,
+    /// The name of the cluster.
+    pub cluster: String,
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The reasons for the verdict that belong to no step.
+    pub problems: Vec<String>,
+    /// What was broken before the test.
+    pub broken: Vec<String>,
+    /// The nodes.
+    pub nodes: Vec<String>,
+    /// The nodes on which each role was seen online.
+    pub online_on: BTreeMap<String, Vec<String>>,
+    /// The roles whose move has failed, each with its target.
+    pub failed_on: Vec<(String, String)>,
+    /// The steps that were begun.
+    pub steps: Vec<RecordedStep>,
+    /// What the clients have seen.
+    pub workloads: Vec<WorkloadSeen>,
+    /// What the test has used of FailoverThreshold and QuarantineThreshold.
+    pub thresholds: Vec<String>,
+    /// The comparison with an earlier record.
+    pub slower: Vec<String>,
+}
+
+impl RecordedStep {
+    fn measure(
+        &mut self,
+        binding: &Binding,
+        (run, period): (&Run, &Period),
+        predicted: Option<(&Run, &Period)>,
+    ) {
+        let expected = predicted
+            .map(|(run, it)| run.impacts(it, binding))
+            .unwrap_or_default();
+        let impacts = run.impacts(period, binding).into_iter();
+        self.roles = impacts
+            .map(|(role, it)| Impact {
+                predicted_s: expected.get(&role).and_then(|it| it.online_s),
+                ..it
+            })
+            .collect();
+        self.outages_s = run.outages(period);
+        self.predicted_outages_s = predicted
+            .map(|(run, it)| run.outages(it))
+            .unwrap_or_default();
+        let lost = run
+            .workloads
+            .iter()
+            .flat_map(|it| &it.writes)
+            .flat_map(|it| &it.lost_writes);
+        // The reads before each step bound the time of a loss.
+        self.lost_writes = lost
+            .filter(|it| {
+                it.first_missed
+                    .is_some_and(|at| period.time.start < time(at) && time(at) <= period.time.end)
+            })
+            .map(|it| it.count)
+            .sum();
+    }
+
+    /// Returns a sentence for each role and client, and the reasons for the verdict.
+    #[must_use]
+    pub fn lines(&self) -> Vec<String> {
+        let predicted = |it: Option<f64>| {
+            it.map(|it| format!(" (predicted {it:.1} s)"))
+                .unwrap_or_default()
+        };
+        let of_role = |it: &Impact| {
+            let phases = [
+                ("noticed", it.noticed_s),
+                ("placed", it.placed_s),
+                ("online", it.online_s),
+            ];
+            let phases = Vec::from_iter(
+                phases
+                    .iter()
+                    .filter_map(|(name, at)| Some(format!("{name} after {:.1} s", (*at)?))),
+            );
+            let [from, to] = [&it.from, &it.to].map(|it| it.as_deref().unwrap_or("no node"));
+            format!(
+                "{}, {from} to {to}: {}{}",
+                it.role,
+                phases.join(", "),
+                it.online_s
+                    .map_or(", not online".to_owned(), |_| predicted(it.predicted_s))
+            )
+        };
+        let of_client = |(name, it): (&String, &f64)| {
+            let expected = self.predicted_outages_s.get(name).copied();
+            (*it > 0.0 || expected > Some(0.0)).then(|| {
+                format!(
+                    "client {name}: no answer for {it:.1} s{}",
+                    predicted(expected)
+                )
+            })
+        };
+        let lost = (self.lost_writes > 0)
+            .then(|| format!("acknowledged writes lost: {}", self.lost_writes));
+        let said = self
+            .step
+            .detail
+            .iter()
+            .chain(&self.reasons)
+            .chain(&self.step.warning)
+            .cloned();
+        said.chain(self.roles.iter().map(of_role))
+            .chain(self.outages_s.iter().filter_map(of_client))
+            .chain(lost)
+            .collect()
+    }
+
+    fn is_open(&self) -> bool {
+        matches!(self.step.verdict, Verdict::Failed | Verdict::Inconclusive)
+    }
+}
+
+impl Record {
+    pub(crate) fn of(
+        binding: &Binding,
+        measured: &Run,
+        predicted: &Run,
+        errors: &[(Timestamp, String)],
+    ) -> Self {
+        let bare = |it: &Step| RecordedStep {
+            step: it.clone(),
+            roles: Vec::new(),
+            outages_s: BTreeMap::new(),
+            predicted_outages_s: BTreeMap::new(),
+            lost_writes: 0,
+            reasons: Vec::new(),
+        };
+        let (mut steps, periods, expected) = (
+            Vec::from_iter(measured.steps.iter().map(bare)),
+            measured.periods(),
+            predicted.periods(),
+        );
+        for (place, period) in &periods {
+            steps[period.row].measure(
+                binding,
+                (measured, period),
+                expected.get(place).map(|it| (predicted, it)),
+            );
+        }
+        if let Some(row) = steps
+            .iter()
+            .position(|it| it.step.verdict == Verdict::Failed)
+        {
+            let since = periods
+                .values()
+                .filter(|it| it.row <= row)
+                .map(|it| it.time.start)
+                .max()
+                .unwrap_or_default();
+            let reasons = &mut steps[row].reasons;
+            for (_, error) in errors.iter().filter(|it| it.0 >= since) {
+                if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
+                    reasons.push(error.clone());
+                }
+            }
+        }
+        let mut online_on = BTreeMap::<_, Vec<_>>::new();
+        for it in measured
+            .states
+            .iter()
+            .filter(|it| binding.is_service(it.role))
+        {
+            let nodes = online_on.entry(binding.role_name(it.role)).or_default();
+            let node = it
+                .owner
+                .filter(|_| it.is_up)
+                .map(|it| binding.plan.names.of_node(it));
+            nodes.extend(node.filter(|it| !nodes.contains(it)));
+        }
+        let lab = &binding.lab;
+        Self {
+            failover_record: VERSION,
+            lab: lab.name.clone(),
+            cluster: lab.cluster.name.clone(),
+            verdict: Verdict::Inconclusive,
+            problems: Vec::new(),
+            broken: Vec::new(),
+            nodes: lab.cluster.members.clone(),
+            failed_on: Vec::new(),
+            online_on,
+            steps,
+            workloads: measured.workloads.clone(),
+            thresholds: Vec::new(),
+            slower: Vec::new(),
+        }
+    }
+
+    /// Returns the main result as a sentence.
+    fn headline(&self) -> String {
+        let open = self
+            .steps
+            .iter()
+            .filter(|it| it.is_open())
+            .min_by_key(|it| it.step.verdict != Verdict::Failed);
+        let open = open.map(|it| {
+            format!(
+                "{}: {}",
+                it.step.place(),
+                it.step.detail.as_deref().unwrap_or("it did not end")
+            )
+        });
+        let all = Vec::from_iter(self.problems.iter().cloned().chain(open));
+        let moved = self.online_on.values().filter(|it| it.len() > 1).count();
+        let clients = match self
+            .workloads
+            .iter()
+            .map(|it| it.longest_outage_s)
+            .reduce(f64::max)
+        {
+            Some(longest) => format!("the longest outage of a client was {longest:.1} s"),
+            None => "no client has tested their service".to_owned(),
+        };
+        if all.is_empty() {
+            format!(
+                "{moved} of {} roles came online on another node; {clients}",
+                self.online_on.len()
+            )
+        } else {
+            all.join("; ")
+        }
+    }
+
+    /// Returns the sections that follow the steps.
+    fn sections(&self) -> [(&'static str, Vec<String>); 3] {
+        let writes = self.workloads.iter().flat_map(|it| {
+            it.write_lines()
+                .into_iter()
+                .map(|line| format!("{}: {line}", it.name))
+        });
+        [
+            ("Writes", writes.collect()),
+            ("Thresholds used up", self.thresholds.clone()),
+            ("Slower than before", self.slower.clone()),
+        ]
+    }
+}
+
+pub(crate) fn section(f: &mut fmt::Formatter<'_>, title: &str, lines: &[String]) -> fmt::Result {
+    if !lines.is_empty() {
+        writeln!(f, "\n{title}")?;
+    }
+    lines
+        .iter()
+        .try_for_each(|it| writeln!(f, "  {}", it.replace(char::is_control, " ")))
+}
+
+impl fmt::Display for Record {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        section(f, "Broken before the test", &self.broken)?;
+        writeln!(f, "\nFailover test of {}", self.cluster)?;
+        for it in &self.steps {
+            let step = &it.step;
+            writeln!(
+                f,
+                "  {:<15}{:<10}{:<7}{}",
+                step.verdict.label(),
+                step.place(),
+                step.step.label(),
+                step.text
+            )?;
+            it.lines()
+                .iter()
+                .try_for_each(|it| writeln!(f, "{:17}{}", "", it.replace(char::is_control, " ")))?;
+        }
+        self.sections()
+            .iter()
+            .try_for_each(|(title, lines)| section(f, title, lines))?;
+        writeln!(
+            f,
+            "\n{}: {}",
+            self.verdict.label(),
+            self.headline().replace(char::is_control, " ")
+        )
+    }
+}

@@ -1,0 +1,89 @@
+//! A record as one HTML page to print and sign.
+
+use html::{Cell, Page, Text, Tone};
+use play::report::Verdict;
+
+use super::{Record, RecordedStep};
+
+/// Precedes the record's times in the page, which a later test compares with.
+pub(super) const DATA: &str = "<pre hidden id=times>";
+
+fn tone(verdict: Verdict) -> Tone {
+    match verdict {
+        Verdict::Passed => Tone::Good,
+        Verdict::Failed => Tone::Bad,
+        Verdict::Inconclusive => Tone::Doubtful,
+        Verdict::NotApplicable => Tone::Muted,
+    }
+}
+
+impl Record {
+    /// Returns the page.
+    #[must_use]
+    pub fn html(&self) -> String {
+        let row = |(role, online): (&String, &Vec<String>)| {
+            let cell = |node: &String| match online.contains(node) {
+                _ if self.has_failed_on(role, node) => Cell::toned("failed", Tone::Bad),
+                true => Cell::toned("online", Tone::Good),
+                false => Cell::toned("not tested", Tone::Muted),
+            };
+            [Cell::plain(role)]
+                .into_iter()
+                .chain(self.nodes.iter().map(cell))
+                .collect()
+        };
+        let mut body =
+            html::list("Broken before the test", &self.broken) + "<h2>Roles and nodes</h2>";
+        body += &html::table(
+            ["role"]
+                .into_iter()
+                .chain(self.nodes.iter().map(String::as_str)),
+            self.online_on.iter().map(row),
+        );
+        body += &format!(
+            "<h2>Steps</h2><dl>{}</dl>",
+            self.steps.iter().map(step).collect::<String>()
+        );
+        body.extend(
+            self.sections()
+                .map(|(title, lines)| html::list(title, &lines)),
+        );
+        let line = |who| [who, "", "", ""].map(Cell::plain).into();
+        body += &("<h2>Signatures</h2>".to_owned()
+            + &html::table(
+                ["", "name", "date", "signature"],
+                ["Tested by", "Accepted by"].map(line),
+            ));
+        body += &format!("{DATA}{}</pre>", Text(&serde_json::json!({ "failover_record": self.failover_record, "steps": self.steps }).to_string()));
+        Page {
+            title: format!("Failover test of {}", self.cluster),
+            verdict: (self.verdict.label().to_owned(), tone(self.verdict)),
+            lead: Some(self.headline()),
+            facts: vec![("Plan", self.lab.clone()), ("Nodes", self.nodes.join(", "))],
+            body,
+        }
+        .to_string()
+    }
+
+    fn has_failed_on(&self, role: &str, node: &str) -> bool {
+        self.failed_on.iter().any(|it| it.0 == role && it.1 == node)
+    }
+}
+
+fn step(it: &RecordedStep) -> String {
+    let (step, lines) = (
+        &it.step,
+        it.lines()
+            .into_iter()
+            .map(|it| format!("<dd>{}", Text(&it))),
+    );
+    format!(
+        "<dt><span class={}>{}</span> {} <code>{}</code> <small>{}</small>{}",
+        tone(step.verdict),
+        step.verdict.label(),
+        step.step.label(),
+        Text(&step.text),
+        Text(&step.place()),
+        lines.collect::<String>()
+    )
+}

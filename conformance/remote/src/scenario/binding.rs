@@ -1,0 +1,300 @@
+//! Maps the nodes, roles, resources and networks of a lab to those of a real cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use base::{GroupId, NodeId, ResourceId};
+use file::ClusterKind;
+use file::model::{Lab, Selector};
+use plan::Plan;
+use play::CORE_GROUP;
+
+use super::{Connection, Owners};
+use crate::look::{Held, Look};
+use crate::operation::{Member, RemoteOperation};
+use crate::roles::{Role, RoleCommand, RoleKind};
+use crate::survey::Survey;
+
+/// A lab whose objects were all found in a real cluster.
+#[derive(Debug)]
+pub struct Binding {
+    /// The lab, with the scenario to play.
+    pub lab: Lab,
+    /// The ids of its objects.
+    pub plan: Plan,
+    pub(super) survey: Arc<Survey>,
+    pub(super) found: Look,
+    pub(super) members: BTreeMap<NodeId, Member>,
+    pub(super) roles: BTreeMap<GroupId, Role>,
+    pub(super) resources: BTreeMap<ResourceId, String>,
+    /// The real names of networks, by those in the lab.
+    pub(super) networks: BTreeMap<String, String>,
+}
+
+impl Binding {
+    /// Binds a lab. `real` returns the cluster's name for an object or `role/resource` of the lab.
+    ///
+    /// # Errors
+    /// The lab is that of another cluster.
+    pub fn new(
+        lab: Lab,
+        cluster: &Connection,
+        real: &dyn Fn(&str) -> String,
+    ) -> Result<Self, String> {
+        let (plan, found) = (
+            Plan::new(&lab).map_err(|why| why.to_string())?,
+            cluster.found.clone(),
+        );
+        let member = |id| {
+            let name = real(&plan.names.of_node(id));
+            let is_it = |it: &&Member| {
+                [&it.name, &it.alias]
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(&name))
+            };
+            Some((id, cluster.survey.members.iter().find(is_it)?.clone()))
+        };
+        let resource = |id| {
+            let path = plan.names.of_resource(id);
+            Some(real(&path))
+                .filter(|it| *it != path)
+                .unwrap_or_else(|| path.rsplit('/').next().unwrap_or_default().to_owned())
+        };
+        let role = |id: GroupId| {
+            let volume = plan
+                .model
+                .of_group(id)
+                .find(|it| it.1.parameters.shared_disk().is_some());
+            let (name, kind) = (real(&plan.names.of_group(id)), RoleKind::Plain);
+            let role = match volume {
+                _ if id == CORE_GROUP => Role {
+                    name: found.core.clone(),
+                    kind,
+                },
+                Some((disk, _)) => Role {
+                    name: resource(disk),
+                    kind: RoleKind::Volume,
+                },
+                None if plan.model.has_machine(id) => Role {
+                    name,
+                    kind: RoleKind::Guest,
+                },
+                None if plan
+                    .model
+                    .of_group(id)
+                    .any(|it| it.1.kind().is_replicated()) =>
+                {
+                    Role {
+                        name,
+                        kind: RoleKind::Replicated,
+                    }
+                }
+                None => Role { name, kind },
+            };
+            found
+                .groups
+                .iter()
+                .any(|it| it.name == role.name)
+                .then_some((id, role))
+        };
+        let binding = Self {
+            members: plan.all().iter().filter_map(member).collect(),
+            roles: plan.model.groups.keys().copied().filter_map(role).collect(),
+            resources: plan
+                .model
+                .resources
+                .keys()
+                .map(|id| (*id, resource(*id)))
+                .collect(),
+            networks: plan
+                .names
+                .networks
+                .iter()
+                .map(|it| (it.clone(), real(it)))
+                .collect(),
+            survey: Arc::clone(&cluster.survey),
+            lab,
+            plan,
+            found,
+        };
+        binding.check(&binding.lab)?;
+        Ok(binding)
+    }
+
+    /// Checks that a lab file has the name and the nodes of this cluster, and no role that it
+    /// lacks.
+    ///
+    /// # Errors
+    /// The first difference.
+    pub fn check(&self, lab: &Lab) -> Result<(), String> {
+        let (names, name) = (&self.plan.names, &self.found.cluster);
+        let is_member = |it: &String| {
+            names
+                .node(it)
+                .is_some_and(|it| self.members.contains_key(&it))
+        };
+        let is_role = |it: &String| {
+            it == file::model::core::AVAILABLE_STORAGE
+                || names
+                    .group(it)
+                    .is_some_and(|it| self.roles.contains_key(&it))
+        };
+        // The name in a lab is a NetBIOS name.
+        let short: String = name.replace('_', "-").chars().take(15).collect();
+        let difference = if !lab
+            .cluster
+            .name
+            .eq_ignore_ascii_case(short.trim_end_matches('-'))
+        {
+            format!("it is for {}", lab.cluster.name)
+        } else if lab.cluster.members.len() != self.survey.members.len()
+            || !lab.cluster.members.iter().all(is_member)
+        {
+            let real = Vec::from_iter(self.survey.members.iter().map(|it| it.name.as_str()));
+            format!(
+                "it has the nodes {}, and the cluster {}",
+                lab.cluster.members.join(", "),
+                real.join(", ")
+            )
+        } else if let Some(role) = lab.cluster.groups.iter().find(|it| !is_role(&it.name)) {
+            format!("the cluster has no role {}", role.name)
+        } else {
+            return Ok(());
+        };
+        Err(format!(
+            "the file does not describe {name}: {difference}; correct it, or import the plan again"
+        ))
+    }
+
+    /// Returns the cluster's name for a role.
+    #[must_use]
+    pub fn role_name(&self, role: GroupId) -> String {
+        self.roles
+            .get(&role)
+            .map_or_else(|| self.plan.names.of_group(role), |it| it.name.clone())
+    }
+
+    /// Returns whether a role serves clients, so that its interruption needs consent.
+    #[must_use]
+    pub fn is_service(&self, role: GroupId) -> bool {
+        role != CORE_GROUP
+            && self.plan.names.of_group(role) != file::model::core::AVAILABLE_STORAGE
+            && self
+                .roles
+                .get(&role)
+                .is_some_and(|it| it.kind != RoleKind::Volume)
+    }
+
+    /// Returns whether the cluster is one of Windows.
+    #[must_use]
+    pub fn is_windows(&self) -> bool {
+        self.survey.file.kind == ClusterKind::Windows
+    }
+
+    /// Returns the running roles of the cluster that the lab lacks.
+    pub(super) fn unknown_roles(&self) -> Vec<String> {
+        let running = self
+            .survey
+            .look
+            .groups
+            .iter()
+            .filter(|it| it.state != "Offline");
+        running
+            .filter(|it| self.roles.values().all(|role| role.name != it.name))
+            .map(|it| it.name.clone())
+            .collect()
+    }
+
+    /// Returns the nodes by their names in the subject file.
+    pub fn aliases(&self) -> impl Iterator<Item = (NodeId, String)> {
+        self.members.iter().map(|(id, it)| (*id, it.alias.clone()))
+    }
+
+    /// Returns the owners of the roles as they were found.
+    #[must_use]
+    pub fn first_owners(&self) -> Owners {
+        self.owners(&self.found)
+    }
+
+    pub(super) fn owners(&self, look: &Look) -> Owners {
+        self.roles
+            .keys()
+            .filter_map(|id| Some((*id, self.node(&self.group(look, *id)?.by)?)))
+            .collect()
+    }
+
+    pub(super) fn node(&self, name: &str) -> Option<NodeId> {
+        self.members
+            .iter()
+            .find(|it| it.1.name.eq_ignore_ascii_case(name))
+            .map(|it| *it.0)
+    }
+
+    pub(super) fn group<'l>(&self, look: &'l Look, role: GroupId) -> Option<&'l Held> {
+        let name = &self.roles.get(&role)?.name;
+        look.groups
+            .get(look.groups.binary_search_by(|it| it.name.cmp(name)).ok()?)
+    }
+
+    /// Returns the members that a selector picks.
+    pub(super) fn select(&self, nodes: &Selector, owners: &Owners) -> Result<Vec<NodeId>, String> {
+        let owner =
+            |role: Option<GroupId>| Vec::from_iter(role.and_then(|it| owners.get(&it).copied()));
+        let picked = match nodes {
+            Selector::OwnerOf(role) => owner(self.plan.names.group(role)),
+            Selector::Coordinator => owner(Some(CORE_GROUP)),
+            Selector::List(parts) => parts
+                .iter()
+                .map(|it| self.select(it, owners))
+                .collect::<Result<Vec<_>, _>>()?
+                .concat(),
+            _ => {
+                let names = nodes
+                    .fixed_nodes(&self.lab)
+                    .ok_or_else(|| format!("`{nodes}` is drawn at random; name the nodes"))?;
+                names
+                    .iter()
+                    .filter_map(|it| self.plan.names.node(it))
+                    .filter(|it| self.members.contains_key(it))
+                    .collect()
+            }
+        };
+        Some(picked)
+            .filter(|it| !it.is_empty())
+            .ok_or_else(|| format!("`{nodes}` picks no node of the cluster"))
+    }
+
+    /// Returns the operations that give these roles the owners and states that they were found
+    /// with.
+    pub(super) fn restoration(&self, roles: &BTreeSet<GroupId>) -> Vec<RemoteOperation> {
+        let restore = |id: &GroupId| {
+            let (role, found) = (self.roles.get(id)?, self.group(&self.found, *id)?);
+            let owner = self.members.get(&self.node(&found.by)?)?.clone();
+            let own = || {
+                self.found
+                    .resources
+                    .iter()
+                    .filter(|it| it.by == role.name && self.is_service(*id))
+            };
+            let [online, offline] = ["Online", "Offline"].map(|state| {
+                own()
+                    .filter(|it| it.state == state)
+                    .map(|it| it.name.clone())
+                    .collect()
+            });
+            (found.state != "Failed").then(|| {
+                RemoteOperation::Role(
+                    role.clone(),
+                    RoleCommand::Restore {
+                        owner,
+                        online,
+                        offline,
+                    },
+                )
+            })
+        };
+        let unpin =
+            (self.survey.file.kind == ClusterKind::Pacemaker).then_some(RemoteOperation::Unpin);
+        roles.iter().filter_map(restore).chain(unpin).collect()
+    }
+}

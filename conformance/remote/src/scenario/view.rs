@@ -1,0 +1,307 @@
+//! The polls of a real cluster as the observations that claims are evaluated on.
+
+use base::{
+    GroupId, GroupState, NodeId, NodeSet, NodeStanding, NodeState, ResourceId, ResourceState,
+};
+use file::ClusterKind;
+use file::model::{Claim, GuestState, ReplicaRole, ReplicaState, Selector};
+use middle::quorum::Tally;
+use plan::Plan;
+use play::claims::{ClusterView, Membership, Mismatch, NodeView, Observed, Truth};
+use play::observation::GroupSeen;
+use play::session::{Mark, Unfit};
+
+use super::{Owners, RealTarget};
+use crate::look::{Count, Held, Look};
+use crate::observer::{group_state, resource_state};
+use crate::roles::RoleKind;
+
+fn unknown(what: &str) -> Mismatch {
+    Mismatch::Unknown(format!("polls of this cluster do not show {what}"))
+}
+
+impl RealTarget<'_> {
+    pub(super) fn owners(&self) -> Owners {
+        self.polls
+            .cluster()
+            .map(|it| self.binding.owners(it))
+            .unwrap_or_default()
+    }
+
+    pub(super) fn adapters(
+        &self,
+        nodes: NodeSet,
+        networks: &Selector,
+    ) -> impl Iterator<Item = &Held> {
+        let is_picked =
+            move |it: &&Held| {
+                self.binding
+                    .node(&it.by)
+                    .is_some_and(|it| nodes.contains(it))
+                    && self.binding.networks.iter().any(|(name, real)| {
+                        *real == it.name && networks.surely_picks(name, None, None)
+                    })
+            };
+        self.polls
+            .cluster()
+            .into_iter()
+            .flat_map(|it| &it.adapters)
+            .filter(is_picked)
+    }
+
+    /// Describes a role that runs on two sides which both have quorum.
+    pub(super) fn split_brain(&self) -> Option<String> {
+        self.other_sides().next()?;
+        let mut roles = self
+            .binding
+            .roles
+            .keys()
+            .filter_map(|id| Some((*id, self.group(*id).ok()?.owners)));
+        let (role, owners) = roles.find(|it| it.1.len() > 1)?;
+        Some(format!(
+            "{} ran on {} at once",
+            self.binding.role_name(role),
+            self.binding.plan.names.of_nodes(owners)
+        ))
+    }
+
+    /// Returns the reports of members that have removed the speaker, and that it has removed.
+    fn other_sides(&self) -> impl Iterator<Item = &Look> {
+        let sees = |one: &Look, other: &Look| {
+            one.view()
+                .any(|it| it.name.eq_ignore_ascii_case(&other.host))
+        };
+        self.polls.members().map(|it| it.1).filter(move |it| {
+            self.polls
+                .cluster()
+                .is_some_and(|own| !sees(own, it) && !sees(it, own))
+        })
+    }
+
+    fn look(&self) -> Observed<&Look> {
+        Ok(self
+            .polls
+            .cluster()
+            .ok_or_else(|| "no node that answers has quorum".to_owned())?)
+    }
+
+    fn replica(
+        &self,
+        group: &str,
+        node: NodeId,
+        role: Option<ReplicaRole>,
+        is: Option<ReplicaState>,
+    ) -> Truth {
+        let names = &self.binding.plan.names;
+        let (group, name) = (
+            names.group(group).map(|it| self.binding.role_name(it)),
+            names.of_node(node),
+        );
+        let found = self.polls.of(node).and_then(|it| {
+            it.replicas
+                .iter()
+                .find(|it| Some(&it.name) == group.as_ref())
+        });
+        let found = found.ok_or_else(|| format!("SQL Server on {name} shows no such replica"))?;
+        if is.is_some_and(|it| it != ReplicaState::Synchronized) {
+            return Err(unknown("why a replica is not synchronized"));
+        }
+        match role.is_none_or(|it| it.to_string().eq_ignore_ascii_case(&found.by))
+            && (is.is_none() || found.state == "Synchronized")
+        {
+            true => Ok(()),
+            false => Err(format!("the replica on {name} is {}, {}", found.by, found.state).into()),
+        }
+    }
+}
+
+impl ClusterView for RealTarget<'_> {
+    fn plan(&self) -> &Plan {
+        &self.binding.plan
+    }
+
+    fn mark(&self) -> &Mark {
+        &self.mark
+    }
+
+    fn select(&mut self, nodes: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        self.binding
+            .select(nodes, &self.owners())
+            .map_err(Unfit::Unplanned)
+    }
+
+    fn members(&self, nodes: NodeSet, membership: Membership) -> Observed<NodeSet> {
+        let sides = self.polls.cluster().into_iter().chain(self.other_sides());
+        let active: NodeSet = sides
+            .flat_map(Look::view)
+            .filter_map(|it| self.binding.node(&it.name))
+            .collect();
+        Ok(match membership {
+            Membership::Active => nodes.intersection(active),
+            Membership::None => nodes.difference(active),
+            Membership::Outdated | Membership::Regrouping => NodeSet::EMPTY,
+        })
+    }
+
+    fn node(&self, node: NodeId) -> Observed<NodeView> {
+        let listed = self.polls.cluster().and_then(|it| {
+            it.nodes
+                .iter()
+                .find(|it| self.binding.node(&it.name) == Some(node))
+        });
+        let (state, standing) = match listed.map_or("", |it| &it.state) {
+            "Up" => (NodeState::Up, None),
+            "Paused" => (NodeState::Paused, None),
+            "Joining" => (NodeState::Joining, None),
+            "Isolated" => (NodeState::Down, Some(NodeStanding::Isolated)),
+            "Quarantined" => (NodeState::Down, Some(NodeStanding::Quarantined)),
+            _ => (NodeState::Down, None),
+        };
+        Ok(NodeView {
+            state,
+            standing: standing.unwrap_or_default(),
+            version: Some(self.binding.survey.generation),
+            absence: None,
+        })
+    }
+
+    fn group(&self, group: GroupId) -> Observed<GroupSeen> {
+        let look = self.look()?;
+        let held = self
+            .binding
+            .group(look, group)
+            .ok_or_else(|| unknown("this role"))?;
+        let running_on = |look| {
+            self.binding.node(
+                &self
+                    .binding
+                    .group(look, group)
+                    .filter(|it| it.state != "Offline")?
+                    .by,
+            )
+        };
+        let owners: NodeSet = self
+            .other_sides()
+            .chain([look])
+            .filter_map(running_on)
+            .collect();
+        // A role whose owner has left is waiting for that node, or for its next owner.
+        let is_orphan =
+            held.state == "Online" && !look.view().any(|it| it.name.eq_ignore_ascii_case(&held.by));
+        let state = if is_orphan || held.state.ends_with("Pending") || held.state == "Unmonitored" {
+            GroupState::Pending
+        } else {
+            group_state(&held.state)
+        };
+        Ok(GroupSeen {
+            state: (owners.len() < 2).then_some(state),
+            owners,
+            table_owner: self.binding.node(&held.by),
+            resources: self.binding.plan.model.of_group(group).count(),
+        })
+    }
+
+    fn resource(&self, resource: ResourceId) -> Observed<Option<ResourceState>> {
+        let (look, plan) = (self.look()?, &self.binding.plan);
+        let find = || {
+            let group = plan.model.resources.get(&resource)?.group;
+            let (role, name) = (
+                self.binding.roles.get(&group)?,
+                self.binding.resources.get(&resource)?,
+            );
+            match role.kind {
+                _ if plan.witness_resource == Some(resource) => look.witness.as_ref(),
+                RoleKind::Volume => self.binding.group(look, group),
+                _ => look
+                    .resources
+                    .iter()
+                    .find(|it| it.name == *name && it.by == role.name),
+            }
+        };
+        Ok(Some(resource_state(
+            &find().ok_or_else(|| unknown("this resource"))?.state,
+        )))
+    }
+
+    fn votes(&self) -> Observed<Tally> {
+        let Count {
+            have,
+            needed,
+            total,
+        } = self.look()?.votes;
+        Ok(Tally {
+            have,
+            needed,
+            total,
+        })
+    }
+
+    fn has_event(&self, id: u32, nodes: NodeSet) -> Observed<bool> {
+        if self.binding.survey.file.kind != ClusterKind::Windows {
+            return Err(unknown("events"));
+        }
+        Ok(self.events.iter().any(|(at, node, it)| {
+            *at >= self.mark.at && nodes.contains(*node) && u32::from(it.id) == id
+        }))
+    }
+
+    fn migration_host(&self, group: GroupId) -> Option<NodeId> {
+        self.binding
+            .roles
+            .get(&group)
+            .filter(|it| it.kind == RoleKind::Guest && self.is_migrating())?;
+        self.group(group)
+            .ok()
+            .filter(|it| it.state == Some(GroupState::Pending))?
+            .table_owner
+    }
+
+    fn inspect(&mut self, claim: &Claim) -> Truth {
+        let select = |nodes| self.binding.select(nodes, &self.owners());
+        match claim {
+            Claim::Replica {
+                group,
+                nodes,
+                role,
+                is,
+                ..
+            } => select(nodes)?
+                .into_iter()
+                .try_for_each(|it| self.replica(group, it, *role, *is)),
+            Claim::Guest {
+                group,
+                resource,
+                is: Some(GuestState::Running),
+                boots: None,
+            } => {
+                let names = &self.binding.plan.names;
+                let (role, id) = names
+                    .group(group)
+                    .zip(names.resource(group, resource))
+                    .ok_or_else(|| unknown("this guest"))?;
+                let runs = self.resource(id)? == Some(ResourceState::Online)
+                    && self.group(role)?.state != Some(GroupState::Pending);
+                if runs || self.migration_host(role).is_some() {
+                    Ok(())
+                } else {
+                    Err(format!("{group}/{resource} is not online").into())
+                }
+            }
+            Claim::Nic { nics, is } => {
+                let mut adapters = self
+                    .adapters(select(&nics.node)?.into_iter().collect(), &nics.network)
+                    .peekable();
+                adapters.peek().ok_or_else(|| unknown("this adapter"))?;
+                adapters
+                    .find(|it| it.state != is.label())
+                    .map_or(Ok(()), |it| {
+                        Err(
+                            format!("the adapter of {} on {} is {}", it.by, it.name, it.state)
+                                .into(),
+                        )
+                    })
+            }
+            _ => Err(unknown("what this expectation is about")),
+        }
+    }
+}

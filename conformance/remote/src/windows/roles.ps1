@@ -1,0 +1,110 @@
+# The commands on the user's own roles. Names are compared whole, because cmdlets take wildcards.
+
+function Get-Role([string]$Name) {
+    foreach ($it in Get-ClusterGroup) { if ($it.Name -eq $Name) { return $it } }
+    foreach ($it in Get-ClusterSharedVolume) { if ($it.Name -eq $Name) { return $it } }
+    throw "There is no role $Name."
+}
+
+function Get-RoleResource([string]$Role, [string]$Name) {
+    foreach ($it in Get-Role $Role | Get-ClusterResource) { if ($it.Name -eq $Name) { return $it } }
+    throw "$Role has no resource $Name."
+}
+
+function Get-RoleState {
+    $groups, $resources = @(Get-ClusterGroup), @(Get-ClusterResource)
+    $replicated = @($resources | Where-Object { $_.ResourceType.Name -eq 'SQL Server Availability Group' })
+    @{
+        core = "$($groups | Where-Object { "$($_.GroupType)" -eq 'Cluster' } | ForEach-Object { $_.Name })"
+        groups = @(foreach ($it in $groups + @(Get-ClusterSharedVolume)) { Get-Held $it $it.OwnerNode })
+        resources = @(foreach ($it in $resources) { Get-Held $it $it.OwnerGroup })
+        adapters = @(foreach ($it in Get-ClusterNetworkInterface) {
+            @{ name = "$($it.Network)"; by = "$($it.Node)"; state = "$($it.State)" }
+        })
+        replicas = @(if ($replicated) { Get-LocalReplica $replicated.OwnerGroup.Name })
+    }
+}
+
+# Microsoft documents that this cmdlet needs CredSSP in a remote session. If access is denied, a
+# task runs it with the credentials of the computer.
+filter Move-Guest([string]$Node) {
+    $role, $from, $to = $_, $_.OwnerNode.Name, @{}
+    if ($Node) { $to.Node = $Node }
+    if ("$($role.State)" -ne 'Online') { return $role | Move-ClusterGroup @to }
+    try { return $role | Move-ClusterVirtualMachineRole @to -MigrationType Live }
+    catch { if ($Transport -eq 'local' -or (Get-Code $_.Exception) -ne 5) { throw } }
+    $target = if ($Node) { "-Node '$($Node.Replace("'", "''"))'" }
+    Start-SystemTask ("Get-ClusterGroup | Where-Object Id -eq '$($role.Id)' | " +
+        "Move-ClusterVirtualMachineRole $target -MigrationType Live")
+    while (Skip-Missing { Get-ScheduledTask -TaskName la-task }) { Start-Sleep -Milliseconds 500 }
+    if ((Get-Role $role.Name).OwnerNode.Name -eq $from) { throw "The live migration of $($role.Name) has failed." }
+}
+
+function Invoke-Sql([string]$Server, [string]$Statement, [int]$Seconds) {
+    $table = New-Object Data.DataTable
+    $connection = "Server=$Server;Integrated Security=SSPI;Connect Timeout=5;Pooling=False"
+    $adapter = New-Object Data.SqlClient.SqlDataAdapter $Statement, $connection
+    $adapter.SelectCommand.CommandTimeout = $Seconds
+    $null = $adapter.Fill($table)
+    $table.Rows
+}
+
+function Test-Lab { Get-Command Get-LabAvailabilityReplica -ListImported -ErrorAction Ignore }
+function Get-LabPath([string]$Group) { "SQLSERVER:\SQL\$env:COMPUTERNAME\DEFAULT\AvailabilityGroups\$Group" }
+
+# The replicas of this node. One is Synchronized if all of its databases are ready to fail over.
+function Get-LocalReplica([string[]]$Groups) {
+    if (Test-Lab) {
+        return $Groups | ForEach-Object { Get-LabAvailabilityReplica (Get-LabPath $_) } |
+            Where-Object Name -eq $env:COMPUTERNAME |
+            ForEach-Object { @{ name = $_.AvailabilityGroup; by = $_.Role; state = $_.RollupSynchronizationState } }
+    }
+    $query = "SELECT g.name, s.role_desc, MIN(CAST(c.is_failover_ready AS int)) AS is_ready
+        FROM sys.availability_groups AS g
+        JOIN sys.dm_hadr_availability_replica_states AS s ON s.group_id = g.group_id AND s.is_local = 1
+        JOIN sys.dm_hadr_database_replica_cluster_states AS c ON c.replica_id = s.replica_id
+        GROUP BY g.name, s.role_desc"
+    $services = Get-Service MSSQLSERVER, 'MSSQL$*' -ErrorAction Ignore | Where-Object Status -eq Running
+    foreach ($service in $services) {
+        $server = $env:COMPUTERNAME + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')
+        $rows = try { Invoke-Sql $server $query 5 } catch { $Known.SqlError = "${server}: $_" }
+        foreach ($it in $rows | Where-Object name -in $Groups) {
+            $state = if ($it.is_ready -eq 1) { 'Synchronized' } else { 'NotReady' }
+            @{ name = $it.name; by = "$($it.role_desc)"; state = $state; server = $server }
+        }
+    }
+}
+
+# Makes the replica of this node the primary. A former primary gets five minutes to catch up.
+function Switch-Replica([string]$Group, [string]$Statement) {
+    $end = [DateTime]::UtcNow.AddMinutes(5)
+    while (($replica = Get-LocalReplica $Group).state -ne 'Synchronized') {
+        if ([DateTime]::UtcNow -gt $end) {
+            throw "$env:COMPUTERNAME has no synchronized replica of $Group. $($Known.SqlError)"
+        }
+        Start-Sleep 1
+    }
+    if (Test-Lab) { return Switch-SqlAvailabilityGroup (Get-LabPath $Group) }
+    Invoke-Sql $replica.server $Statement 600
+}
+
+# A role that cannot return to its owner is still started where it is.
+function Restore-Role([string]$Name, [string]$Owner, [scriptblock]$Move, [string[]]$Online, [string[]]$Offline) {
+    while ("$((Get-Role $Name).State)" -match 'Pending') { Start-Sleep -Milliseconds 500 }
+    try { if ((Get-Role $Name).OwnerNode.Name -ne $Owner) { & $Move } } finally {
+        $Online | ForEach-Object { Get-RoleResource $Name $_ } | Where-Object State -ne Online | Start-ClusterResource
+    }
+    $now = (Get-Role $Name).OwnerNode.Name
+    if ($now -ne $Owner) { throw "$Name is on $now, and not on $Owner." }
+    $Offline | ForEach-Object { Get-RoleResource $Name $_ } | Where-Object State -eq Online | Stop-ClusterResource
+}
+
+# An error, or False as the last value, counts as exit code 1.
+function Invoke-Line([string]$Line) {
+    $global:LASTEXITCODE = 0
+    try { $output = @(& ([scriptblock]::Create($Line))) } catch { throw "exit code 1: $_" }
+    $code = if ($false.Equals($output[-1])) { 1 } else { $global:LASTEXITCODE }
+    if ($code) { throw "exit code ${code}: $output" }
+    $output | Out-String
+}
+

@@ -1,0 +1,251 @@
+//! `looksalive run --cluster`: the failover test of the user's own roles on a real cluster.
+
+use std::fs;
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Error, bail};
+use failover::{Preview, Record, RecordedStep, Test, Times};
+use file::model::Lab;
+use file::{ClusterKind, May, RealCluster};
+use play::report::{Step, StepType, Verdict};
+use remote::scenario::Connection;
+
+use crate::cluster_name::ClusterName;
+use crate::contact::Contact;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+use crate::results::remove_outdated;
+use crate::run::case::{self, Case};
+use crate::run::{RealFlags, junit};
+
+/// The files of `--report`.
+const FILES: [&str; 3] = ["report.json", "report.html", "junit.xml"];
+/// The permissions for a cluster without a subject file, for which the user's consent stands.
+const BY_CONSENT: [May; 5] = [
+    May::DisturbRoles,
+    May::StopService,
+    May::KillService,
+    May::Partition,
+    May::Reboot,
+];
+
+/// Runs the test, and writes its record in a format, as a page, and into a folder.
+pub(crate) fn run(
+    lab: &Lab,
+    name: &ClusterName,
+    flags: &RealFlags,
+    (format, page, folder): (Format, Option<&Path>, Option<&Path>),
+) -> anyhow::Result<Exit> {
+    let earlier = flags.compare.as_deref().map(read_times).transpose()?;
+    Contact::during("run", folder, |contact| {
+        contact.begin()?;
+        let Some(mut cluster) = name.find()? else {
+            return Ok(Exit::Usage);
+        };
+        if !matches!(name, ClusterName::File(_)) {
+            cluster.may = BY_CONSENT.into();
+        }
+        let (test, broken) =
+            prepare(lab, &cluster, flags, contact).context("nothing was changed")?;
+        if flags.dry_run {
+            output::print(&match format {
+                Format::Json => output::json(&test.preview)?,
+                Format::Text => format!(
+                    "{}\nCommands\n  {}\n",
+                    test.preview,
+                    test.preview.commands.join("\n  ")
+                ),
+            })?;
+            return Ok(Exit::Good);
+        }
+        test.check_clients()
+            .map_err(Error::msg)
+            .context("nothing was changed")?;
+        if let Err(why) = consent(
+            &test.preview,
+            cluster.name.as_ref().unwrap_or(&lab.cluster.name),
+            flags,
+        ) {
+            output::error(&format!("nothing was changed: {why}"));
+            return Ok(Exit::Usage);
+        }
+        crate::audit::files::prepare(page, folder)?;
+        folder
+            .iter()
+            .flat_map(|it| FILES.map(|name| it.join(name)))
+            .try_for_each(|it| remove_outdated(&it))?;
+        let mut began = Instant::now();
+        let mut progress = |it: &Step| {
+            if matches!(it.step, StepType::Fault | StepType::Do) {
+                began = Instant::now();
+                output::error(&format!("{}: {}", it.place(), it.text));
+            }
+        };
+        let mut record = Record {
+            broken,
+            ..test.run(&cluster, &mut progress).map_err(Error::msg)?
+        };
+        earlier.iter().for_each(|it| record.compare(it));
+        if let Some(step) = record
+            .steps
+            .iter_mut()
+            .find(|it| it.step.verdict == Verdict::Failed && cluster.kind == ClusterKind::Windows)
+        {
+            step.reasons
+                .extend(explain(&cluster, began.elapsed(), contact));
+        }
+        write(&record, format, page, folder)?;
+        Ok(crate::run::exit(record.verdict))
+    })
+}
+
+fn read_times(path: &Path) -> anyhow::Result<Times> {
+    let path = if path.is_dir() {
+        path.join(FILES[0])
+    } else {
+        path.to_owned()
+    };
+    let read = || Times::read(&encoding::decode(&fs::read(&path)?).0).map_err(Error::msg);
+    read().with_context(|| format!("cannot compare with {}", path.display()))
+}
+
+/// Checks the cluster's health, and rehearses the plan. Returns the test, and what is broken.
+fn prepare(
+    lab: &Lab,
+    cluster: &RealCluster,
+    flags: &RealFlags,
+    contact: &mut Contact,
+) -> anyhow::Result<(Test, Vec<String>)> {
+    let connection = Connection::open(cluster, output::error).map_err(Error::msg)?;
+    let listed = match cluster.kind {
+        ClusterKind::Windows => {
+            let mut reader = contact.connect(cluster);
+            Some(import::read(&[contact.list(&mut reader)?]).map_err(Error::msg)?)
+        }
+        ClusterKind::Pacemaker => None,
+    };
+    let defects = listed.as_ref().map_or_else(
+        || admin::defects(&connection.survey().snapshot()),
+        |it| admin::defects(&it.snapshot),
+    );
+    let broken = Vec::from_iter(defects.into_iter().map(|it| it.text));
+    if !broken.is_empty() && !flags.despite_defects {
+        bail!(
+            "the cluster is not healthy; repair this, or add --despite-defects:\n  {}",
+            broken.join("\n  ")
+        );
+    }
+    output::error("rehearsing the plan in the simulator");
+    let model = listed.map(|it| import::Model::of(&it, None));
+    Ok((
+        Test::prepare(lab, model.as_ref(), connection).map_err(Error::msg)?,
+        broken,
+    ))
+}
+
+/// Shows what will be interrupted; an error says why the test must not begin.
+fn consent(preview: &Preview, cluster: &str, flags: &RealFlags) -> Result<(), String> {
+    output::error_text(&format!("\n{preview}\n"));
+    let is_allowed = |role: &str| {
+        role.split(',').all(|part| {
+            flags
+                .allow
+                .iter()
+                .any(|it| it.trim().eq_ignore_ascii_case(part.trim()))
+        })
+    };
+    let others = Vec::from_iter(
+        preview
+            .roles
+            .keys()
+            .map(String::as_str)
+            .filter(|it| !is_allowed(it)),
+    );
+    if (flags.yes || !flags.allow.is_empty()) && !others.is_empty() {
+        return Err(format!(
+            "the plan also interrupts roles that --allow does not name: {}",
+            others.join(",")
+        ));
+    }
+    if flags.yes {
+        return Ok(());
+    }
+    if !io::stdin().is_terminal() {
+        return Err("agree at a console, or add --yes and --allow with the roles above".to_owned());
+    }
+    output::error_text(&format!(
+        "At the first failure, at the end and on Ctrl-C, the roles are moved back.\n\
+         Type the cluster's name, {cluster}, to begin: "
+    ));
+    let mut answer = String::new();
+    io::stdin()
+        .read_line(&mut answer)
+        .map_err(|why| why.to_string())?;
+    answer
+        .trim()
+        .eq_ignore_ascii_case(cluster)
+        .then_some(())
+        .ok_or_else(|| "that is not its name".to_owned())
+}
+
+/// Returns what `why` finds in the logs of the last `span`.
+fn explain(cluster: &RealCluster, span: Duration, contact: &mut Contact) -> Vec<String> {
+    let (mut nodes, mut reader) = (contact.connect(cluster), logs::Reader::default());
+    contact.gather_logs(&mut nodes, cluster, span + Duration::from_secs(30));
+    match contact.bundle() {
+        Ok(bundle) => bundle.into_iter().for_each(|it| it.read_into(&mut reader)),
+        Err(why) => return vec![format!("the logs cannot be read: {why}")],
+    }
+    let report = why::Report::of(&reader.finish(logs::Options::default()));
+    let faults = report
+        .incidents
+        .into_iter()
+        .filter(|it| it.cause != why::Cause::NoFault);
+    faults
+        .take(3)
+        .map(|it| format!("why: {}", it.summary))
+        .collect()
+}
+
+fn write(
+    record: &Record,
+    format: Format,
+    page: Option<&Path>,
+    folder: Option<&Path>,
+) -> anyhow::Result<()> {
+    let (json, html) = (output::json(record)?, record.html());
+    output::print(&match format {
+        Format::Json => json.clone(),
+        Format::Text => record.to_string(),
+    })?;
+    let of_step = |it: &RecordedStep| Case {
+        detail: Some(it.lines().join("\n")).filter(|it| !it.is_empty()),
+        ..case::of_step(&it.step)
+    };
+    let problems = record
+        .problems
+        .iter()
+        .map(|it| case::of_run("verdict".to_owned(), record.verdict, Some(it.clone())));
+    let cases = record
+        .steps
+        .iter()
+        .map(of_step)
+        .chain(record.workloads.iter().filter_map(case::of_workload))
+        .chain(problems);
+    let xml = junit::of_cases(
+        quick_junit::TestSuite::new(record.lab.clone()),
+        cases.collect(),
+    )?;
+    let in_folder = folder
+        .into_iter()
+        .flat_map(|it| FILES.map(|name| it.join(name)))
+        .zip([&json, &html, &xml]);
+    in_folder
+        .chain(page.map(|it| (it.to_owned(), &html)))
+        .try_for_each(|(path, text)| {
+            fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
+        })
+}

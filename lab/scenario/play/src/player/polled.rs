@@ -1,0 +1,107 @@
+//! The steps and checks of a target that is only polled, such as a real cluster.
+
+use base::GroupState;
+use file::model::{Action, Claim, Step, StepKind};
+
+use super::Player;
+use super::action::{action_text, is_disruptive};
+use super::watch::Facts;
+use crate::claims::{Mismatch, Truth};
+use crate::report::{StepType, Verdict};
+use crate::session::groups_of;
+
+/// The value of a claim that came true between the polls before and after its deadline.
+pub(super) fn between_polls() -> Mismatch {
+    Mismatch::Unknown(
+        "the deadline fell between two polls, so it may or may not have been met".to_owned(),
+    )
+}
+
+/// Checks that the roles which a claim expects to be online answer their clients.
+pub(super) fn check_clients(claim: &Claim, facts: &Facts<'_>) -> Truth {
+    let (Claim::Group(claim), None) = (claim, facts.target.session()) else {
+        return Ok(());
+    };
+    let plan = facts.target.plan();
+    let unserved = facts
+        .clients
+        .iter()
+        .filter(|it| claim.is == Some(GroupState::Online) && it.open_outage().is_some());
+    for client in unserved {
+        let (roles, own) = (
+            groups_of(plan, &claim.groups).unwrap_or_default(),
+            client.roles(plan),
+        );
+        if let Some(role) = roles.into_iter().find(|it| own.contains(it)) {
+            let owner = facts.target.group(role)?.owners;
+            return Err(format!(
+                "{} is Online on {}, but workload {} gets no answer",
+                plan.names.of_group(role),
+                plan.names.of_nodes(owner),
+                client.name()
+            )
+            .into());
+        }
+    }
+    Ok(())
+}
+
+impl Player<'_> {
+    /// Hands a fault or action to a target without a session. Returns its row, and whether it was
+    /// begun; `None` for other steps and targets.
+    pub(super) fn hand_over(&mut self, step: &Step) -> Option<(usize, bool)> {
+        let name = step.name.as_ref();
+        let row = match &step.kind {
+            _ if self.target.session().is_some() => return None,
+            StepKind::Do(Action::Exec { .. }, _) => return None,
+            StepKind::Do(action, ending) => {
+                let row = self.begin(
+                    step.position,
+                    name,
+                    StepType::Do,
+                    &action_text(step, action, *ending),
+                );
+                if is_disruptive(action) {
+                    self.note_disruption(row);
+                }
+                row
+            }
+            StepKind::Fault(fault) => {
+                let row = self.begin_fault(step, fault);
+                if !fault.kind.is_repair() {
+                    self.unchecked_fault = Some(row);
+                }
+                row
+            }
+            _ => return None,
+        };
+        let unserved = self.clients.iter().find(|it| it.awaits_first_answer());
+        let unserved = unserved.map(|it| format!("workload {} has had no answer", it.name()));
+        let Some(why) = unserved.or_else(|| self.certain_failure()) else {
+            self.target.start(row, step);
+            return Some((row, true));
+        };
+        self.end_handed_over(
+            row,
+            Err(Mismatch::Unknown(format!("it was not begun: {why}"))),
+        );
+        Some((row, false))
+    }
+
+    /// Returns whether a step that was handed over has ended.
+    pub(super) fn poll_handed_over(&mut self, row: usize) -> bool {
+        self.target
+            .result(row)
+            .map(|it| self.end_handed_over(row, it))
+            .is_some()
+    }
+
+    fn end_handed_over(&mut self, row: usize, result: Truth) {
+        let Err(why) = result else {
+            return self.decide(row, Verdict::Passed, None);
+        };
+        self.decide(row, why.verdict(), Some(why.to_string()));
+        // No step follows one whose effect on a real cluster is unknown.
+        self.first_failure.get_or_insert(row);
+    }
+}
