@@ -177,6 +177,11 @@ impl Port for Session {
         Bus::Iscsi
     }
 
+    fn disconnect(&mut self) -> bool {
+        *self.open.lock() = None;
+        true
+    }
+
     fn extra_session(&mut self, number: u16) -> Result<Option<Box<dyn Port>>, String> {
         let mut login = self.login.clone();
         login.qualifier |= number & 0x0f;
@@ -213,6 +218,10 @@ impl Port for Multipath {
 
     fn bus(&self) -> Bus {
         Bus::Iscsi
+    }
+
+    fn disconnect(&mut self) -> bool {
+        self.0.iter_mut().all(Session::disconnect)
     }
 
     fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {

@@ -49,7 +49,7 @@ pub use address::{Accounts, Address, AddressError, Secret, without_secret};
 pub use findings::{Cause, Findings};
 pub use host::Failure;
 pub use iscsi::Unreachable;
-pub use options::{Options, Timing};
+pub use options::{ControllerFailover, Options, Timing};
 pub use port::{Answer, Bus, Port, Tool};
 pub use run::{Planned, Subject, is_full, plan, run_cases, validate};
 pub use safety::{Announce, Usage};

@@ -20,10 +20,27 @@ pub struct Options {
     pub folder: PathBuf,
     /// The timing of disk arbitration.
     pub timing: Timing,
+    /// The controller failover that the Windows profile tests, if any.
+    pub controller_failover: Option<ControllerFailover>,
     /// The log of commands and replies.
     pub transcript: Transcript,
     /// Set this to stop the run; it restores the LUN and returns.
     pub interrupt: Arc<AtomicBool>,
+}
+
+/// A failover of the array's controller, which the user causes.
+#[derive(Clone)]
+pub struct ControllerFailover {
+    /// Causes it; an error says why it has not.
+    pub trigger: Arc<dyn Fn() -> Result<(), String> + Send + Sync>,
+    /// The longest pause that the hosts' disk driver waits for.
+    pub disk_timeout: Duration,
+}
+
+impl std::fmt::Debug for ControllerFailover {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ControllerFailover").finish_non_exhaustive()
+    }
 }
 
 /// The timing of disk arbitration. Only looksalive's own tests change it.

@@ -29,6 +29,12 @@ pub trait Port: Send {
     /// port to restore the LUN, so it should reconnect on the next call if it can.
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String>;
 
+    /// Closes the connections without a logout, and returns whether the transport can do that. The
+    /// next command reconnects as the same I_T nexus.
+    fn disconnect(&mut self) -> bool {
+        false
+    }
+
     /// Returns the bus that the host sees the LUN on.
     fn bus(&self) -> Bus {
         Bus::Unknown

@@ -153,6 +153,7 @@ for cause in json.load(sys.stdin)["causes"]:
             fail "tgt passes $known, which it is known to fail"
     done
     [ "$(grep -c '^failed, ' "$folder/tgt.out")" -le 30 ] || fail "findings are not grouped"
+    grep -q 'until it registers again' "$folder/tgt.out" || fail "tgt passes the reconnect"
     unchanged "$folder/2.disk"
 }
 

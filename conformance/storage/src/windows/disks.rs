@@ -31,8 +31,8 @@ pub(super) fn list(disk: &mut Disk<'_>) -> Outcome {
     Ok(remark)
 }
 
-/// Checks that the disk has a name that Windows accepts, and the same identity through every port.
-pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
+/// Checks that the disk has the identity that it had at first, through every port.
+pub(super) fn same_identity(disk: &mut Disk<'_>) -> Result<(), Problem> {
     let first = disk.lun.identity.parts();
     disk.lun.each_port(|host| {
         let mut parts = first.iter().zip(Identity::read(host)?.parts());
@@ -42,11 +42,16 @@ pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
         };
         let rule = "a disk must have the same identity on every node and path";
         Err(host.wrong(rule, command, expected.clone(), actual).fatal())
-    })?;
+    })
+}
+
+/// Checks that the disk has a name that Windows accepts, and the same identity through every port.
+pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
+    same_identity(disk)?;
     if disk.lun.identity.names.is_empty() {
         let rule = "a disk must have a unique identifier";
         let expected = "an NAA, EUI-64 or SCSI name designator for the LUN";
-        let [(page, actual), ..] = first;
+        let [(page, actual), ..] = disk.lun.identity.parts();
         return Err(disk.lun.hosts[0].wrong(rule, &page, expected, actual));
     }
     Ok(Remark::None)

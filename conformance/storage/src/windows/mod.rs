@@ -6,11 +6,13 @@
 //! through every port. It asserts nothing about other types, unit attentions or APTPL.
 
 mod arbitration;
+mod controller;
 mod disks;
 mod failover;
 mod multipath;
 mod node;
 mod page;
+mod reconnect;
 mod report;
 mod reservation;
 mod tool;
@@ -42,6 +44,8 @@ enum Remark {
     Warning(String),
     /// The test does not apply here; that does not affect the verdict.
     NotTested(&'static str),
+    /// A test that was asked for could not be carried out, so there is no verdict.
+    Undecided(String),
 }
 
 type Outcome = Result<Remark, Problem>;
@@ -56,7 +60,7 @@ const RESERVATION: &str = "Validate SCSI-3 Persistent Reservation";
 /// fails.
 const SPACES: &str = "Validate Storage Spaces Persistent Reservation";
 
-/// One test, under its name in Microsoft's validation.
+/// One test, under its name in Microsoft's validation if it has one.
 struct Test {
     name: &'static str,
     /// The commands that it sends, for `--dry-run`.
@@ -67,7 +71,7 @@ struct Test {
     writes: Option<Steps>,
 }
 
-const TESTS: [Test; 10] = [
+const TESTS: [Test; 12] = [
     Test {
         name: LIST,
         sends: "nothing; it checks the bus type of each node",
@@ -131,6 +135,18 @@ const TESTS: [Test; 10] = [
         sends: "the same on all LUNs at once, if there are several",
         reads: None,
         writes: Some(failover::simultaneous),
+    },
+    Test {
+        name: "Reconnect",
+        sends: "RESERVE and WRITE, a new login of every node, READ RESERVATION, READ and WRITE",
+        reads: None,
+        writes: Some(reconnect::all_nodes),
+    },
+    Test {
+        name: "Controller Failover",
+        sends: "with --controller-failover: READ RESERVATION, READ and WRITE while it happens",
+        reads: None,
+        writes: Some(controller::failover),
     },
 ];
 

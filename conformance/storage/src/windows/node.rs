@@ -9,7 +9,7 @@ use crate::safety::{Scratch, own_key};
 pub(super) type Step = Result<(), Problem>;
 
 /// Write exclusive, registrants only: the one type that Windows uses.
-const TYPE: u8 = 5;
+pub(super) const TYPE: u8 = 5;
 
 /// The keys of the first and the second node of a pair.
 pub(super) const A: u64 = own_key(0xa);

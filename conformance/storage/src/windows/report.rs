@@ -187,6 +187,7 @@ impl Validation {
 
     pub(super) fn remark(&mut self, name: &str, remark: Remark) {
         let (status, note) = match remark {
+            Remark::Undecided(why) => return self.stop(why),
             Remark::None => (Status::Passed, None),
             Remark::Note(note) => (Status::Passed, Some(note)),
             Remark::Warning(note) => (Status::Warning, Some(note)),

@@ -196,6 +196,10 @@ impl Port for Host {
         (self.filter)(&self.paths, cdb, data_out)
     }
 
+    fn disconnect(&mut self) -> bool {
+        self.sessions.is_some()
+    }
+
     fn bus(&self) -> Bus {
         self.bus
     }

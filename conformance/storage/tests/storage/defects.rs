@@ -23,6 +23,8 @@ const CONTEST: &str = "Validate Multiple Arbitration";
 const FAILOVER: &str = "Validate Disk Failover";
 const SIMULTANEOUS: &str = "Validate Simultaneous Failover";
 
+const CONTROLLER: &str = "Controller Failover";
+
 const READ_RESERVATION: [u8; 10] = [0x5e, 1, 0, 0, 0, 0, 0, 0, 24, 0];
 
 fn with_status(report: &Validation, status: Status) -> Vec<&'static str> {
@@ -77,14 +79,20 @@ fn healthy_storage_is_fit_in_every_shape() {
     let shapes: [(Vec<Host>, &[&str]); 5] = [
         (one.hosts(4), &[SIMULTANEOUS]),
         (large.hosts(2), &[SIMULTANEOUS]),
-        (each(one.hosts(2), device), &[MPIO, SIMULTANEOUS]),
+        (
+            each(one.hosts(2), device),
+            &[MPIO, SIMULTANEOUS, "Reconnect"],
+        ),
         (each(one.hosts(3), Host::with_two_paths), &[SIMULTANEOUS]),
         ([one.hosts(2), two.hosts(2)].concat(), &[]),
     ];
     for (hosts, not_tested) in shapes {
         let report = validate(hosts, &options().0);
         assert_eq!(report.verdict, Fitness::Fit, "{report}");
-        assert_eq!(with_status(&report, Status::NotTested), not_tested);
+        assert_eq!(
+            with_status(&report, Status::NotTested),
+            [not_tested, &[CONTROLLER]].concat()
+        );
     }
 }
 

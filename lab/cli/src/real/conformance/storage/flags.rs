@@ -1,9 +1,11 @@
 //! The flags of `conformance run` for disk arrays.
 
 use std::path::PathBuf;
-use std::{env, fs};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{env, fs, io};
 
-use arraysuite::{Accounts, Options, Secret};
+use arraysuite::{Accounts, ControllerFailover, Options, Secret};
 use clap::Args;
 
 /// How a disk array is tested.
@@ -20,6 +22,13 @@ pub(crate) struct Flags {
     /// other hosts are removed and cannot be restored
     #[arg(long = "serial", value_name = "SERIAL")]
     serials: Vec<String>,
+    /// Also test a failover of the array's controller, which this shell command causes; `ask` waits
+    /// for you to cause it
+    #[arg(long, value_name = "COMMAND", requires = "profile")]
+    controller_failover: Option<String>,
+    /// The hosts' DiskTimeoutValue, which the pause of that failover must stay below; default: 60
+    #[arg(long, value_name = "SECONDS", requires = "controller_failover")]
+    disk_timeout: Option<std::num::NonZeroU16>,
     /// An iSCSI initiator name that the array admits; give one for each host, at least two
     #[arg(long = "initiator", value_name = "NAME")]
     initiators: Vec<String>,
@@ -57,6 +66,14 @@ impl Flags {
             may_write: self.destructive || has_profile,
             may_reset_target: self.reset_target,
             serials: self.serials.clone(),
+            controller_failover: self.controller_failover.clone().map(|command| {
+                ControllerFailover {
+                    trigger: Arc::new(move || fail_over(&command)),
+                    disk_timeout: Duration::from_secs(
+                        self.disk_timeout.map_or(60, |it| it.get().into()),
+                    ),
+                }
+            }),
             folder,
             ..Options::default()
         }
@@ -98,6 +115,23 @@ impl Flags {
             return Err("give one CHAP user and secret, or one for each --initiator".into());
         }
         Ok(accounts)
+    }
+}
+
+/// Causes the controller failover. No message repeats the command, which may hold a password.
+fn fail_over(command: &str) -> Result<(), String> {
+    if command == "ask" {
+        crate::output::error("fail the controller over and back now, then press Enter");
+        return match io::stdin().read_line(&mut String::new()) {
+            Ok(1..) => Ok(()),
+            _ => Err("nobody has confirmed it".to_owned()),
+        };
+    }
+    crate::output::error("running the command of --controller-failover");
+    match platform::shell(command).stdout(io::stderr()).status() {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(format!("the command ended with {status}")),
+        Err(why) => Err(format!("the command did not start: {why}")),
     }
 }
 
