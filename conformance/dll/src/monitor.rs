@@ -34,6 +34,8 @@ pub(crate) struct Monitor<'a> {
     pub(crate) times: Vec<(&'static str, Duration)>,
     /// Whether the DLL has returned an event handle, so a cluster would not call LooksAlive.
     pub(crate) is_watched: bool,
+    /// Whether that event has been signalled.
+    pub(crate) is_signalled: bool,
     /// The DLL's deviations from Microsoft's pages that do not fail the case.
     pub(crate) differences: Vec<String>,
     /// The processes that were started since the first Online; `None` before that call.
@@ -94,6 +96,7 @@ impl<'a> Monitor<'a> {
             reports: Vec::new(),
             times: Vec::new(),
             is_watched: false,
+            is_signalled: false,
             differences: Vec::new(),
             started: None,
             database: Database::of(subject),
@@ -259,6 +262,7 @@ impl<'a> Monitor<'a> {
                     let reply = self.database.serve(&request, is_of_second);
                     self.send(ticket, Call::Reply(&reply));
                 }
+                Ok(Message::Signalled) => self.is_signalled = true,
                 Ok(Message::Logged { level: 1.., text }) => self.logged = text,
                 Ok(Message::Crashed(code)) if MISSING_FUNCTION.contains(&code) => {
                     let why = "the DLL called a function that neither Wine nor looksalive provides";

@@ -24,6 +24,7 @@ static SetStatus set_status;
 static HINSTANCE module;
 static SRWLOCK lock;
 static BOOL any_is_up;
+static Resource *first;
 
 BOOL WINAPI DllMain(HINSTANCE own, DWORD, void *) {
     module = own;
@@ -120,6 +121,7 @@ static DWORD WINAPI run(Worker *own, void *resource) {
 static void *WINAPI Open(LPCWSTR name, HKEY key, void *handle) {
     Resource *it = calloc(1, sizeof *it);
     *it = (Resource){_wcsdup(name), self = handle, key, .is_up = has("offline-after-open")};
+    if (!first) first = it;
     it->failure = CreateEventW(NULL, FALSE, FALSE, NULL);
     SetLastError(ClusterRegOpenKey(key, L"Parameters", KEY_ALL_ACCESS, &it->parameters));
     return it->parameters ? it : NULL;
@@ -148,6 +150,7 @@ static void WINAPI Terminate(void *resource) {
     if (it->is_stopping && has("terminate-during-offline")) Sleep(INFINITE);
     if (!has("terminate-during-online")) ClusWorkerTerminate(&it->worker);
     stop(it, has("stopped-by-terminate"));
+    if (has("own-processes")) stop(first, FALSE);
     it->is_up = has("is-alive-after-terminate");
     it->state = NULL;
 }

@@ -86,6 +86,7 @@ cases() {
     done
     gives 1 'exception 0xc0000005 in or after LooksAlive' planted crash alive-when-online
     gives 1 'LooksAlive did not return' planted hang alive-when-online --timeout 5
+    gives 0 'not signalled' planted none is-alive-after-crash --property Watched=1 --timeout 5
     gives 2 'Startup failed' planted none unknown-type --resource-type other
     gives 2 'imports.c:.* failed' planted none alive-when-online --property TestImports=1
     gives 0 passed planted none alive-when-online --property TestImports=1 --setup setup.cmd

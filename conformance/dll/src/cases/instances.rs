@@ -53,6 +53,12 @@ pub(super) const CASES: &[Case] = &[
         source: INFERRED,
         run: own_states,
     },
+    Case {
+        id: "dll/own-processes",
+        title: "Offline and Terminate of a second resource leave the first alive",
+        source: INFERRED,
+        run: own_processes,
+    },
 ];
 
 /// How long a process may take to end after the call that stops it.
@@ -130,15 +136,22 @@ fn is_alive_after_crash(it: &mut Monitor<'_>) -> Outcome {
         Instant::now(),
         it.database.own.pending_timeout.min(NOTICING_MAX),
     );
+    let mut is_noticed = false;
     while start.elapsed() < limit {
         it.listen(POLL)?;
-        // The DLL may start its process again.
-        if !it.is_alive()? || !processes(it, Duration::ZERO).is_empty() {
+        is_noticed = is_noticed || !it.is_alive()?;
+        let has_restarted = !processes(it, Duration::ZERO).is_empty();
+        if has_restarted || (is_noticed && (it.is_signalled || !it.is_watched)) {
             return Ok(());
         }
     }
+    it.differences.extend(is_noticed.then(|| {
+        "the crash has not signalled the event that replaces LooksAlive, so a cluster notices it \
+         only at the next IsAlive"
+            .to_owned()
+    }));
     check(
-        false,
+        is_noticed,
         format!("IsAlive is still true {limit:?} after {killed} was killed"),
     )
 }
@@ -194,4 +207,35 @@ fn own_states(it: &mut Monitor<'_>) -> Outcome {
         !is_alive,
         "IsAlive of the second resource is true, and only the first is online",
     )
+}
+
+fn own_processes(it: &mut Monitor<'_>) -> Outcome {
+    running(it)?;
+    applies(
+        it.open_second()?.error == 0,
+        "Open refuses a second resource, which a DLL may do",
+    )?;
+    let first = processes(it, ENDING_MAX).len();
+    let is_twin = !it.subject.properties.is_empty() && it.subject.second_properties.is_empty();
+    for call in [Call::Offline, Call::Terminate] {
+        it.call(Call::Select { second: true })?;
+        applies(
+            it.try_switch(Call::Online)?.0,
+            "a second resource does not come online; add --second-property",
+        )?;
+        let has_own_process = processes(it, Duration::ZERO).len() > first;
+        it.switch(call)?;
+        it.call(Call::Select { second: false })?;
+        let has_lost_all = processes(it, ENDING_MAX).is_empty() && first > 0;
+        let is_alive = it.is_alive()? && !has_lost_all;
+        applies(
+            is_alive || has_own_process || !(is_twin || first > 0),
+            "both resources seem to manage the same thing; add --second-property",
+        )?;
+        check(
+            is_alive,
+            format!("{call:?} of the second resource has ended the first"),
+        )?;
+    }
+    Ok(())
 }
