@@ -91,7 +91,11 @@ impl Test {
         )?;
         let mut played = play::play_on(&mut target, progress);
         let trace = target.finish();
-        let (mut verdict, why, workloads) = played.conclude(&binding.lab);
+        let (mut verdict, why, workloads) = played.conclude(
+            &binding.lab,
+            &binding.plan,
+            &measure::starts(&trace.states, binding),
+        );
         verdict = match verdict {
             _ if trace.split_brain.is_some() => Verdict::Failed,
             Verdict::Passed if trace.doubt.is_some() => Verdict::Inconclusive,

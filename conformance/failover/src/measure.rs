@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use base::{GroupId, Timestamp};
+use play::report::writes::FailoverRef;
 use play::report::{Millis, Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
 
@@ -48,6 +49,33 @@ pub(crate) fn time(at: Millis) -> Timestamp {
     Timestamp::ZERO + at.duration()
 }
 
+/// Returns each failover and restart, with the time at which the role was first seen on its node.
+pub(crate) fn starts(states: &[RoleState], binding: &Binding) -> Vec<(GroupId, FailoverRef)> {
+    let (mut hosts, mut arrivals, mut starts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    for (it, owner) in states.iter().filter_map(|it| Some((it, it.owner?))) {
+        let at = arrivals
+            .remove(&it.role)
+            .filter(|(node, _)| *node == owner)
+            .map_or(it.at, |it| it.1);
+        if !it.is_up {
+            arrivals.insert(it.role, (owner, at));
+        } else if let Some(host) = hosts.insert(it.role, owner) {
+            let [from, to] = [host, owner].map(|it| binding.plan.names.of_node(it));
+            starts.push((
+                it.role,
+                FailoverRef {
+                    group: binding.role_name(it.role),
+                    from,
+                    to,
+                    at: at.into(),
+                },
+            ));
+        }
+    }
+    starts.sort_by_key(|it| time(it.1.at));
+    starts
+}
+
 impl Run {
     pub(crate) fn periods(&self) -> BTreeMap<Place, Period> {
         let acts = Vec::from_iter(self.steps.iter().enumerate().filter(|(_, it)| {
@@ -73,8 +101,8 @@ impl Run {
             .collect()
     }
 
-    /// Returns how many states precede a step that begins at `at`. A step can begin at the instant at
-    /// which a role comes online, and a fault takes it down in the same instant.
+    /// Returns how many states precede a step that begins at `at`. A step can begin at the instant
+    /// at which a role comes online, and a fault takes it down in the same instant.
     fn count_before(&self, at: Timestamp) -> usize {
         // Reports round times to microseconds.
         let (from, to) = (

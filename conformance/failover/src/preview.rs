@@ -27,6 +27,9 @@ pub struct Preview {
     /// The nodes that each step takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
+    /// The faults whose moves are no failovers.
+    #[serde(skip)]
+    graceful: BTreeSet<Place>,
 }
 
 /// Appends the steps that act on the cluster, in the order in which they are played.
@@ -72,6 +75,11 @@ impl Preview {
             })
             .take(5)
             .collect();
+        let expects = predicted.steps.iter().any(|it| it.step == StepType::Expect)
+            || binding.lab.workloads.iter().any(|it| !it.verify.is_empty());
+        preview
+            .warnings
+            .extend((!expects).then(|| "the plan has no `expect`, so it cannot pass".to_owned()));
         preview.thresholds = preview.thresholds_after(binding, predicted);
         Ok(preview)
     }
@@ -104,6 +112,7 @@ impl Preview {
                 Ok(job) => {
                     self.commands.extend(job.commands(binding));
                     self.losses.insert(place, job.lost);
+                    self.graceful.extend(job.is_graceful().then_some(place));
                     self.touched.extend(job.roles);
                 }
                 Err(why) => {
@@ -137,7 +146,8 @@ impl Preview {
         );
         for (place, period) in run.periods() {
             let step = &run.steps[period.row];
-            let is_failure = step.step == StepType::Fault || step.text.starts_with("fail,");
+            let is_failure = (step.step == StepType::Fault && !self.graceful.contains(&place))
+                || step.text.starts_with("fail,");
             // A role that fails on the target of its move comes back by a failover.
             let counted = run.impacts(&period, binding).into_iter().filter(|(_, it)| {
                 (is_failure && it.from != it.to) || step.verdict == Verdict::Failed
@@ -257,7 +267,8 @@ impl fmt::Display for Preview {
                 )?,
                 _ => writeln!(
                     f,
-                    "  {role:<width$}  {count} ×, predicted {sum:.1} s in all, at most {longest:.1} s at once"
+                    "  {role:<width$}  {count} ×, predicted {sum:.1} s in all, \
+                     at most {longest:.1} s at once"
                 )?,
             }
         }

@@ -131,7 +131,9 @@ impl RecordedStep {
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
         let predicted = |it: Option<f64>| {
-            it.map(|it| format!(" (predicted {it:.1} s)"))
+            // The simulator knows no time for a live migration.
+            it.filter(|it| *it >= 0.05)
+                .map(|it| format!(" (predicted {it:.1} s)"))
                 .unwrap_or_default()
         };
         let of_role = |it: &Impact| {
@@ -146,8 +148,13 @@ impl RecordedStep {
                     .filter_map(|(name, at)| Some(format!("{name} after {:.1} s", (*at)?))),
             );
             let [from, to] = [&it.from, &it.to].map(|it| it.as_deref().unwrap_or("no node"));
+            let way = if from == to {
+                format!("back on {to}")
+            } else {
+                format!("{from} to {to}")
+            };
             format!(
-                "{}, {from} to {to}: {}{}",
+                "{}, {way}: {}{}",
                 it.role,
                 phases.join(", "),
                 it.online_s
@@ -156,7 +163,7 @@ impl RecordedStep {
         };
         let of_client = |(name, it): (&String, &f64)| {
             let expected = self.predicted_outages_s.get(name).copied();
-            (*it > 0.0 || expected > Some(0.0)).then(|| {
+            (*it > 0.0 || (expected > Some(0.0) && !self.roles.is_empty())).then(|| {
                 format!(
                     "client {name}: no answer for {it:.1} s{}",
                     predicted(expected)
@@ -165,14 +172,15 @@ impl RecordedStep {
         };
         let lost = (self.lost_writes > 0)
             .then(|| format!("acknowledged writes lost: {}", self.lost_writes));
-        let said = self
+        let reasons = self
             .step
             .detail
             .iter()
             .chain(&self.reasons)
             .chain(&self.step.warning)
             .cloned();
-        said.chain(self.roles.iter().map(of_role))
+        reasons
+            .chain(self.roles.iter().map(of_role))
             .chain(self.outages_s.iter().filter_map(of_client))
             .chain(lost)
             .collect()
@@ -181,6 +189,23 @@ impl RecordedStep {
     fn is_open(&self) -> bool {
         matches!(self.step.verdict, Verdict::Failed | Verdict::Inconclusive)
     }
+}
+
+fn online_on(binding: &Binding, measured: &Run) -> BTreeMap<String, Vec<String>> {
+    let mut online_on = BTreeMap::<_, Vec<_>>::new();
+    for it in measured
+        .states
+        .iter()
+        .filter(|it| binding.is_service(it.role))
+    {
+        let nodes = online_on.entry(binding.role_name(it.role)).or_default();
+        let node = it
+            .owner
+            .filter(|_| it.is_up)
+            .map(|it| binding.plan.names.of_node(it));
+        nodes.extend(node.filter(|it| !nodes.contains(it)));
+    }
+    online_on
 }
 
 impl Record {
@@ -227,19 +252,7 @@ impl Record {
                 }
             }
         }
-        let mut online_on = BTreeMap::<_, Vec<_>>::new();
-        for it in measured
-            .states
-            .iter()
-            .filter(|it| binding.is_service(it.role))
-        {
-            let nodes = online_on.entry(binding.role_name(it.role)).or_default();
-            let node = it
-                .owner
-                .filter(|_| it.is_up)
-                .map(|it| binding.plan.names.of_node(it));
-            nodes.extend(node.filter(|it| !nodes.contains(it)));
-        }
+
         let lab = &binding.lab;
         Self {
             failover_record: VERSION,
@@ -250,7 +263,7 @@ impl Record {
             broken: Vec::new(),
             nodes: lab.cluster.members.clone(),
             failed_on: Vec::new(),
-            online_on,
+            online_on: online_on(binding, measured),
             steps,
             workloads: measured.workloads.clone(),
             thresholds: Vec::new(),

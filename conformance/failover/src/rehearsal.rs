@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use file::edit::quote;
-use file::model::{Lab, Start, Step, StepKind};
+use file::model::{Lab, ResourceKind, Start, Step, StepKind};
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
 use play::report::Verdict;
 use play::{Backend, serving};
@@ -28,11 +28,12 @@ pub(crate) fn compose(plan: &Lab, fresh: Option<&Model>) -> Result<(Lab, Vec<Ste
             .lab
             .ok_or("the cluster cannot be simulated")?;
         (lab.name, lab.included, lab.times) =
-            (plan.name.clone(), plan.included.clone(), plan.times.clone());
+            (plan.name.clone(), plan.included.clone(), plan.times);
         (lab.workloads, lab.invariants) = (plan.workloads.clone(), plan.invariants.clone());
         lab.workloads
             .iter_mut()
             .for_each(|it| OPERATOR.clone_into(&mut it.from));
+        add_shares(plan, &mut lab);
     }
     let setup = lab
         .scenario
@@ -50,6 +51,21 @@ pub(crate) fn compose(plan: &Lab, fresh: Option<&Model>) -> Result<(Lab, Vec<Ste
     match lab.scenario.is_empty() {
         true => Err("the file has no scenario".to_owned()),
         false => Ok((lab, setup)),
+    }
+}
+
+/// Adds the shares that the user has written into the plan, because no listing has them.
+fn add_shares(plan: &Lab, lab: &mut Lab) {
+    for role in &mut lab.cluster.groups {
+        let written = plan
+            .group(&role.name)
+            .into_iter()
+            .flat_map(|it| &it.resources);
+        let shares = written.filter(|it| {
+            matches!(it.kind, ResourceKind::FileShare { .. }) && role.resource(&it.name).is_none()
+        });
+        let shares = Vec::from_iter(shares.cloned());
+        role.resources.extend(shares);
     }
 }
 
@@ -89,6 +105,11 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
         .collect();
     lab.stops_at_failure = false;
     lab.workloads.retain(|it| it.commands.is_none());
+    simulate(lab)
+}
+
+/// Plays a lab, and returns its steps after the boundary, without the final wait.
+fn simulate(lab: Lab) -> Result<Run, String> {
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
     let (mut states, mut known) = (Vec::new(), BTreeMap::new());
     let report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |world: &dyn Backend| {

@@ -28,6 +28,7 @@ pub mod scenario;
 mod script;
 mod shape;
 mod snapshot;
+mod spare;
 mod subject;
 mod survey;
 mod undo;

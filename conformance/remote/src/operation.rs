@@ -6,14 +6,15 @@
 //! The *recording resource* is a Generic Script of the suite that logs each call of its entry
 //! points.
 //!
-//! There is no operation for evicting, destroying, forcing quorum or touching storage. Only
+//! There is no operation for evicting, destroying, forcing quorum or writing to storage. Only
 //! [`RemoteOperation::Role`], which no conformance case uses, is for a group whose name does not
 //! begin with `la-`.
 
-use crate::roles::{Manual, Role, RoleCommand, RoleKind};
-
 use file::May;
 use serde::{Deserialize, Serialize};
+
+use crate::roles::{Manual, Role, RoleCommand, RoleKind};
+use crate::spare::SpareCommand;
 
 const PREFIX: &str = "la-";
 
@@ -193,6 +194,7 @@ pub(crate) enum RemoteOperation {
     Fail(Own),
     Node(Member, Turn),
     Role(Role, RoleCommand),
+    Spare(Option<Member>, SpareCommand),
     /// Removes the constraints by which Pacemaker has moved roles.
     Unpin,
     Manual(Manual),
@@ -258,6 +260,7 @@ impl RemoteOperation {
     pub(crate) fn opposite(&self) -> Option<Self> {
         Some(match self.clone() {
             Self::AddGroup(group) => Self::Discard(group),
+            Self::Spare(_, it) => Self::Spare(None, it.opposite()?),
             Self::Manual(it) => Self::Manual(Manual {
                 text: it.undo?,
                 undo: None,
@@ -308,6 +311,7 @@ impl RemoteOperation {
                 | Turn::Unpause,
             ) => None,
             Self::Manual(it) => it.on.as_ref(),
+            Self::Spare(node, _) => node.as_ref(),
             Self::Node(node, _)
             | Self::Recorder(node, _)
             | Self::Verify(node, _)
@@ -367,7 +371,8 @@ impl RemoteOperation {
     /// node or group. Services stop and start in the order that the case gives.
     fn goes_with(&self, other: &Self) -> bool {
         let is_alike = match (self, other) {
-            (Self::Node(_, Turn::Stop | Turn::Start), _) => false,
+            (Self::Node(_, Turn::Stop | Turn::Start) | Self::Spare(..), _) => false,
+
             (Self::Node(_, turn), Self::Node(_, other)) => turn == other,
             _ => std::mem::discriminant(self) == std::mem::discriminant(other),
         };

@@ -248,7 +248,13 @@ impl Survey {
 
         if !self.allows(May::DisturbRoles) && !is_harmless(&self.file) {
             let roles = groups().filter(|it| !like_ours(it));
-            let roles = listed("it has", roles.chain(&self.setup.storage));
+            let spare = self.file.spare.disk.as_deref().unwrap_or_default();
+            let storage = self
+                .setup
+                .storage
+                .iter()
+                .filter(|it| !spare.eq_ignore_ascii_case(it));
+            let roles = listed("it has", roles.chain(storage));
             let remedy = "add `disturb-roles` to `may` if they may move and go offline";
             findings.push(Finding::new("a cluster without other roles", roles, remedy));
         }

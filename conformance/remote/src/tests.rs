@@ -62,6 +62,7 @@ fn two_nodes(may: &[May]) -> Survey {
         may: may.to_vec(),
         hooks: Some(hooks),
         program: None,
+        spare: file::Spare::default(),
         speed: 1,
         boot_timeout: RealCluster::TIMEOUT,
         partition_timeout: RealCluster::TIMEOUT,

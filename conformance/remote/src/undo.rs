@@ -16,6 +16,7 @@ use crate::journal::Journal;
 use crate::look::Look;
 use crate::operation::{Files, Member, RemoteOperation, Turn};
 use crate::roles::Manual;
+use crate::spare::SpareCommand;
 use crate::{dialect, guard};
 
 /// How long a rollback is tried, besides the time that nodes may take to boot.
@@ -250,5 +251,9 @@ pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
 }
 
 fn is_last(operation: &RemoteOperation) -> bool {
-    matches!(operation, RemoteOperation::Recorder(_, Files::Uninstall))
+    matches!(
+        operation,
+        RemoteOperation::Recorder(_, Files::Uninstall)
+            | RemoteOperation::Spare(_, SpareCommand::AssertNameGone { .. })
+    )
 }

@@ -10,6 +10,7 @@ mod adapters;
 mod administered;
 mod availability_groups;
 mod balancing;
+mod built_in;
 mod checkpoint;
 mod checks;
 mod codes;
@@ -108,6 +109,7 @@ pub fn all() -> Vec<Case> {
         is_alive::cases(),
         recorded::cases(),
         checks::cases(),
+        built_in::cases(),
         contents::cases(),
         requests::cases(),
         codes::cases(),

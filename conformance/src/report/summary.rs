@@ -196,10 +196,9 @@ fn write_first(
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = self.0;
-        report
-            .health
-            .iter()
-            .try_for_each(|it| writeln!(f, "{it}"))?;
+        if let Some(health) = &report.health {
+            writeln!(f, "{health}")?;
+        }
         let mut open: Vec<&Row> = report
             .cases
             .iter()

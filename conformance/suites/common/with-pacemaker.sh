@@ -128,3 +128,19 @@ form() {
     done
     on p1 crm_attribute --type crm_config --name stonith-enabled --update false
 }
+
+# form_subject MAY: also writes its subject file; needs with-sshd.sh.
+form_subject() {
+    export LOOKSALIVE_STATE="$folder/state"
+    form >/dev/null
+    for node in $nodes; do
+        inside="nsenter --target $(cat "$folder/$node.pid") --mount --uts --ipc --pid --net"
+        printf 'Host %s\nProxyCommand %s %s -i\n' "$node" "$inside" "$folder/sshd"
+    done >>"$folder/ssh.conf"
+    cat >"$folder/cluster.yaml" <<END
+subject: pacemaker
+cluster: peers
+nodes: { p1: p1, p2: p2 }
+may: [$1]
+END
+}

@@ -14,7 +14,7 @@ with subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs) as pr
     try:
         while chunk := os.read(ours, 1 << 16):
             printed += chunk
-            if not asked and b"[y/N]" in printed:
+            if not asked and (b"[y/N]" in printed or b"begin:" in printed):
                 asked = True
                 time.sleep(2)  # Wine sets the mode of the terminal only when the program reads.
                 os.write(ours, f"{word}\r".encode())

@@ -42,7 +42,8 @@ damaged)
             says 1 'srv2 cannot start a resource that srv1 can' conformance run "$case"
     done
     cp "$folder/said" "$folder/report"
-    check "the cluster's own words are quoted" grep 'srv2 logged event 1069: .*script' "$folder/report"
+    check "the cluster's own words are quoted" \
+        grep 'srv2 logged event 1069: .*script' "$folder/report"
     plant stop-hangs@srv2
     check "a stop that hangs is blamed on its node alone" \
         says 1 'script runs on srv2, and the cluster shows it Failed on srv2$' \

@@ -8,6 +8,7 @@
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
 #   never-LooksAlive@NODE, never-IsAlive@NODE                    health checks of one node
+#   damage-unnoticed@NODE, used-disk                             the spare address and disk
 #   no-scripts@NODE, stop-hangs@NODE                             Online fails; Terminate takes 25 s
 #   slow-restart                             shows a RestartDelay 30 s shorter than is in effect
 #   slow-cmdlets                             a sound cluster whose cmdlets take up to 1.5 s
@@ -102,13 +103,29 @@ tune() {
     done <"$folder/settings"
 }
 
-# Gives this machine a powershell.exe that reaches the nodes by remoting.
+# workstation [CLIENT]: gives this machine a powershell.exe that reaches the nodes by remoting.
+# Another CLIENT than the program runs under Wine.
 workstation() {
     mkdir "$folder/workstation"
     printf '#!/bin/sh\nexec "%s" "$@"\n' "$here/workstation.sh" \
         >"$folder/workstation/powershell.exe"
     chmod +x "$folder/workstation/powershell.exe"
     export PATH="$folder/workstation:$PATH"
+    client=${1:-$program}
+    [ "$client" != "$program" ] || return 0
+    BRIDGE_KEY=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+    export BRIDGE_PORT=$((port + 1)) BRIDGE_KEY
+    python3 "$here/../windows/bridge.py" "$here/workstation.sh" &
+    running="$running $!"
+    within 10 test -e "$STAND_IN/bridge-listens"
+}
+
+# prints CODE PATTERN WORDS...: the client ends so, and prints that.
+prints() {
+    code=$1 pattern=$2 ended=0
+    shift 2
+    timeout 1500 "$client" "$@" >"$folder/said" 2>&1 </dev/null || ended=$?
+    [ "$ended" = "$code" ] && grep -q -e "$pattern" "$folder/said"
 }
 
 plant() {

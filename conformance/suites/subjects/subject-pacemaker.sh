@@ -18,19 +18,7 @@ nodes="p1 p2" two_node=1 token=5000
 needs nft nftables
 needs python3 python3
 . "$here/../common/with-sshd.sh"
-export LOOKSALIVE_STATE="$folder/state"
-
-form >/dev/null
-for node in $nodes; do
-    inside="nsenter --target $(cat "$folder/$node.pid") --mount --uts --ipc --pid --net"
-    printf 'Host %s\nProxyCommand %s %s -i\n' "$node" "$inside" "$folder/sshd"
-done >>"$folder/ssh.conf"
-cat >"$folder/cluster.yaml" <<EOF
-subject: pacemaker
-cluster: peers
-nodes: { p1: p1, p2: p2 }
-may: [read, own-groups, partition]
-EOF
+form_subject 'read, own-groups, partition'
 
 is_clean() {
     for node in $nodes; do

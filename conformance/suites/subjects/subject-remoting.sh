@@ -17,24 +17,10 @@ speed=1
 . "$here/stand-in.sh"
 stand_in 2 share 1
 
-workstation
-client=${2:-$program} on_node=--cluster=.
-if [ $# -gt 1 ]; then
-    on_node=--subject=local
-    BRIDGE_KEY=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
-    export BRIDGE_PORT=$((port + 1)) BRIDGE_KEY
-    python3 "$here/../windows/bridge.py" "$here/workstation.sh" &
-    running="$running $!"
-    within 10 test -e "$STAND_IN/bridge-listens"
-fi
+workstation "${2:-$program}"
+on_node=--cluster=.
+[ $# -lt 2 ] || on_node=--subject=local
 
-# prints CODE PATTERN WORDS...: the client ends so, and prints that.
-prints() {
-    code=$1 pattern=$2 ended=0
-    shift 2
-    timeout 1500 "$client" "$@" >"$folder/said" 2>&1 </dev/null || ended=$?
-    [ "$ended" = "$code" ] && grep -q -e "$pattern" "$folder/said"
-}
 # diagnoses FAULT PATTERN
 diagnoses() {
     plant "$1"

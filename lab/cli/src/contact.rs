@@ -1,11 +1,13 @@
 //! What one command has gathered from a real cluster. It is saved as one zip, the *bundle*, from
 //! which `audit` and `why` give the same result again.
 
-#[cfg_attr(not(feature = "suite"), path = "missing/bundle.rs")]
+#[cfg(feature = "suite")]
 mod bundle;
 mod collect;
 #[cfg(feature = "suite")]
 mod health;
+#[cfg(not(feature = "suite"))]
+mod no_bundle;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,6 +18,8 @@ use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use sessions::transcript;
 
+#[cfg(not(feature = "suite"))]
+use self::no_bundle as bundle;
 use crate::exit::Exit;
 use crate::output;
 

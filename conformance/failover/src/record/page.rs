@@ -54,7 +54,11 @@ impl Record {
                 ["", "name", "date", "signature"],
                 ["Tested by", "Accepted by"].map(line),
             ));
-        body += &format!("{DATA}{}</pre>", Text(&serde_json::json!({ "failover_record": self.failover_record, "steps": self.steps }).to_string()));
+        let data = serde_json::json!({
+            "failover_record": self.failover_record,
+            "steps": self.steps,
+        });
+        body += &format!("{DATA}{}</pre>", Text(&data.to_string()));
         Page {
             title: format!("Failover test of {}", self.cluster),
             verdict: (self.verdict.label().to_owned(), tone(self.verdict)),

@@ -169,7 +169,8 @@ move() {
 # pin ROLE NODE: moves a role of the user's by a constraint of our own, and leaves theirs alone.
 pin() {
     cibadmin --modify --allow-create --scope constraints \
-        --xml-text "<rsc_location id='la-pin-$1' rsc='$1' node='$2' score='INFINITY'/>" && settle 30m
+        --xml-text "<rsc_location id='la-pin-$1' rsc='$1' node='$2' score='INFINITY'/>" &&
+        settle 30m
 }
 
 unpin() {
@@ -184,7 +185,8 @@ runs_on() {
 
 # restore ROLE NODE
 restore() {
-    runs_on "$@" || { pin "$@" && unpin && runs_on "$@"; } || { echo "$1 is not on $2" && return 1; }
+    runs_on "$@" || { pin "$@" && unpin && runs_on "$@"; } ||
+        { echo "$1 is not on $2" && return 1; }
 }
 
 run_line() {

@@ -65,37 +65,20 @@ impl Binding {
                 .model
                 .of_group(id)
                 .find(|it| it.1.parameters.shared_disk().is_some());
-            let (name, kind) = (real(&plan.names.of_group(id)), RoleKind::Plain);
-            let role = match volume {
-                _ if id == CORE_GROUP => Role {
-                    name: found.core.clone(),
-                    kind,
-                },
-                Some((disk, _)) => Role {
-                    name: resource(disk),
-                    kind: RoleKind::Volume,
-                },
-                None if plan.model.has_machine(id) => Role {
-                    name,
-                    kind: RoleKind::Guest,
-                },
-                None if plan
-                    .model
-                    .of_group(id)
-                    .any(|it| it.1.kind().is_replicated()) =>
-                {
-                    Role {
-                        name,
-                        kind: RoleKind::Replicated,
-                    }
-                }
-                None => Role { name, kind },
+            let name = real(&plan.names.of_group(id));
+            let is_replicated = plan
+                .model
+                .of_group(id)
+                .any(|it| it.1.kind().is_replicated());
+            let (name, kind) = match volume {
+                _ if id == CORE_GROUP => (found.core.clone(), RoleKind::Plain),
+                Some((disk, _)) => (resource(disk), RoleKind::Volume),
+                None if plan.model.has_machine(id) => (name, RoleKind::Guest),
+                None if is_replicated => (name, RoleKind::Replicated),
+                None => (name, RoleKind::Plain),
             };
-            found
-                .groups
-                .iter()
-                .any(|it| it.name == role.name)
-                .then_some((id, role))
+            let exists = found.groups.iter().any(|it| it.name == name);
+            exists.then_some((id, Role { name, kind }))
         };
         let binding = Self {
             members: plan.all().iter().filter_map(member).collect(),

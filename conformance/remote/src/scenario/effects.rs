@@ -4,7 +4,7 @@ use base::{GroupId, NodeSet, Timestamp};
 use file::model::Selector;
 
 use super::RealTarget;
-use crate::look::Look;
+use crate::look::{Held, Look};
 
 /// An effect of a job.
 #[derive(Debug, Clone)]
@@ -77,45 +77,16 @@ impl RealTarget<'_> {
             .view()
             .filter_map(|it| binding.node(&it.name))
             .collect();
-        let group = |id| {
-            binding
-                .group(look, id)
-                .ok_or_else(|| "the cluster has no quorum".to_owned())
-        };
+
         let all_but = |wrong: NodeSet, what: &str| {
             unless(!wrong.is_empty(), || {
                 format!("{} {what}", names.of_nodes(wrong))
             })
         };
         match effect {
-            Effect::Arrived(id, nodes) => {
-                let it = group(*id)?;
-                let is_there = binding.node(&it.by).is_some_and(|it| nodes.contains(it));
-                let has_failed = it.state == "Failed"
-                    || look
-                        .resources
-                        .iter()
-                        .any(|own| own.by == it.name && own.state == "Failed");
-                unless(!is_there || has_failed, || {
-                    format!(
-                        "{} did not come online on {}; it is {} on {}",
-                        it.name,
-                        names.of_nodes(*nodes),
-                        it.state,
-                        it.by
-                    )
-                })
-            }
+            Effect::Arrived(id, nodes) => self.has_arrived(look, *id, *nodes),
             Effect::Switched(id, resource, on) => {
-                let role = group(*id)?;
-                let it = look
-                    .resources
-                    .iter()
-                    .find(|it| it.by == role.name && Some(&it.name) == resource.as_ref())
-                    .unwrap_or(role);
-                unless(it.state != if *on { "Online" } else { "Offline" }, || {
-                    format!("{} is {} on {}", it.name, it.state, role.by)
-                })
+                self.is_switched(look, *id, resource.as_ref(), *on)
             }
             Effect::Failure(id, resource) => {
                 let is_logged = self
@@ -139,19 +110,7 @@ impl RealTarget<'_> {
                     &format!("is not {state}"),
                 )
             }
-            Effect::Drained(nodes) => {
-                let mut roles = binding
-                    .roles
-                    .keys()
-                    .filter_map(|it| binding.group(look, *it));
-                let left = roles.find(|it| {
-                    it.state.ends_with("Online")
-                        && binding.node(&it.by).is_some_and(|it| nodes.contains(it))
-                });
-                left.map_or(Ok(()), |it| {
-                    Err(format!("{} is still on {}", it.name, it.by))
-                })
-            }
+            Effect::Drained(nodes) => self.is_drained(look, *nodes),
             Effect::Gone { nodes, .. } => all_but(nodes.intersection(members), "is still a member"),
             Effect::Split(nodes) => unless(nodes.difference(members).is_empty(), || {
                 "all nodes are still members".to_owned()
@@ -175,5 +134,69 @@ impl RealTarget<'_> {
                 "the fault still shows".to_owned()
             }),
         }
+    }
+
+    fn role<'l>(&self, look: &'l Look, id: GroupId) -> Result<&'l Held, String> {
+        self.binding
+            .group(look, id)
+            .ok_or_else(|| "the cluster has no quorum".to_owned())
+    }
+
+    fn has_arrived(&self, look: &Look, id: GroupId, nodes: NodeSet) -> Result<(), String> {
+        let it = self.role(look, id)?;
+        let is_there = self
+            .binding
+            .node(&it.by)
+            .is_some_and(|it| nodes.contains(it));
+        let has_failed = it.state == "Failed"
+            || look
+                .resources
+                .iter()
+                .any(|own| own.by == it.name && own.state == "Failed");
+        unless(!is_there || has_failed, || {
+            format!(
+                "{} did not come online on {}; it is {} on {}",
+                it.name,
+                self.binding.plan.names.of_nodes(nodes),
+                it.state,
+                it.by
+            )
+        })
+    }
+
+    fn is_switched(
+        &self,
+        look: &Look,
+        id: GroupId,
+        resource: Option<&String>,
+        on: bool,
+    ) -> Result<(), String> {
+        let role = self.role(look, id)?;
+        let it = look
+            .resources
+            .iter()
+            .find(|it| it.by == role.name && Some(&it.name) == resource)
+            .unwrap_or(role);
+        unless(it.state != if on { "Online" } else { "Offline" }, || {
+            format!("{} is {} on {}", it.name, it.state, role.by)
+        })
+    }
+
+    fn is_drained(&self, look: &Look, nodes: NodeSet) -> Result<(), String> {
+        let mut roles = self
+            .binding
+            .roles
+            .keys()
+            .filter_map(|it| self.binding.group(look, *it));
+        let left = roles.find(|it| {
+            it.state.ends_with("Online")
+                && self
+                    .binding
+                    .node(&it.by)
+                    .is_some_and(|it| nodes.contains(it))
+        });
+        left.map_or(Ok(()), |it| {
+            Err(format!("{} is still on {}", it.name, it.by))
+        })
     }
 }

@@ -21,8 +21,10 @@ use crate::roles::Manual;
 /// The owner of each role.
 pub type Owners = BTreeMap<GroupId, NodeId>;
 
-const NEVER: &str = "this is never done to a real cluster, whose objects are only moved, started, stopped and failed";
-const NEEDS_MEANS: &str = "no command of ours does this to a real cluster; add `by` with your `command`, or `ask` the operator";
+const NEVER: &str = "this is never done to a real cluster, whose objects are only moved, \
+                     started, stopped and failed";
+const NEEDS_MEANS: &str = "no command of ours does this to a real cluster; add `by` with your \
+                           `command`, or `ask` the operator";
 
 /// What one step does to a real cluster.
 #[derive(Debug, Clone, Default)]
@@ -69,6 +71,12 @@ impl Job {
             .map(line)
             .chain(self.check.iter().map(|it| format!("here: {it}")))
             .collect()
+    }
+
+    /// Returns whether it takes nodes away that hand their roles over first.
+    #[must_use]
+    pub fn is_graceful(&self) -> bool {
+        self.lost.is_empty() && matches!(self.effects[..], [Effect::Gone { .. }])
     }
 
     pub(super) fn is_manual(&self) -> bool {
@@ -235,30 +243,7 @@ impl<'b> Translator<'b> {
             FaultKind::Partition(Partition {
                 sides: Sides::Between(sides),
                 networks: None,
-            }) => {
-                let sides = sides
-                    .iter()
-                    .map(|it| self.select(it))
-                    .collect::<Result<Vec<_>, _>>()?;
-                let members = Vec::from_iter(sides.iter().map(|it| self.members(*it).collect()));
-                let lost = sides
-                    .iter()
-                    .copied()
-                    .min_by_key(|it| it.len())
-                    .unwrap_or_default();
-                self.partitions += 1;
-                let operations = self
-                    .binding
-                    .survey
-                    .partition(self.partitions, &members, &|_| true)
-                    .map_err(|why| why.to_string())?;
-                Job {
-                    operations,
-                    lost,
-                    needs_means: false,
-                    ..by_hand(vec![Effect::Split(self.binding.plan.all())])
-                }
-            }
+            }) => self.partition(sides)?,
             FaultKind::Nic {
                 nics,
                 to: UpDown::Down,
@@ -290,6 +275,32 @@ impl<'b> Translator<'b> {
                 ..self.fail(&format!("{group}/{resource}"))?
             },
             _ => by_hand(Vec::new()),
+        })
+    }
+
+    fn partition(&mut self, sides: &[Selector]) -> Result<Job, String> {
+        let sides = sides
+            .iter()
+            .map(|it| self.select(it))
+            .collect::<Result<Vec<_>, _>>()?;
+        let members = Vec::from_iter(sides.iter().map(|it| self.members(*it).collect()));
+        let lost = sides
+            .iter()
+            .copied()
+            .min_by_key(|it| it.len())
+            .unwrap_or_default();
+        self.partitions += 1;
+        let operations = self
+            .binding
+            .survey
+            .partition(self.partitions, &members, &|_| true)
+            .map_err(|why| why.to_string())?;
+        Ok(Job {
+            operations,
+            lost,
+            roles: self.binding.roles.keys().copied().collect(),
+            effects: vec![Effect::Split(self.binding.plan.all())],
+            ..Job::default()
         })
     }
 

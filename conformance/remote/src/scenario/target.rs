@@ -1,12 +1,14 @@
 //! A real cluster as the target of the player: carries out steps, and decides from polls when the
 //! cluster has settled.
 
+mod settling;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use base::{GroupId, GroupState, NodeId, Timestamp};
+use base::{GroupId, NodeId, Timestamp};
 use file::model::{Lab, Step, StepKind};
-use play::claims::{ClusterView, Mismatch, Truth};
+use play::claims::{Mismatch, Truth};
 use play::session::Mark;
 use play::{Rest, Stop, Target, Workstation};
 
@@ -18,15 +20,11 @@ use crate::look::{Logged, Look};
 
 /// The interval at which the player drives its clients.
 const TICK: Duration = Duration::from_millis(25);
-/// How long the polls must show no change, beyond the cluster's RestartDelay.
-const QUIET: Duration = Duration::from_secs(2);
 /// How long a fault that polls do not show may take to reach a role: the default IsAlive interval,
 /// and some.
 const LATENCY: Duration = Duration::from_secs(75);
 /// How long a cluster may take to notice a fault.
 const DETECTION_MAX: Duration = Duration::from_secs(180);
-/// The time after a step at which a busy cluster counts as settled, as in labs.
-const SETTLING_MAX: Duration = Duration::from_secs(1_800);
 const EVENTS_MAX: usize = 10_000;
 
 /// The state of a role from some time on.
@@ -290,69 +288,6 @@ impl<'a> RealTarget<'a> {
         });
     }
 
-    /// Records what the latest report has changed.
-    fn follow(&mut self) {
-        let none = Look::default();
-        let (look, last) = (self.polls.cluster().unwrap_or(&none), &self.progress.last);
-        if (&look.nodes, &look.groups, &look.resources)
-            != (&last.nodes, &last.groups, &last.resources)
-        {
-            (self.progress.last, self.progress.changed_at) = (look.clone(), self.now);
-            let known: BTreeMap<_, _> = self
-                .states
-                .iter()
-                .map(|it| (it.role, (it.owner, it.is_up)))
-                .collect();
-            for role in self.binding.roles.keys().copied() {
-                let seen = self.group(role).ok();
-                let is_up = self.migration_host(role).is_some()
-                    || seen
-                        .as_ref()
-                        .is_some_and(|it| it.state == Some(GroupState::Online))
-                    || self
-                        .binding
-                        .group(look, role)
-                        .zip(self.binding.group(&self.binding.found, role))
-                        .is_some_and(|(now, was)| {
-                            now.state == was.state && was.state == "PartialOnline"
-                        });
-                let owner = seen.and_then(|it| it.table_owner);
-                if known.get(&role) != Some(&(owner, is_up)) {
-                    self.states.push(RoleState {
-                        at: self.now,
-                        role,
-                        owner,
-                        is_up,
-                    });
-                }
-            }
-        }
-        self.progress.split_brain = self
-            .progress
-            .split_brain
-            .take()
-            .or_else(|| self.split_brain());
-        for it in std::mem::take(&mut self.progress.awaited) {
-            let shows = self.polls.observed_at() > it.since
-                && it
-                    .effect
-                    .as_ref()
-                    .is_some_and(|effect| self.shows(effect, it.since).is_ok());
-            match it.effect {
-                _ if !shows => self.progress.awaited.push(it),
-                Some(Effect::Gone {
-                    nodes,
-                    returns: true,
-                }) => self.wait_for(
-                    Some(Effect::Back(nodes)),
-                    Rest::Recovered,
-                    self.binding.survey.file.boot_timeout,
-                ),
-                _ => {}
-            }
-        }
-    }
-
     /// Begins the repairs of timed faults that are due, and collects their results.
     fn heal_timed_faults(&mut self) {
         let now = self.now;
@@ -371,81 +306,6 @@ impl<'a> RealTarget<'a> {
                 self.progress.doubt = Some(format!("a fault did not end in time: {why}"));
             }
         }
-    }
-
-    /// Returns whether nothing is pending, and nothing has changed for a while.
-    fn is_at_rest(&self) -> bool {
-        let is_pending = |id: &GroupId| {
-            self.group(*id)
-                .is_ok_and(|it| it.state == Some(GroupState::Pending))
-        };
-        let has_failure = self
-            .progress
-            .last
-            .resources
-            .iter()
-            .any(|it| it.state == "Failed");
-        let delays = self
-            .binding
-            .plan
-            .model
-            .resources
-            .values()
-            .filter(|_| has_failure)
-            .map(|it| it.restart_delay);
-        let is_quiet = self.polls.observed_at()
-            >= self.progress.changed_at + QUIET + delays.max().unwrap_or_default();
-        (is_quiet
-            && self.polls.reports.len() == self.binding.members.len()
-            && !self.binding.roles.keys().any(is_pending))
-            || self.now > self.mark.at + SETTLING_MAX
-    }
-
-    fn outcome(&self, it: &Underway) -> Option<Truth> {
-        let (ended_at, answer) = it.ended.as_ref()?;
-        if let Err(Mismatch::Unknown(_)) = answer {
-            return Some(answer.clone());
-        }
-        let mut outcomes = it
-            .job
-            .effects
-            .iter()
-            .filter(|it| it.is_outcome())
-            .peekable();
-        if outcomes.peek().is_some() {
-            let found = self
-                .is_at_rest()
-                .then(|| outcomes.try_for_each(|effect| self.shows(effect, it.began)))?;
-            return match (found, answer) {
-                (Err(_), _) if it.job.is_manual() && self.now < *ended_at + MANUAL_MAX => None,
-                (Err(found), Err(said)) => Some(Err(format!("{found}: {said}").into())),
-                (found, _) => Some(found.map_err(Mismatch::False).and(answer.clone())),
-            };
-        }
-        // Our own faults are verified where they are made, except that a node must have left before
-        // it can be expected back.
-        let is_needed = |effect: &Effect| {
-            (it.job.is_manual() && it.job.check.is_none())
-                || matches!(effect, Effect::Gone { returns: true, .. })
-        };
-        let own = self
-            .progress
-            .awaited
-            .iter()
-            .filter(|awaited| awaited.since == it.began && answer.is_ok());
-        for (effect, until) in
-            own.filter_map(|it| Some((it.effect.as_ref().filter(|it| is_needed(it))?, it.until)))
-        {
-            if self.now < until {
-                return None;
-            }
-            if let Err(found) = self.shows(effect, it.began) {
-                return Some(Err(Mismatch::Unknown(format!(
-                    "it has had no effect: {found}"
-                ))));
-            }
-        }
-        Some(answer.clone())
     }
 }
 

@@ -6,12 +6,15 @@ use file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Side
 use super::{Operations, Script, never};
 use crate::operation::{Member, Own, RemoteOperation, Turn};
 use crate::survey::Survey;
-use crate::unfit;
+use crate::{spare, unfit};
 
 impl Script {
     pub(super) fn of_fault(&mut self, fault: &FaultKind, seen: &Observation) -> Operations {
         match fault {
             FaultKind::Node { nodes, fault } => self.turn(nodes, turn(fault)?, seen),
+            FaultKind::Resource {
+                group, resource, ..
+            } if group == spare::ROLE => self.damage_spare(resource, seen),
             FaultKind::Resource {
                 group,
                 resource,

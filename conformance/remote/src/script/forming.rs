@@ -9,7 +9,7 @@ use file::model::{Lab, NetworkRole, Witness};
 
 use super::{Operations, Script, settings};
 use crate::operation::{Object, Own, RemoteOperation};
-use crate::{broken, unfit};
+use crate::{broken, spare, unfit};
 
 impl Script {
     /// Resets the script, and returns the operations that set up the lab with this text.
@@ -24,6 +24,7 @@ impl Script {
         let groups = lab.cluster.groups.iter().map(|group| self.group(group));
         operations.extend(interleaved(groups.collect::<Result<_, _>>()?));
         operations.extend(self.starts(&lab)?);
+        operations.extend(self.add_share(&lab)?);
         self.allowed(operations)
     }
 
@@ -93,7 +94,10 @@ fn is_plain(lab: &Lab) -> Result<(), Refusal> {
     let quorum = &lab.cluster.quorum;
     let witness = usize::from(matches!(lab.cluster.witness, Witness::Disk(_)));
     let extras = [
-        (lab.disks().count() > witness, "disks of its own"),
+        (
+            lab.disks().count() > witness && lab.group(spare::ROLE).is_none(),
+            "disks of its own",
+        ),
         (lab.directory.is_some(), "a domain of its own"),
         (!lab.sites.is_empty(), "sites"),
         (

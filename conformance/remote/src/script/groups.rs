@@ -8,7 +8,7 @@ use file::model::{
 
 use super::{Operations, Script, millis, setting, settings};
 use crate::operation::{Member, Object, Own, RemoteOperation};
-use crate::unfit;
+use crate::{spare, unfit};
 
 impl Script {
     /// Returns the operations that create a group with its resources, offline.
@@ -29,6 +29,7 @@ impl Script {
             group
                 .resources
                 .iter()
+                .filter(|_| name != spare::ROLE)
                 .filter_map(|it| dependencies(name, it)),
         );
         let of = Object::Group(own);
@@ -49,14 +50,17 @@ impl Script {
         Ok(operations)
     }
 
-    /// Returns the operations that create a resource. Only programs and scripts are supported:
-    /// addresses, names and disks could be in use elsewhere.
+    /// Returns the operations that create a resource. Only programs, scripts and spares are
+    /// supported: other addresses, names and disks could be in use elsewhere.
     pub(super) fn resource(&mut self, group: &str, resource: &Resource) -> Operations {
         let is_plain =
             resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
         let is = |name| matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == name);
         let own = Own::resource(group, &resource.name);
         let policy = resource_policy(&Object::Resource(own.clone()), &resource.policy);
+        if group == spare::ROLE {
+            return Ok([self.add_spare(resource)?, policy].concat());
+        }
         if is_plain && is("Generic Script") {
             return Ok(self.recorder(group, &resource.name, policy));
         }

@@ -10,6 +10,7 @@ mod faults;
 mod forming;
 mod groups;
 mod recorder;
+mod spare;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-# The commands that requests run on a node. They follow request.ps1, recorder.ps1 and faults.ps1,
+# The commands that requests run on a node. They follow request.ps1 and the other scripts here,
 # and $Transport says how the node was reached: ssh, remoting, or local for this very machine.
 # Without $WithFaults no node is taken away, so polls leave out what only faults change.
 $Provider = 'Microsoft-Windows-FailoverClustering'
@@ -120,8 +120,14 @@ function Get-Membership([bool]$WithRoles) {
     $told.groups = @(foreach ($it in Get-ClusterGroup) {
         if ("$($it.GroupType)" -notin $SystemGroups) { Get-Held $it $it.OwnerNode }
     })
+    $hasSpare = 'la-spare' -in $told.groups.name
     $told.resources = @(foreach ($it in Get-ClusterResource) {
-        if ($it.Name -notlike 'la-*') { continue }
+        if ($it.Name -notlike 'la-*') {
+            # The spare disk keeps the name that the user has given it.
+            $isSpare = $hasSpare -and $it.OwnerGroup.Name -eq 'la-spare'
+            if ($isSpare) { @{ name = 'la-spare.disk'; by = 'la-spare'; state = "$($it.State)" } }
+            continue
+        }
         $told.has_programs = $told.has_programs -or "$($it.ResourceType.Name)" -ne 'Generic Script'
         Get-Held $it $it.OwnerGroup
     })

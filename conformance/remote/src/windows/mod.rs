@@ -8,6 +8,7 @@ use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 use crate::roles::{Role, RoleCommand, RoleKind};
+use crate::spare::SpareCommand;
 use crate::survey::is_harmless;
 
 /// Expands to the agent's script, which defines the commands that requests use.
@@ -21,6 +22,7 @@ macro_rules! agent {
             include_str!("recorder.ps1"),
             include_str!("faults.ps1"),
             include_str!("roles.ps1"),
+            include_str!("spare.ps1"),
             include_str!("agent.ps1")
         )
     };
@@ -158,6 +160,7 @@ impl Dialect for Windows {
                 ))
             ),
             RemoteOperation::Role(role, command) => of_role(role, command),
+            RemoteOperation::Spare(_, it) => of_spare(it),
             RemoteOperation::Unpin | RemoteOperation::Manual(_) | RemoteOperation::Undone(_) => {
                 return None;
             }
@@ -227,6 +230,32 @@ fn of_role(role: &Role, command: &RoleCommand) -> String {
             list(offline)
         ),
     }
+}
+
+fn of_spare(command: &SpareCommand) -> String {
+    let (function, arguments): (_, &[&String]) = match command {
+        SpareCommand::AddAddress(it) => ("Add-SpareAddress", &[it]),
+        SpareCommand::RemoveAddress(it) => {
+            ("Remove-NetIPAddress -Confirm:$false -IPAddress", &[it])
+        }
+        SpareCommand::AddName { name, address } => ("Add-SpareName", &[name, address]),
+        SpareCommand::AssertNameGone { name, address } => {
+            ("Assert-SpareNameGone", &[name, address])
+        }
+        SpareCommand::AssertDiskEmpty(it) => ("Assert-SpareDiskEmpty", &[it]),
+        SpareCommand::TakeDisk(it) => ("Add-SpareDisk", &[it]),
+        SpareCommand::ReturnDisk(it) => ("Restore-SpareDisk", &[it]),
+        SpareCommand::FailDisk(it) => ("Test-SpareDiskFailure", &[it]),
+        SpareCommand::AddServer(it) => ("Add-SpareServer", &[it]),
+        SpareCommand::AddShare { name, disk } => ("Add-SpareShare", &[name, disk]),
+        SpareCommand::RemoveShare(it) => {
+            ("Remove-SmbShare -Name la-spare -Force -ScopeName", &[it])
+        }
+    };
+    format!(
+        "{function} {}",
+        Vec::from_iter(arguments.iter().map(text)).join(" ")
+    )
 }
 
 fn verify(what: &Verify) -> String {

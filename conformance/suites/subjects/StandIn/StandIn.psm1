@@ -126,9 +126,33 @@ function Unregister-ScheduledTask([string]$TaskName, [switch]$Confirm) {
     Remove-Item "$Tasks-$(Get-ScheduledTask $TaskName)"
 }
 
+# Addresses, shares and volumes
+
+function Send-Damage([string]$Resource) {
+    $it = FailoverClusters\Get-ClusterResource $Resource -ErrorAction Stop
+    if ($it.OwnerNode.Name -ne $env:COMPUTERNAME) { Stop-Missing "$Resource on this node" }
+    if (-not (Test-Planted damage-unnoticed)) { Send-Fault "resource: la-spare/$Resource, do: fail" }
+}
+
+function Remove-NetIPAddress([Parameter(Mandatory)] $IPAddress, [switch]$Confirm) { Send-Damage la-spare.ip }
+
+function New-SmbShare($Name, $ScopeName, [Parameter(Mandatory)] $Path) {
+    Set-Content "$env:STAND_IN/share-$ScopeName-$Name" $Path
+}
+
+function Remove-SmbShare($Name, $ScopeName, [switch]$Force) {
+    Remove-Item "$env:STAND_IN/share-$ScopeName-$Name" -ErrorAction Stop
+    Send-Damage la-spare.share
+}
+
+function Get-ChildItem {
+    if ("$args" -notmatch '\\\\\?\\') { return Microsoft.PowerShell.Management\Get-ChildItem @args }
+    [pscustomobject]@{ Name = if (Test-Planted used-disk) { 'orders.mdf' } else { 'System Volume Information' } }
+}
+
 # Services and power
 
-function Get-CimInstance([string]$ClassName, [string]$Filter) {
+function Get-CimInstance([string]$ClassName, [string]$Filter, [string]$Namespace) {
     Wait-Slow 1500
     if ($Filter -notmatch 'ssh|WinRM') { return LabWindows\Get-CimInstance @PSBoundParameters }
     $mode = if (Test-Planted manual-sshd) { 'Manual' } else { 'Auto' }
@@ -196,6 +220,7 @@ function Add-ClusterResource {
 
 function Get-ClusterResource {
     Wait-Slow 300
+    if ($MyInvocation.ExpectingInput) { return $input | FailoverClusters\Get-ClusterResource @args }
     $found = FailoverClusters\Get-ClusterResource @args -ErrorAction Stop
     if (-not $args -or -not (Test-Planted slow-restart)) { return $found }
     $get = { (FailoverClusters\Get-ClusterResource $this.Name).RestartDelay - 30000 }

@@ -11,8 +11,8 @@ use crate::output;
 
 #[derive(Debug, Args)]
 pub(super) struct PlanFlags {
-    /// Write a failover test for `run --cluster`: moves each role to each of its nodes and back, and
-    /// drains each node
+    /// Write a failover test for `run --cluster`: moves each role to each of its nodes and back,
+    /// and drains each node
     #[arg(long, conflicts_with_all = ["lose", "commands", "query"])]
     pub(super) test_plan: bool,
     /// Move only this role, and drain no node; can be repeated

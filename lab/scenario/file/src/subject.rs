@@ -85,6 +85,17 @@ pub struct Hooks {
     pub power_on: String,
 }
 
+/// What the cases on built-in resource types may use of a cluster's surroundings.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Spare {
+    /// A free address.
+    pub address: Option<std::net::Ipv4Addr>,
+    /// A free NetBIOS name.
+    pub name: Option<String>,
+    /// The name of an empty disk in Available Storage.
+    pub disk: Option<String>,
+}
+
 /// A real cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RealCluster {
@@ -100,6 +111,8 @@ pub struct RealCluster {
     pub may: Vec<May>,
     /// The commands that switch the power of nodes.
     pub hooks: Option<Hooks>,
+    /// The address, name and disk that cases may use.
+    pub spare: Spare,
     /// The command line of the program that test cases run as a cluster resource, with `{resource}`
     /// for the resource's name.
     pub program: Option<String>,
@@ -125,6 +138,7 @@ impl RealCluster {
             nodes,
             may: Vec::new(),
             hooks: None,
+            spare: Spare::default(),
             program: None,
             speed: 1,
             boot_timeout: Self::TIMEOUT,
@@ -197,12 +211,30 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
         boot_timeout: timeout(file.boot_timeout.as_ref(), decoder),
         partition_timeout: timeout(file.partition_timeout.as_ref(), decoder),
         transport: transport(file, decoder),
+        spare: spare(file, decoder).unwrap_or_default(),
         kind: file.subject.as_ref()?.value,
         name: file.cluster.as_ref().map(|it| it.value.0.clone()),
         nodes: nodes
             .iter()
             .map(|it| (it.name.clone(), it.value.value.0.clone()))
             .collect(),
+    })
+}
+
+fn spare(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<Spare> {
+    let given = file.spare.as_ref()?;
+    let is_name = |it: &str| {
+        (1..=15).contains(&it.len()) && it.chars().all(|it| it.is_ascii_alphanumeric() || it == '-')
+    };
+    if let Some(wrong) = given.name.as_ref().filter(|it| !is_name(&it.value.0)) {
+        let message = "write the name without its domain: up to 15 letters, digits and hyphens";
+        decoder.sink.error(Rule::BadValue, wrong.span, message);
+    }
+    let [name, disk] = [&given.name, &given.disk].map(|it| Some(it.as_ref()?.value.0.clone()));
+    Some(Spare {
+        address: given.address.as_ref().map(|it| it.value),
+        name,
+        disk,
     })
 }
 

@@ -42,7 +42,7 @@ impl Translator<'_> {
         Ok(all)
     }
 
-    fn operation(&self, operation: &Operation) -> Result<Job, String> {
+    fn operation(&mut self, operation: &Operation) -> Result<Job, String> {
         let named = |names: &[String]| {
             self.select(&Selector::List(
                 names.iter().cloned().map(Selector::Name).collect(),
@@ -91,18 +91,7 @@ impl Translator<'_> {
                 self.draining(pause(node, Turn::DrainAndWait, true)?)
             }
             Operation::StopNodes { nodes } => {
-                let nodes = named(nodes)?;
-                Ok(Job {
-                    roles: self.roles_on(nodes),
-                    ..self.on_nodes(
-                        nodes,
-                        Some(Turn::Stop),
-                        Effect::Gone {
-                            nodes,
-                            returns: false,
-                        },
-                    )
-                })
+                self.node_fault(named(nodes)?, &file::model::NodeFault::StopService)
             }
             Operation::StartNodes {
                 nodes,
@@ -125,7 +114,8 @@ impl Translator<'_> {
             .find(|it| it.kind == RoleKind::Replicated)
         {
             return Err(format!(
-                "a drain would move the availability group {} past SQL Server; put a `do: failover` before it",
+                "a drain would move the availability group {} past SQL Server; \
+                 put a `do: failover` before it",
                 role.name
             ));
         }

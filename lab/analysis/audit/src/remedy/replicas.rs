@@ -28,7 +28,7 @@ const OBSTACLES: [(Obstacle, &str, &str); 6] = [
     (
         Obstacle::NotSynchronized,
         "the automatic partner is not synchronized",
-        "Reconnect the partner and resume its databases, until all are SYNCHRONIZED",
+        "Resume suspended databases, or reconnect the partner, until all are SYNCHRONIZED",
     ),
     (
         Obstacle::NotPossibleOwner,

@@ -157,6 +157,7 @@ fn port_base(spec: &DirectorySpec, decoder: &mut Decoder<'_>) -> Option<u16> {
     u16::try_from(base.value.0).ok()
 }
 
+/// Returns whether a text is the DNS name of a domain.
 #[must_use]
 pub fn is_domain_name(text: &str) -> bool {
     let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '-';

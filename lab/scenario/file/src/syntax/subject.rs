@@ -24,6 +24,8 @@ record! {
         optional may: Vec<At<May>>,
         /// Local commands that switch the power of nodes.
         optional hooks: HooksSpec,
+        /// What the cases on built-in resource types may use.
+        optional spare: SpareSpec,
         /// The command line of the programs that cases run, with `{resource}` in it.
         optional program: At<Text>,
         /// The factor by which its clocks run faster than real time, for a lab that stands in for
@@ -34,6 +36,19 @@ record! {
         /// The time after which a node removes the firewall rules of a partition by itself; by
         /// default 15m.
         optional partition_timeout: At<Duration>,
+    }
+    later {}
+}
+
+record! {
+    /// Things that nothing else uses.
+    SpareSpec {
+        /// A free address in a client network of all nodes.
+        optional address: At<std::net::Ipv4Addr>,
+        /// A free NetBIOS name. Its DNS record and its computer account are deleted afterwards.
+        optional name: At<Text>,
+        /// An empty, formatted disk that is online in Available Storage.
+        optional disk: At<Text>,
     }
     later {}
 }

@@ -64,13 +64,19 @@ impl Played {
     }
 
     /// Returns the verdict of a run of [`play_on`](super::play_on), a reason if no single step
-    /// explains it, and what its clients have seen.
-    pub fn conclude(&mut self, lab: &Lab) -> (Verdict, Option<String>, Vec<WorkloadSeen>) {
+    /// explains it, and what its clients have seen. `starts` are the failovers and restarts that
+    /// polls have shown.
+    pub fn conclude(
+        &mut self,
+        lab: &Lab,
+        plan: &plan::Plan,
+        starts: &[(base::GroupId, crate::report::writes::FailoverRef)],
+    ) -> (Verdict, Option<String>, Vec<WorkloadSeen>) {
         let steps = self.disruptions();
         let failures = Vec::from_iter(
             self.clients
                 .iter_mut()
-                .filter_map(|it| it.assess_outside(&steps)),
+                .filter_map(|it| it.assess_outside(&steps, plan, starts)),
         );
         let seen = Vec::from_iter(self.clients.iter().map(Record::seen));
         let (verdict, why) = match failures.is_empty() {

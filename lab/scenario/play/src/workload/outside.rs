@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{GroupId, GroupState};
+use base::{GroupId, GroupState, Timestamp};
 use file::model::Workload;
 use plan::Plan;
 
+use super::lost::Explained;
 use super::{CommandClient, Disruption, Record, Suspects, Worker, roles};
+use crate::report::writes::FailoverRef;
 use crate::{Target, Workstation};
 
 /// How long after its step a client is waited for: a database may recover long after it is online.
@@ -78,11 +80,31 @@ impl Record {
     }
 
     /// Compares the writes with the final read; returns why the workload fails its run.
-    pub(crate) fn assess_outside(&mut self, steps: &[Disruption]) -> Option<String> {
-        let suspects = Suspects {
-            steps,
-            failovers: &[],
+    pub(crate) fn assess_outside(
+        &mut self,
+        steps: &[Disruption],
+        plan: &Plan,
+        starts: &[(GroupId, FailoverRef)],
+    ) -> Option<String> {
+        let roles = self.roles(plan);
+        let explained = |(_, failover): &(_, FailoverRef)| {
+            let at = Timestamp::ZERO + failover.at.duration();
+            Explained {
+                at,
+                failover: failover.clone(),
+                cause: steps
+                    .iter()
+                    .rfind(|it| it.at <= at)
+                    .map(|it| it.step.clone()),
+            }
         };
+        let failovers = &Vec::from_iter(
+            starts
+                .iter()
+                .filter(|it| roles.is_empty() || roles.contains(&it.0))
+                .map(explained),
+        );
+        let suspects = Suspects { steps, failovers };
         self.writes = self.command_client().map(|it| it.assess(suspects, || None));
         let silence = self
             .silent_since

@@ -85,7 +85,7 @@ fn verdict(steps: &str) -> Verdict {
     let lab = super::lab(5, steps);
     let mut session = sim::open(lab.clone(), sim::Options::new(1)).unwrap();
     play::play_on(&mut Polled(Emulated(&mut session), None), &mut |_| {})
-        .conclude(&lab)
+        .conclude(&lab, &Plan::new(&lab).unwrap(), &[])
         .0
 }
 

@@ -1,0 +1,165 @@
+#!/bin/sh
+# `looksalive run --cluster` on the roles of a lab that stands in for a cluster of Windows.
+#
+#   failover-test.sh PROGRAM PART [CLIENT]
+#
+#   file-server, availability-group, hyper-v   the generated plan passes, and can be interrupted
+#   sample     one role passes, and one that cannot move fails
+#   defects    five defects are named, each with its node
+#   guards     consent, refusals, the user's own steps, and the record
+#   nodes      restarts, power-offs and a partition
+#
+# With CLIENT, that looksalive is tested, by remoting instead of SSH. Needs what stand-in.sh says.
+# Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
+set -eu
+
+program=$(realpath "$1") part=$2
+here=$(cd "$(dirname "$0")" && pwd)
+speed=1 size=2
+. "$here/stand-in.sh"
+case $part in
+sample | defects | guards) bring_up "$here/roles/applications.yaml" ;;
+nodes) bring_up "$here/roles/file-server.yaml" ;;
+*) bring_up "$here/roles/$part.yaml" ;;
+esac
+may "$everything, disturb-roles"
+client=$program cluster=--subject=cluster.yaml allow=--allow=files,db,web,orders
+[ $# -lt 3 ] || { workstation "$(realpath "$3")" && cluster=--cluster=CLU7; }
+cd "$folder"
+
+state() {
+    "$program" cluster list group | awk '{ print $1, $2, $3 }'
+    "$program" cluster list node | awk '{ print $1, $2 }'
+    leftovers
+}
+is_online() { ! state | grep -v Available | grep -i 'offline\|pending\|partial'; }
+is_as_before() { state | diff before -; }
+import_plan() { "$client" import "$cluster" --test-plan --no-clients "$@" >plan.yaml; }
+
+# plays CODE PATTERN WORDS...: the plan ends so, and leaves the cluster as it was.
+plays() {
+    code=$1 pattern=$2
+    shift 2
+    prints "$code" "$pattern" run plan.yaml "$cluster" --yes "$allow" "$@" && is_as_before
+}
+
+# steps STEP...: the plan gets these steps instead of its own.
+steps() {
+    sed -i '/^scenario:/,$d' plan.yaml
+    { echo scenario: && printf '  - %s\n' "$@"; } >>plan.yaml
+}
+
+begun() { grep -c '^looksalive: line [0-9]' "$folder/said"; }
+has_begun() { [ "$(begun)" -ge "$1" ]; }
+
+# survives SIGNAL STEP
+survives() {
+    env --default-signal=INT "$client" run plan.yaml "$cluster" --yes "$allow" >said 2>&1 &
+    within 300 has_begun "$2" && kill "-$1" $! && ! wait $! || return 1
+    [ "$1" != KILL ] || "$client" gc "$cluster" || return 1
+    within 10 is_as_before || is_as_before
+}
+
+sound() {
+    check "it passes in the simulator" prints 0 'verdict: passed' run plan.yaml
+    check "it passes on the cluster" plays 0 '^passed'
+    cat said
+    count=$(begun)
+    check "it has moves and drains" test "$count" -ge 6
+    for step in $(seq "$count"); do
+        check "Ctrl-C at step $step" survives INT "$step"
+        check "kill -9 at step $step, and gc" survives KILL "$step"
+    done
+}
+
+is_refused_for() {
+    prints 3 "$1" run plan.yaml "$cluster" --dry-run
+}
+
+sample() {
+    "$program" fault '{ resource: db/engine, do: fail, entry: online, on: srv2 }'
+    check "a program that does not start" plays 1 'db did not come online on srv2' --report record
+    check "the sound role before it has passed" grep 'passed.*role: files, to: srv2' said
+    check "the cluster's reason is quoted" grep 'why: .*program does not start' record/report.html
+}
+
+defects() {
+    sample
+    "$program" fault '{ lun: san/data, do: unreachable, from: srv2 }'
+    check "a LUN that a node cannot reach" plays 1 'files did not come online on srv2'
+    cat said
+    "$program" fault '{ resource: web/site, do: fail, for: 2h }'
+    "$program" fault '{ nic: srv2/back, do: down }'
+    "$program" fault '{ witness: share, do: unreachable }'
+    sleep 100
+    check "a failed role" is_refused_for 'web is Failed on srv'
+    check "a dead adapter" is_refused_for 'adapter of srv2 on back'
+    check "a failed witness" is_refused_for 'witness is Failed'
+}
+
+answers() {
+    python3 "$here/answer.py" "$@" "$client" run plan.yaml "$cluster" && is_as_before
+}
+
+guards() {
+    check "a dry run" plays 0 "Suspend-ClusterNode 'srv2' -Drain" --dry-run
+    steps '{ do: drain, node: srv1, expect: { role: all, is: online } }'
+    check "--yes needs the roles of a drain" \
+        prints 64 'does not name: files' run plan.yaml "$cluster" --yes --allow db,web
+    check "y is not the cluster's name" answers y 64
+    check "the name is typed" answers CLU7 0
+    steps '{ do: offline, role: db }'
+    check "a role that would stay down" plays 3 'predicted to leave db down'
+    steps '{ do: move, role: db, to: srv2 }' 'fault: { nic: srv2/back, do: down }'
+    check "a step that cannot be done" plays 3 'add `by`'
+    steps 'expect: { role: db, is: online, node: srv2, within: 5s }' '{ do: drain, node: srv1 }'
+    check "the first failure ends the run" plays 1 '^failed'
+    check "nothing is begun after it" test -z "$(grep 'line.*drain' said)"
+    steps "{ do: move, role: db, to: srv2, by: { command: '$program cluster move db srv2' } }" \
+        'expect: { role: db, is: online, node: srv2 }'
+    check "the user's command" plays 0 'db.*srv1.*srv2' --report first
+    check "the record" test -s first/report.html -a -s first/junit.xml
+    sed -i "s/command: '/&sleep 8; /" plan.yaml
+    check "a comparison" plays 0 'db is online after .*, before' --compare first
+    cat said
+    steps '{ fault: { nic: srv2/back, do: down }, by: { ask: pull the cable, undo: plug it in } }' \
+        'expect: { role: all, is: online }' 'do: heal'
+    {
+        within 120 grep -q 'pull the cable' said
+        "$program" fault '{ nic: srv2/back, do: down }'
+        within 120 grep -q 'plug it in' said
+        "$program" heal
+    } &
+    check "the operator's fault" plays 0 '^passed'
+    cat said
+    steps '{ do: move, role: files, to: srv2, expect: { role: files, is: online, node: srv2 } }'
+    share="share: { type: file-share, share: data, path: 'D:\\\\data', depends: name and disk }"
+    sed -i "/^ *disk: { type/a\\        $share" plan.yaml
+    mkdir mounted
+    echo 'workload: [{ name: io, from: operator, kind: smb-io, target: files, via: mounted,
+        verify: no-lost-ack }]' >>plan.yaml
+    check "a file on a share" plays 0 'io: [1-9][0-9]* acknowledged, 0 lost'
+    check "that file is removed" rmdir mounted
+    sed -i s/CLU7/CLU8/ plan.yaml
+    check "another cluster" plays 3 'it is for CLU8'
+}
+
+nodes() {
+    for round in restarts power-offs partitions; do
+        import_plan --with "$round"
+        check "$round" plays 0 '^passed'
+        cat said
+    done
+}
+
+soon is_online >/dev/null
+state >before
+check "a plan is imported" import_plan
+case $part in
+sample) sample ;;
+defects) defects ;;
+guards) guards ;;
+nodes) nodes ;;
+*) sound ;;
+esac
+exit "$failed"

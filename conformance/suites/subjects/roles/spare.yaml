@@ -1,0 +1,3 @@
+lab: 5
+include: [nodes.yaml]
+directory: { ad: { domain: corp.example } }
