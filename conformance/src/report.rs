@@ -25,7 +25,9 @@ use std::fmt;
 use std::time::Duration;
 
 /// What users expect a test of their cluster to cover, with the components of those cases.
-const SCOPE: [(&str, &[&str]); 6] = [
+const SCOPE: [(&str, &[&str]); 8] = [
+    ("disks", &["built-in/physical-disk"]),
+    ("addresses", &["built-in/ip-address"]),
     ("health checks", &["looks-alive", "is-alive", "checks"]),
     ("restarts", &["restart"]),
     ("moves", &["groups"]),
@@ -237,13 +239,11 @@ impl Report {
     /// Says what a run on a real cluster has and has not tested.
     fn scope(&self) -> String {
         let ran = |row: &&Row| matches!(row.verdict, Verdict::Passed | Verdict::Failed);
-        let (mut tested, mut untested) = (Vec::new(), vec!["your own roles", "disks"]);
+        let (mut tested, mut untested) = (Vec::new(), vec!["your own roles"]);
         for (subject, components) in SCOPE {
-            let has_run = self
-                .cases
-                .iter()
-                .filter(ran)
-                .any(|it| components.contains(&it.component()));
+            let has_run = self.cases.iter().filter(ran).any(|it| {
+                components.contains(&it.component()) || components.contains(&it.case.as_str())
+            });
             if has_run {
                 tested.push(subject)
             } else {

@@ -135,7 +135,7 @@ impl Observer {
             let now = GroupSeen {
                 owner: self.in_cases(&group.by),
                 state: group_state(&group.state),
-                resources: self.resources(&group.name),
+                resources: self.resources(&group),
             };
             if before.get(name).is_some_and(|it| it.owner != now.owner) {
                 self.seen
@@ -146,7 +146,12 @@ impl Observer {
         }
     }
 
-    fn resources(&mut self, group: &str) -> BTreeMap<String, ResourceSeen> {
+    fn resources(&mut self, group: &Held) -> BTreeMap<String, ResourceSeen> {
+        // Built-in types have no process, so the cluster's word has to do.
+        let host = self
+            .in_cases(&group.by)
+            .filter(|_| Own::in_cases(&group.name) == Some(crate::spare::ROLE));
+        let group = group.name.as_str();
         let seen = |resource: &Held| {
             let running = self
                 .programs
@@ -155,7 +160,10 @@ impl Observer {
             let seen = ResourceSeen {
                 id: number(&mut self.numbered, &resource.name),
                 state: resource_state(&resource.state),
-                running_on: running.map(|(node, _)| node.clone()).collect(),
+                running_on: running
+                    .map(|(node, _)| node.clone())
+                    .chain(host.clone().filter(|_| resource.state == "Online"))
+                    .collect(),
                 share_flags: None,
             };
             Some((Own::in_cases(&resource.name)?.to_owned(), seen))

@@ -106,7 +106,7 @@ fn verify(trial: &mut Trial<'_>, resources: &[&str]) -> Result<(), Stop> {
                 is_noticed,
             )?;
         }
-        _ => {}
+        _ => return Ok(()),
     }
     trial.within(EVENTUALLY, "the role is online again", |seen| {
         seen.online("spare")

@@ -16,7 +16,10 @@ const ROWS_MAX: usize = 6;
 /// The topics, each with the components (id prefixes) of its cases. A topic's rows are taken from
 /// its components in turn.
 const TOPICS: [(&str, &[&str]); 3] = [
-    ("Health checks", &["looks-alive", "is-alive", "checks"]),
+    (
+        "Health checks",
+        &["looks-alive", "is-alive", "checks", "built-in"],
+    ),
     (
         "Quorum",
         &[

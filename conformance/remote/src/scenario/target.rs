@@ -84,6 +84,8 @@ struct Progress {
     /// The roles that the user has agreed to interrupt, and those that the ledger restores.
     allowed: BTreeSet<GroupId>,
     entered: BTreeSet<GroupId>,
+    /// The roles that a step has taken offline, wholly or in part.
+    stopped: BTreeSet<GroupId>,
     /// The last report that differed from the one before, and when it came.
     last: Look,
     changed_at: Timestamp,
@@ -253,6 +255,10 @@ impl<'a> RealTarget<'a> {
             .err()
             .map(|why| (self.now, Err(Mismatch::Unknown(why.clone()))));
         let job = sent.unwrap_or_default();
+        if let [Effect::Switched(role, _, is_on)] = job.effects[..] {
+            self.progress.stopped.remove(&role);
+            self.progress.stopped.extend((!is_on).then_some(role));
+        }
         if job.is_repair {
             self.progress
                 .awaited

@@ -34,8 +34,10 @@ function Add-SpareName([string]$Name, [string]$Address) {
     $used = @(Get-UsedValue 'Network Name' Name) + @(Get-ClusterNode).Name
     if ($Name -in $used -or @(Resolve-SpareName $Name) -ne $Address) { throw "The spare name $Name is in use." }
     Add-SpareResource name 'Network Name' | Set-ClusterParameter -Multiple @{
-        Name = $Name; DnsName = $Name; HostRecordTTL = 10; DeleteVcoOnResCleanup = 1
+        DnsName = $Name; HostRecordTTL = 10; DeleteVcoOnResCleanup = 1
     }
+    # Name is documented as required, and as read-only where it follows DnsName.
+    try { Get-ClusterResource la-spare.name | Set-ClusterParameter Name $Name } catch { "$_" }
     Add-ClusterResourceDependency la-spare.name la-spare.ip
 }
 

@@ -94,8 +94,7 @@ pub(crate) fn run(
             .iter_mut()
             .find(|it| it.step.verdict == Verdict::Failed && cluster.kind == ClusterKind::Windows)
         {
-            step.reasons
-                .extend(explain(&cluster, began.elapsed(), contact));
+            step.reasons.extend(explain(&cluster, began, contact));
         }
         write(&record, format, page, folder)?;
         Ok(crate::run::exit(record.verdict))
@@ -191,15 +190,25 @@ fn consent(preview: &Preview, cluster: &str, flags: &RealFlags) -> Result<(), St
         .ok_or_else(|| "that is not its name".to_owned())
 }
 
-/// Returns what `why` finds in the logs of the last `span`.
-fn explain(cluster: &RealCluster, span: Duration, contact: &mut Contact) -> Vec<String> {
+/// Returns what `why` finds in the logs since a step `began`.
+fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<String> {
     let (mut nodes, mut reader) = (contact.connect(cluster), logs::Reader::default());
-    contact.gather_logs(&mut nodes, cluster, span + Duration::from_secs(30));
+    contact.gather_logs(
+        &mut nodes,
+        cluster,
+        began.elapsed() + Duration::from_secs(30),
+    );
     match contact.bundle() {
         Ok(bundle) => bundle.into_iter().for_each(|it| it.read_into(&mut reader)),
         Err(why) => return vec![format!("the logs cannot be read: {why}")],
     }
-    let report = why::Report::of(&reader.finish(logs::Options::default()));
+    let mut logs = reader.finish(logs::Options::default());
+    // Logs come in whole minutes, with earlier steps in them, and by other clocks than ours.
+    if let Some(newest) = logs.facts.last().map(|it| it.at) {
+        logs.facts
+            .retain(|it| newest.since(it.at) <= began.elapsed().as_secs_f64());
+    }
+    let report = why::Report::of(&logs);
     let faults = report
         .incidents
         .into_iter()

@@ -12,6 +12,9 @@ use crate::look::Look;
 
 /// How long the polls must show no change, beyond the cluster's RestartDelay.
 const QUIET: Duration = Duration::from_secs(2);
+/// How long a role that nobody has stopped may be down without having failed: it waits for quorum,
+/// for a disk or for another role.
+const MISSING_MAX: Duration = Duration::from_secs(120);
 /// The time after a step at which a busy cluster counts as settled, as in labs.
 const SETTLING_MAX: Duration = Duration::from_secs(1_800);
 
@@ -85,26 +88,43 @@ impl RealTarget<'_> {
             self.group(*id)
                 .is_ok_and(|it| it.state == Some(GroupState::Pending))
         };
-        let has_failure = self
-            .progress
-            .last
-            .resources
-            .iter()
-            .any(|it| it.state == "Failed");
-        let delays = self
-            .binding
+        let is_busy = self.polls.reports.len() < self.binding.members.len()
+            || self
+                .progress
+                .last
+                .resources
+                .iter()
+                .any(|it| it.state.ends_with("Pending"))
+            || self.binding.roles.keys().any(is_pending);
+        (!is_busy
+            && self.polls.observed_at() >= self.progress.changed_at + QUIET + self.hidden_wait())
+            || self.now > self.mark.at + SETTLING_MAX
+    }
+
+    /// Returns how long the cluster may be waiting without a poll showing that.
+    fn hidden_wait(&self) -> Duration {
+        let (binding, last) = (self.binding, &self.progress.last);
+        let is_missing = |id: &GroupId| {
+            binding
+                .group(&binding.found, *id)
+                .is_some_and(|it| it.state == "Online")
+                && !self.progress.stopped.contains(id)
+                && binding
+                    .group(last, *id)
+                    .is_none_or(|it| it.state != "Online" && it.state != "Failed")
+        };
+        let has_failure = last.resources.iter().any(|it| it.state == "Failed");
+        let delays = binding
             .plan
             .model
             .resources
             .values()
             .filter(|_| has_failure)
             .map(|it| it.restart_delay);
-        let is_quiet = self.polls.observed_at()
-            >= self.progress.changed_at + QUIET + delays.max().unwrap_or_default();
-        (is_quiet
-            && self.polls.reports.len() == self.binding.members.len()
-            && !self.binding.roles.keys().any(is_pending))
-            || self.now > self.mark.at + SETTLING_MAX
+        delays
+            .chain(binding.roles.keys().any(is_missing).then_some(MISSING_MAX))
+            .max()
+            .unwrap_or_default()
     }
 
     pub(super) fn outcome(&self, it: &Underway) -> Option<Truth> {
