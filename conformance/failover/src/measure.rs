@@ -130,6 +130,16 @@ impl Run {
             .collect()
     }
 
+    /// Returns when a role that is down at a time went down; `None` if the plan found it so.
+    fn down_since(&self, role: GroupId, at: Timestamp) -> Option<Timestamp> {
+        let own = self.states[..self.count_before(at)]
+            .iter()
+            .rev()
+            .filter(|it| it.role == role);
+        let first = self.steps.first()?;
+        Some(own.take_while(|it| !it.is_up).last()?.at).filter(|it| *it >= time(first.at))
+    }
+
     /// Returns the roles that have changed in a period.
     pub(crate) fn impacts(&self, period: &Period, binding: &Binding) -> BTreeMap<GroupId, Impact> {
         let Range { start, end } = period.time;
@@ -143,7 +153,10 @@ impl Run {
             let last = *own.last()?;
             let is_down = |it: &&&RoleState| !it.is_up;
             // Polls show a fault only when the cluster has noticed it.
-            let down_from = if self.steps[period.row].step == StepType::Fault {
+            let down_from = if !was.is_up {
+                self.down_since(role, start)
+                    .map(|it| -start.since(it).as_secs_f64())
+            } else if self.steps[period.row].step == StepType::Fault {
                 Some(0.0)
             } else {
                 own.iter().find(is_down).map(|it| after(it))

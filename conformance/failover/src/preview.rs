@@ -20,6 +20,9 @@ pub struct Preview {
     pub thresholds: Vec<String>,
     /// The steps that fail in the simulator.
     pub warnings: Vec<String>,
+    /// Whether an action is among them.
+    #[serde(skip)]
+    pub has_failing_action: bool,
     /// Every command, given the predicted owners; those of the rollback come last.
     pub commands: Vec<String>,
     #[serde(skip)]
@@ -65,6 +68,7 @@ impl Preview {
             .steps
             .iter()
             .filter(|it| it.verdict == Verdict::Failed);
+        preview.has_failing_action = failed.clone().any(|it| it.step == StepType::Do);
         preview.warnings = failed
             .map(|it| {
                 format!(
@@ -125,7 +129,10 @@ impl Preview {
         }
         self.commands
             .extend(translator.rollback(&self.touched).commands(binding));
-        let services = self.touched.iter().filter(|it| binding.is_service(**it));
+        let services = self
+            .touched
+            .iter()
+            .filter(|it| binding.is_service(**it) && !binding.was_offline(**it));
         self.roles = services
             .map(|it| (binding.role_name(*it), Vec::new()))
             .collect();
@@ -232,8 +239,8 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
         );
         if !down.is_empty() {
             return Err(format!(
-                "the plan is predicted to leave {} down {when}; `looksalive run` without a cluster \
-                 shows why, and `looksalive audit` what fixes it",
+                "the plan is predicted to leave {} down {when}; add `do: online` if it stops \
+                 that role, or else see why with `looksalive run` without a cluster",
                 import::some_of(&down)
             ));
         }

@@ -149,7 +149,7 @@ impl RecordedStep {
             );
             let [from, to] = [&it.from, &it.to].map(|it| it.as_deref().unwrap_or("no node"));
             let way = if from == to {
-                format!("back on {to}")
+                format!("on {to}")
             } else {
                 format!("{from} to {to}")
             };

@@ -110,6 +110,10 @@ guards() {
     check "the name is typed" answers CLU7 0
     steps '{ do: offline, role: db }'
     check "a role that would stay down" plays 3 'predicted to leave db down'
+    steps '{ do: offline, role: db, run: 30s }' '{ do: online, role: db }'
+    check "the time of a stopped role" plays 0 'db .*predicted 3[0-9]' --dry-run
+    steps '{ do: pause, node: srv2 }' '{ do: move, role: db, to: srv2 }'
+    check "an action that fails in the simulator" plays 3 'predicted to fail'
     steps '{ do: move, role: db, to: srv2 }' 'fault: { nic: srv2/back, do: down }'
     check "a step that cannot be done" plays 3 'add `by`'
     steps 'expect: { role: db, is: online, node: srv2, within: 5s }' '{ do: drain, node: srv1 }'

@@ -62,7 +62,7 @@ slow)
     plant slow-cmdlets
     seconds_max=1800
     check "the safe profile passes" \
-        says 0 'Not tested: your own roles, disks, quorum' conformance run --profile safe
+        says 0 'Not tested: your own roles, disks, addresses, quorum' conformance run --profile safe
     grep -e 'expected duration' -e '^test result' "$folder/said"
     ;;
 esac

@@ -109,7 +109,7 @@ pub(crate) struct RealFlags {
         requires = "real_cluster"
     )]
     pub(crate) allow: Vec<String>,
-    /// Go on although something in the cluster is broken
+    /// Go on although something in the cluster is broken, or an action fails in the simulator
     #[arg(long, requires = "real_cluster")]
     pub(crate) despite_defects: bool,
     /// Show what has become slower since this earlier report: its page, JSON or folder

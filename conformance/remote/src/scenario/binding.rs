@@ -168,6 +168,13 @@ impl Binding {
                 .is_some_and(|it| it.kind != RoleKind::Volume)
     }
 
+    /// Returns whether a role was found offline.
+    #[must_use]
+    pub fn was_offline(&self, role: GroupId) -> bool {
+        self.group(&self.found, role)
+            .is_some_and(|it| it.state == "Offline")
+    }
+
     /// Returns whether the cluster is one of Windows.
     #[must_use]
     pub fn is_windows(&self) -> bool {

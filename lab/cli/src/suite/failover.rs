@@ -9,7 +9,7 @@ use anyhow::{Context, Error, bail};
 use failover::{Preview, Record, RecordedStep, Test, Times};
 use file::model::Lab;
 use file::{ClusterKind, May, RealCluster};
-use play::report::{Step, StepType, Verdict};
+use play::report::{Step, StepType};
 use remote::scenario::Connection;
 
 use crate::cluster_name::ClusterName;
@@ -89,10 +89,11 @@ pub(crate) fn run(
             ..test.run(&cluster, &mut progress).map_err(Error::msg)?
         };
         earlier.iter().for_each(|it| record.compare(it));
+        // Without a logged error, `why` would only describe what the plan itself has done.
         if let Some(step) = record
             .steps
             .iter_mut()
-            .find(|it| it.step.verdict == Verdict::Failed && cluster.kind == ClusterKind::Windows)
+            .find(|it| !it.reasons.is_empty() && cluster.kind == ClusterKind::Windows)
         {
             step.reasons.extend(explain(&cluster, began, contact));
         }
@@ -139,10 +140,14 @@ fn prepare(
     }
     output::error("rehearsing the plan in the simulator");
     let model = listed.map(|it| import::Model::of(&it, None));
-    Ok((
-        Test::prepare(lab, model.as_ref(), connection).map_err(Error::msg)?,
-        broken,
-    ))
+    let test = Test::prepare(lab, model.as_ref(), connection).map_err(Error::msg)?;
+    if test.preview.has_failing_action && !flags.despite_defects {
+        bail!(
+            "a step is predicted to fail; correct it, or add --despite-defects:\n  {}",
+            test.preview.warnings.join("\n  ")
+        );
+    }
+    Ok((test, broken))
 }
 
 /// Shows what will be interrupted; an error says why the test must not begin.
@@ -212,7 +217,7 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
     let faults = report
         .incidents
         .into_iter()
-        .filter(|it| it.cause != why::Cause::NoFault);
+        .filter(|it| !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown));
     faults
         .take(3)
         .map(|it| format!("why: {}", it.summary))

@@ -94,6 +94,12 @@ impl Record {
             .then(|| lengths.chain(wait).max().unwrap_or_default())
     }
 
+    /// Returns the whole length of the outage that was under way at a time.
+    pub(crate) fn outage_around(&self, at: Timestamp) -> Option<Duration> {
+        let outage = self.all_outages().find(|it| it.start < at && at < it.end)?;
+        Some(outage.end.since(outage.start))
+    }
+
     fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
         let over = self.outages.iter().map(|(at, took)| *at..*at + *took);
         over.chain(self.silent_since.map(|since| since..self.last))
