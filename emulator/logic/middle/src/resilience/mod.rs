@@ -322,8 +322,18 @@ pub fn period_of(facts: &Facts, group: GroupId) -> Duration {
 /// Returns how long a lost node stays isolated, which is the longest period of its groups.
 #[must_use]
 pub fn longest_period(facts: &Facts, node: NodeId) -> Duration {
+    // Few groups have a period of their own, and finding the machines takes a pass over the hive.
+    let default = facts.settings.resiliency.period;
+    let mut owned = facts
+        .objects
+        .groups
+        .iter()
+        .filter(|(_, row)| row.owner == node);
+    if owned.all(|(group, _)| period_of(facts, *group) == default) {
+        return default;
+    }
     let periods = groups_of_machines(facts, node).map(|group| period_of(facts, group));
-    periods.max().unwrap_or(facts.settings.resiliency.period)
+    periods.max().unwrap_or(default)
 }
 
 fn is_machine(hive: &Hive, key: &str) -> bool {
