@@ -157,7 +157,8 @@ impl Preview {
                 || step.text.starts_with("fail,");
             // A role that fails on the target of its move comes back by a failover.
             let counted = run.impacts(&period, binding).into_iter().filter(|(_, it)| {
-                (is_failure && it.from != it.to) || step.verdict == Verdict::Failed
+                (is_failure && it.from != it.to)
+                    || (step.verdict == Verdict::Failed && it.from == it.to)
             });
             counted.for_each(|it| *failovers.entry(it.0).or_default() += 1);
             self.losses
@@ -278,6 +279,12 @@ impl fmt::Display for Preview {
                      at most {longest:.1} s at once"
                 )?,
             }
+        }
+        if !self.roles.is_empty() {
+            writeln!(
+                f,
+                "  and once more each that has to be moved back afterwards"
+            )?;
         }
         crate::record::section(f, "Thresholds that it uses up", &self.thresholds)?;
         crate::record::section(f, "Warnings", &self.warnings)

@@ -10,6 +10,7 @@
 #   nodes      restarts, power-offs and a partition
 #
 # With CLIENT, that looksalive is tested, by remoting instead of SSH. Needs what stand-in.sh says.
+# STEPS are the steps to interrupt; by default all.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
@@ -24,7 +25,7 @@ nodes) bring_up "$here/roles/file-server.yaml" ;;
 esac
 may "$everything, disturb-roles"
 client=$program cluster=--subject=cluster.yaml allow=--allow=files,db,web,orders
-[ $# -lt 3 ] || { workstation "$(realpath "$3")" && cluster=--cluster=CLU7; }
+[ $# -lt 3 ] || { workstation "$(realpath "$3")" && cluster=--cluster=srv1; }
 cd "$folder"
 
 state() {
@@ -52,10 +53,10 @@ steps() {
 begun() { grep -c '^looksalive: line [0-9]' "$folder/said"; }
 has_begun() { [ "$(begun)" -ge "$1" ]; }
 
-# survives SIGNAL STEP
+# survives SIGNAL STEP: the signal goes to the process group, because Wine starts a second process.
 survives() {
-    env --default-signal=INT "$client" run plan.yaml "$cluster" --yes "$allow" >said 2>&1 &
-    within 300 has_begun "$2" && kill "-$1" $! && ! wait $! || return 1
+    setsid env --default-signal=INT "$client" run plan.yaml "$cluster" --yes "$allow" >said 2>&1 &
+    within 300 has_begun "$2" && kill "-$1" "-$!" && ! wait $! || return 1
     [ "$1" != KILL ] || "$client" gc "$cluster" || return 1
     within 10 is_as_before || is_as_before
 }
@@ -66,7 +67,7 @@ sound() {
     cat said
     count=$(begun)
     check "it has moves and drains" test "$count" -ge 6
-    for step in $(seq "$count"); do
+    for step in ${STEPS:-$(seq "$count")}; do
         check "Ctrl-C at step $step" survives INT "$step"
         check "kill -9 at step $step, and gc" survives KILL "$step"
     done
@@ -79,7 +80,8 @@ is_refused_for() {
 sample() {
     "$program" fault '{ resource: db/engine, do: fail, entry: online, on: srv2 }'
     check "a program that does not start" plays 1 'db did not come online on srv2' --report record
-    check "the sound role before it has passed" grep 'passed.*role: files, to: srv2' said
+    cp said printed
+    check "the sound role before it has passed" grep 'passed.*role: files, to: srv2' printed
     check "the cluster's reason is quoted" grep 'why: .*program does not start' record/report.html
 }
 
@@ -127,7 +129,7 @@ guards() {
     check "a comparison" plays 0 'db is online after .*, before' --compare first
     cat said
     steps '{ fault: { nic: srv2/back, do: down }, by: { ask: pull the cable, undo: plug it in } }' \
-        'expect: { role: all, is: online }' 'do: heal'
+        'expect: { role: all, is: online }' '{ do: heal, expect: { network: back, is: up } }'
     {
         within 120 grep -q 'pull the cable' said
         "$program" fault '{ nic: srv2/back, do: down }'

@@ -35,12 +35,12 @@ answers() {
     python3 "$here/answer.py" "$1" "$2" \
         "$client" conformance run state-follows --cluster srv1
 }
-# A shell starts background jobs with SIGINT ignored.
+# A shell starts background jobs with SIGINT ignored, and Wine starts a second process.
 is_interrupted() {
-    env --default-signal=INT "$client" conformance run a-script-that-hangs-is-failed \
+    setsid env --default-signal=INT "$client" conformance run a-script-that-hangs-is-failed \
         --cluster srv1 --yes --report "$folder/interrupted" &
-    soon grep -qs 'Alive hang;' "$folder/interrupted/transcript.ndjson" && kill -INT $! &&
-        { wait $! || [ $? = 130 ]; } &&
+    soon grep -qs 'Alive hang;' "$folder/interrupted/transcript.ndjson" && kill -INT "-$!" &&
+        { wait $! && false || [ $? = 130 ]; } &&
         grep -q Uninstall-Recorder "$folder/interrupted/transcript.ndjson"
 }
 is_killed() {

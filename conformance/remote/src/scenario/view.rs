@@ -85,6 +85,15 @@ impl RealTarget<'_> {
             .ok_or_else(|| "no node that answers has quorum".to_owned())?)
     }
 
+    /// A network whose adapters are all up is up; otherwise polls cannot tell.
+    fn network_is_up(&self, networks: &Selector) -> Truth {
+        let mut adapters = self.adapters(self.binding.plan.all(), networks).peekable();
+        let is_up = adapters.peek().is_some() && adapters.all(|it| it.state == "Up");
+        is_up
+            .then_some(())
+            .ok_or_else(|| unknown("this network's state; expect that of a `nic`"))
+    }
+
     fn replica(
         &self,
         group: &str,
@@ -301,6 +310,7 @@ impl ClusterView for RealTarget<'_> {
                         )
                     })
             }
+            Claim::Network { networks, is } if is.label() == "Up" => self.network_is_up(networks),
             _ => Err(unknown("what this expectation is about")),
         }
     }

@@ -104,6 +104,13 @@ fn collector_files_are_audited() {
 }
 
 #[test]
+fn bundle_is_audited_and_explained() {
+    let path = "fixtures/released/bundle-1.zip";
+    assert_eq!(json(&["audit", path])["verdict"], "passed");
+    assert!(text(&looksalive(&["why", path]).stdout).contains("online-failed (proven)"));
+}
+
+#[test]
 fn hand_in_is_graded() {
     let rows = json(&["lessons", "grade", "fixtures/released/hand-in-1.json"]);
     let rights = rows.as_array().unwrap().iter().map(|it| &it["right"]);
