@@ -68,4 +68,4 @@ touch private
 check "a server that does not share its data loses writes" \
     plays 1 'lost .* caused the failover of web'
 cat said
-exit "$failed"
+[ "$failed" = 0 ]

@@ -117,7 +117,7 @@ guards() {
     steps '{ do: pause, node: srv2 }' '{ do: move, role: db, to: srv2 }'
     check "an action that fails in the simulator" plays 3 'predicted to fail'
     steps '{ do: move, role: db, to: srv2 }' 'fault: { nic: srv2/back, do: down }'
-    check "a step that cannot be done" plays 3 'add `by`'
+    check "a step that cannot be done" plays 3 'add .by.'
     steps 'expect: { role: db, is: online, node: srv2, within: 5s }' '{ do: drain, node: srv1 }'
     check "the first failure ends the run" plays 1 '^failed'
     check "nothing is begun after it" test -z "$(grep 'line.*drain' said)"
@@ -168,4 +168,4 @@ guards) guards ;;
 nodes) nodes ;;
 *) sound ;;
 esac
-exit "$failed"
+[ "$failed" = 0 ]

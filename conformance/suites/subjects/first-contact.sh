@@ -24,7 +24,7 @@ on_node() {
 case $2 in
 one-node)
     stand_in 1 none 1
-    workstation
+    workstation "$program"
     echo srv1 >"$STAND_IN/here"
     # The shell of a node has a powershell.exe of its own on its PATH.
     printf '#!/bin/sh\nPATH="%s" exec "%s" "$@"\n' "$PATH" "$program" >"$folder/looksalive"
@@ -66,4 +66,4 @@ slow)
     grep -e 'expected duration' -e '^test result' "$folder/said"
     ;;
 esac
-exit "$failed"
+[ "$failed" = 0 ]

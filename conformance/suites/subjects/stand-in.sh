@@ -103,7 +103,7 @@ tune() {
     done <"$folder/settings"
 }
 
-# workstation [CLIENT]: gives this machine a powershell.exe that reaches the nodes by remoting.
+# workstation CLIENT: gives this machine a powershell.exe that reaches the nodes by remoting.
 # Another CLIENT than the program runs under Wine.
 workstation() {
     mkdir "$folder/workstation"
@@ -111,7 +111,7 @@ workstation() {
         >"$folder/workstation/powershell.exe"
     chmod +x "$folder/workstation/powershell.exe"
     export PATH="$folder/workstation:$PATH"
-    client=${1:-$program}
+    client=$1
     [ "$client" != "$program" ] || return 0
     BRIDGE_KEY=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
     export BRIDGE_PORT=$((port + 1)) BRIDGE_KEY

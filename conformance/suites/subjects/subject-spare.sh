@@ -15,7 +15,7 @@ speed=2 size=2
 bring_up "$here/roles/spare.yaml"
 
 ask() { "$program" pwsh -- -NoProfile -Command "$1"; }
-state() { ask 'Get-ClusterResource | % { "$_ $($_.State) $($_.OwnerGroup)" } | Sort-Object'; }
+state() { ask 'Get-ClusterResource | Sort-Object Name | Format-Table Name, State, OwnerGroup'; }
 is_as_before() { state | diff "$folder/before" - && is_clean; }
 # spare ADDRESS NAME
 spare() {
@@ -23,7 +23,7 @@ spare() {
     echo "spare: { address: $1, name: $2, disk: $disk }" >>"$folder/cluster.yaml"
 }
 
-check "without spares no case applies" says 2 'in `spare`' conformance run built-in/
+check "without spares no case applies" says 2 'in .spare.' conformance run built-in/
 disk=$(ask '(Get-ClusterAvailableDisk | Add-ClusterDisk | Start-ClusterResource).Name')
 state >"$folder/before"
 spare 10.93.1.150 LATEST
@@ -41,4 +41,4 @@ check "a name in use" says 2 'is in use' conformance run built-in/network-name
 "$program" fault '{ lun: san/data, do: unreachable, from: srv2 }'
 check "a disk that one node lacks" says 1 'srv2.*not online' conformance run built-in/physical-disk
 check "nothing is left" is_as_before
-exit "$failed"
+[ "$failed" = 0 ]
