@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Claim, Expectation, Mode, Timing};
+use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
 
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
@@ -329,7 +329,17 @@ impl Watch {
         let now = facts.target.now();
         // While a claim is unknown, it counts as what it was before.
         let timing = self.expectation.timing;
-        let is_lasting = timing.mode == Mode::Settled || timing.always;
+        // Only a member of a quorate view regroups, so that is known without an earlier check.
+        let was_quorate = matches!(
+            self.claim(),
+            Claim::Cluster {
+                is: ClusterState::Quorate,
+                ..
+            }
+        );
+        let is_lasting = timing.mode == Mode::Settled
+            || timing.always
+            || (timing.held_for.is_some() && was_quorate);
         if (self.holds() || (is_lasting && !self.was_false))
             && claims::awaits_regroup(self.claim(), facts.target)
         {

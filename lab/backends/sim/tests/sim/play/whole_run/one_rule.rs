@@ -105,3 +105,15 @@ fn a_node_that_is_cut_off_does_not_make_the_others_down() {
         "- { fault: { nic: n3/lan, do: down }, expect: { node: [n1, n2], is: up, for: 1m } }",
     );
 }
+
+#[test]
+fn quorum_for_a_time_may_begin_in_a_regroup() {
+    let steps = |fault| {
+        format!(
+            "- {{ fault: {{ node: [n2, n3], do: {fault} }} }}
+         - expect: {{ cluster: quorate, for: 30s }}"
+        )
+    };
+    ends(Passed, &steps("stop-service"));
+    ends(Failed, &steps("kill-service"));
+}
