@@ -19,6 +19,8 @@ AuthenticationMethods publickey
 UsePAM no
 StrictModes no
 PidFile none
+# It stands for the servers of all nodes, each of which would allow 10 log-ons at once.
+MaxStartups 200
 AcceptEnv STANDS_FOR
 SetEnv PATH=$folder/server:/usr/bin:/bin HOME=$folder
 EOF
