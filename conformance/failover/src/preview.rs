@@ -27,12 +27,9 @@ pub struct Preview {
     pub commands: Vec<String>,
     #[serde(skip)]
     pub(crate) touched: BTreeSet<GroupId>,
-    /// The nodes that each step takes away without notice.
+    /// The steps that are no graceful stops, with the nodes that each takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
-    /// The faults whose moves are no failovers.
-    #[serde(skip)]
-    graceful: BTreeSet<Place>,
 }
 
 /// Appends the steps that act on the cluster, in the order in which they are played.
@@ -115,8 +112,8 @@ impl Preview {
             match translator.job(id, step, owners.clone()) {
                 Ok(job) => {
                     self.commands.extend(job.commands(binding));
-                    self.losses.insert(place, job.lost);
-                    self.graceful.extend(job.is_graceful().then_some(place));
+                    self.losses
+                        .extend((!job.is_graceful()).then_some((place, job.lost)));
                     self.touched.extend(job.roles);
                 }
                 Err(why) => {
@@ -153,7 +150,7 @@ impl Preview {
         );
         for (place, period) in run.periods() {
             let step = &run.steps[period.row];
-            let is_failure = (step.step == StepType::Fault && !self.graceful.contains(&place))
+            let is_failure = (step.step == StepType::Fault && self.losses.contains_key(&place))
                 || step.text.starts_with("fail,");
             // A role that fails on the target of its move comes back by a failover.
             let counted = run.impacts(&period, binding).into_iter().filter(|(_, it)| {

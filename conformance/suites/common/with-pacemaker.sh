@@ -140,7 +140,7 @@ form_subject() {
     cat >"$folder/cluster.yaml" <<END
 subject: pacemaker
 cluster: peers
-nodes: { p1: p1, p2: p2 }
+nodes: { $(for node in $nodes; do echo "$node: $node"; done | paste -sd, -) }
 may: [$1]
 END
 }

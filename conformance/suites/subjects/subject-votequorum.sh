@@ -19,7 +19,6 @@ nodes=$(seq -s ' ' -f p%g "$size") two_node=$((size == 2))
 needs nft nftables
 # shellcheck source=conformance/suites/common/with-sshd.sh
 . "$here/../common/with-sshd.sh"
-export LOOKSALIVE_STATE="$folder/state"
 
 # The nodes have no systemd.
 cat >"$folder/server/systemctl" <<'END'
@@ -44,17 +43,7 @@ esac
 END
 chmod +x "$folder/server/systemctl"
 
-form >/dev/null
-for node in $nodes; do
-    inside="nsenter --target $(cat "$folder/$node.pid") --mount --uts --ipc --pid --net"
-    printf 'Host %s\nProxyCommand %s %s -i\n' "$node" "$inside" "$folder/sshd"
-done >>"$folder/ssh.conf"
-cat >"$folder/cluster.yaml" <<END
-subject: pacemaker
-cluster: peers
-nodes: { $(seq "$size" | sed 's/.*/p&: p&/' | paste -sd, -) }
-may: [read, own-groups, partition, stop-service]
-END
+form_subject 'read, own-groups, partition, stop-service'
 
 # passes FILTER LEAST: no case fails or is inconclusive, and at least so many pass.
 # shellcheck disable=SC2317

@@ -86,6 +86,8 @@ struct Progress {
     entered: BTreeSet<GroupId>,
     /// The roles that a step has taken offline, wholly or in part.
     stopped: BTreeSet<GroupId>,
+    /// The owner of each role at the last report, and whether it was up.
+    roles: BTreeMap<GroupId, (Option<NodeId>, bool)>,
     /// The last report that differed from the one before, and when it came.
     last: Look,
     changed_at: Timestamp,

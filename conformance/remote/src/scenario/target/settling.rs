@@ -1,6 +1,5 @@
 //! Reads from the polls what has changed, whether the cluster is at rest, and how a job has ended.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState};
@@ -27,11 +26,7 @@ impl RealTarget<'_> {
             != (&last.nodes, &last.groups, &last.resources)
         {
             (self.progress.last, self.progress.changed_at) = (look.clone(), self.now);
-            let known: BTreeMap<_, _> = self
-                .states
-                .iter()
-                .map(|it| (it.role, (it.owner, it.is_up)))
-                .collect();
+
             for role in self.binding.roles.keys().copied() {
                 let seen = self.group(role).ok();
                 let is_up = self.migration_host(role).is_some()
@@ -46,7 +41,7 @@ impl RealTarget<'_> {
                             now.state == was.state && was.state == "PartialOnline"
                         });
                 let owner = seen.and_then(|it| it.table_owner);
-                if known.get(&role) != Some(&(owner, is_up)) {
+                if self.progress.roles.insert(role, (owner, is_up)) != Some((owner, is_up)) {
                     self.states.push(RoleState {
                         at: self.now,
                         role,
