@@ -35,6 +35,15 @@ impl ClusterName {
         platform::IS_WINDOWS.then_some(Self::ThisNode)
     }
 
+    /// Returns the computer that is asked for the nodes; `None` if a file lists them.
+    pub(crate) fn computer(&self) -> Option<&str> {
+        match self {
+            Self::ThisNode => Some(sessions::THIS_NODE),
+            Self::Computer(name) => Some(name),
+            Self::File(_) => None,
+        }
+    }
+
     /// Returns the cluster; `None` if its subject file has mistakes, which are printed.
     pub(crate) fn find(&self) -> anyhow::Result<Option<RealCluster>> {
         let found = self.locate()?;

@@ -123,7 +123,7 @@ impl Contact {
         Bundle::open(file)
     }
 
-    fn miss(&mut self, what: String, why: &str) {
+    pub(crate) fn miss(&mut self, what: String, why: &str) {
         self.manifest.missing.push(Missing {
             what,
             why: why.replace('\n', " "),

@@ -53,6 +53,13 @@ pub(crate) fn colour() -> bool {
     io::stdout().is_terminal() && is_colour_wanted()
 }
 
+/// Returns the columns of the terminal on standard output; without one, `COLUMNS` or 100.
+pub(crate) fn width() -> usize {
+    let own = terminal_size::terminal_size_of(io::stdout()).map(|it| it.0.0);
+    own.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok())
+        .map_or(100, usize::from)
+}
+
 fn is_colour_wanted() -> bool {
     let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     let dumb = std::env::var_os("TERM").is_some_and(|value| value == "dumb");

@@ -105,7 +105,11 @@ impl Why {
         }
         let json = serde_json::to_string_pretty(&report)? + "\n";
         output::print(&match self.format {
-            Format::Text => format!("{report}{}", self.hint(&report)),
+            Format::Text => format!(
+                "{report:width$}{}",
+                self.hint(&report),
+                width = output::width()
+            ),
             Format::Json => json.clone(),
         })?;
         if let Some(path) = &self.html {

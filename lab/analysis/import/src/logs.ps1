@@ -7,20 +7,38 @@ function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onErr
     $folder = Join-Path ([IO.Path]::GetTempPath()) "looksalive-$([guid]::NewGuid())"
     $null = New-Item -ItemType Directory $folder
     function Attempt($what, $get) { try { $null = & $get } catch { & $onError "${what}: $_" } }
+    # Writes events of $node. Only the node can turn the values of a driver's error into its message.
+    function Save($log, $isWanted, $filter = @{}) {
+        Attempt "the $log log of $node" {
+            try {
+                Get-WinEvent @at -FilterHashtable (@{ LogName = $log; StartTime = $since } + $filter) |
+                    Where-Object $isWanted | ForEach-Object {
+                        $text = if ($_.Level -in 1..3) { [Security.SecurityElement]::Escape("$($_.Message)") }
+                        $_.ToXml().Replace('</Event>', "<RenderingInfo><Message>$text</Message></RenderingInfo></Event>")
+                    } | Set-Content (Join-Path $folder "${node}_$($log.Replace('/', '-')).xml") -Encoding UTF8
+            } catch { if ($_.FullyQualifiedErrorId -notmatch '^NoMatching(Events|Logs)Found') { throw } }
+        }
+    }
     try {
         foreach ($node in $nodes) {
-            Attempt "the cluster log of $node" {
-                Get-ClusterLog -Node $node -TimeSpan ([Math]::Ceiling($hours * 60)) -Destination $folder
-            }
             $at = @{}
             if ($node -ne $env:COMPUTERNAME) { $at.ComputerName = $node }
-            Attempt "the System log of $node" {
-                $wanted = 'FailoverClustering|Service Control Manager|Kernel-Power|^(EventLog|User32|disk)$'
+            Attempt "the cluster log of $node" {
                 try {
-                    Get-WinEvent @at -FilterHashtable @{ LogName = 'System'; StartTime = $since } |
-                        Where-Object { $_.ProviderName -match $wanted } | ForEach-Object { $_.ToXml() } |
-                        Set-Content (Join-Path $folder "${node}_System.xml") -Encoding UTF8
-                } catch { if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') { throw } }
+                    Get-ClusterLog -Node $node -TimeSpan ([Math]::Ceiling($hours * 60)) -Destination $folder
+                } catch {
+                    # Its rows come from this channel, which needs no cluster service.
+                    Save 'Microsoft-Windows-FailoverClustering/Diagnostic' { $_.Id -in 2049..2052 }
+                    throw
+                }
+            }
+            # Drivers of disks and adapters have any name, so all errors and warnings are taken.
+            $wanted = 'FailoverClustering|Service Control Manager|Kernel-Power|SystemErrorReporting|Hyper-V-High|' +
+                '^(EventLog|User32|disk|mpio|iScsiPrt)$|Ntfs|NDIS'
+            Save System { $_.Level -in 1..3 -or $_.ProviderName -match $wanted }
+            Save Application { $_.ProviderName -eq 'Application Error' } @{ Id = 1000 }
+            foreach ($part in 'High-Availability', 'VMMS', 'Worker') {
+                Save "Microsoft-Windows-Hyper-V-$part-Admin" { $_.ProviderName -like "*$part" } @{ Level = 1..3 }
             }
         }
         $instances = 'HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\*\MSSQLServer\Parameters'

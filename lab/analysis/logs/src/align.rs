@@ -2,11 +2,12 @@
 //!
 //! Cluster.log is in UTC unless its header says otherwise, and printed events are in a local time
 //! whose zone they do not name. Where no header gives the offset from UTC, the offset is taken to
-//! be the multiple of a quarter of an hour at which most rows coincide with similar rows whose time
-//! is known.
+//! be the multiple of a quarter of an hour at which most rows coincide with rows about the same
+//! object whose time is known.
 
 use std::collections::BTreeMap;
 
+use crate::names::node_name;
 use crate::record::Form;
 use crate::stamp::{DAY, DateForm};
 use crate::store::{Input, Store, Unaligned};
@@ -21,7 +22,7 @@ const QUARTERS_MAX: i64 = 56;
 /// row's clock is added to it.
 const SAME_HAPPENING: i64 = 5_000;
 /// The maximum time between rows of different kinds about the same incident, in milliseconds.
-const SAME_INCIDENT: i64 = 90_000;
+const SAME_INCIDENT: i64 = 30_000;
 /// The maximum number of rows of one clock that are compared with the others.
 const SAMPLE_MAX: usize = 200;
 
@@ -66,45 +67,85 @@ fn class(fact: &Fact) -> Option<u8> {
     match fact.kind {
         Kind::QuorumLost => Some(0),
         Kind::NodeLost | Kind::NodeRemoved | Kind::RouteLost => Some(1),
-        Kind::ReplicaState | Kind::HealthCheckFailed | Kind::ResourceFailed => Some(2),
+        Kind::ReplicaState
+        | Kind::LeaseExpired
+        | Kind::HealthCheckFailed
+        | Kind::ResourceFailed => Some(2),
         Kind::WindowsServiceCrashed | Kind::MoveRequested | Kind::RoleMoved => Some(3),
+        Kind::OtherError => fact.subject.as_ref().map(|_| 3),
         kind => kind.is_trouble().then_some(3),
     }
 }
 
-/// The times of the rows that are aligned already, sorted, by class.
+/// Returns the names of the node, or the resource and role, that a row is about, in lower case.
+/// Numbers and addresses are left out, because other logs have names in their place.
+fn objects(fact: &Fact) -> impl Iterator<Item = String> {
+    let names = [&fact.subject, &fact.role].into_iter().flatten();
+    let names = names.filter_map(|it| {
+        if fact.kind.is_about_node() {
+            node_name(it)
+        } else {
+            Some(&**it)
+        }
+    });
+    names
+        .chain((fact.kind == Kind::QuorumLost).then_some("quorum"))
+        .map(str::to_lowercase)
+}
+
+/// The sorted times of the rows that are aligned already.
 #[derive(Default)]
-struct Settled([Vec<i64>; 4]);
+struct Settled {
+    by_object: BTreeMap<String, Vec<i64>>,
+    /// By class, and by whether the rows name their object.
+    by_class: BTreeMap<(u8, bool), Vec<i64>>,
+}
 
 impl Settled {
     fn add(&mut self, rows: &[&mut Unaligned]) {
-        for row in rows {
-            if let Some(class) = class(&row.fact) {
-                self.0[usize::from(class)].push(row.fact.at.0);
-            }
+        for (fact, class) in rows
+            .iter()
+            .filter_map(|it| Some((&it.fact, class(&it.fact)?)))
+        {
+            self.by_class
+                .entry((class, objects(fact).next().is_some()))
+                .or_default()
+                .push(fact.at.0);
+            objects(fact).for_each(|it| self.by_object.entry(it).or_default().push(fact.at.0));
         }
-        self.0.iter_mut().for_each(|times| times.sort_unstable());
+        self.by_object
+            .values_mut()
+            .chain(self.by_class.values_mut())
+            .for_each(|times| times.sort_unstable());
     }
 
     fn latest(&self) -> Option<Time> {
-        self.0
-            .iter()
+        self.by_class
+            .values()
             .flat_map(|it| it.last())
             .max()
             .map(|it| Time(*it))
     }
 
-    /// Returns how well the time `at` fits a row: 100 if an aligned row of the same class is close
-    /// to it, 1 if any other aligned row is, or else 0.
-    fn score(&self, fact: &Fact, at: i64) -> u32 {
-        let is_near = |times: &Vec<i64>, within: i64| {
-            let next = times.get(times.partition_point(|time| *time < at - within));
+    /// Returns how well the time `at` fits a row: 100 if an aligned row about the same object is
+    /// close to it. A clock whose zone is open also gets 10 for a like row if one of the two names
+    /// no object, and 1 for a less close row about the same object.
+    fn score(&self, fact: &Fact, at: i64, clock: Clock) -> u32 {
+        let is_near = |times: Option<&Vec<i64>>, within: i64| {
+            let next = times.and_then(|it| it.get(it.partition_point(|time| *time < at - within)));
             next.is_some_and(|time| *time <= at + within)
         };
         let within = SAME_HAPPENING + i64::from(fact.resolution.unwrap_or(0));
-        match class(fact).map(usize::from) {
-            Some(class) if class < 3 && is_near(&self.0[class], within) => 100,
-            _ => u32::from(self.0.iter().any(|times| is_near(times, SAME_INCIDENT))),
+        let has_same = |within| objects(fact).any(|it| is_near(self.by_object.get(&it), within));
+        let has_like = |is_named| {
+            class(fact)
+                .is_some_and(|it| it < 3 && is_near(self.by_class.get(&(it, is_named)), within))
+        };
+        match clock {
+            _ if has_same(within) => 100,
+            Clock::ProbablyUtc => 0,
+            _ if has_like(false) || objects(fact).next().is_none() && has_like(true) => 10,
+            _ => u32::from(has_same(SAME_INCIDENT)),
         }
     }
 }
@@ -166,6 +207,7 @@ pub(crate) fn align(store: &mut Store, options: Options) -> (Vec<Fact>, bool) {
         settled: Settled::default(),
         local: i64::from(stated.unwrap_or(0)) * MINUTE,
         is_local_known: stated.is_some(),
+        is_local_given: options.utc_offset.is_some(),
         notes: &mut store.notes,
     };
     for (clock, mut rows) in clocks {
@@ -193,6 +235,8 @@ struct Aligner<'a> {
     /// Local time minus UTC in milliseconds, as far as it is known.
     local: i64,
     is_local_known: bool,
+    /// Whether the user has given `local`, so that no other zone is tried.
+    is_local_given: bool,
     notes: &'a mut Vec<String>,
 }
 
@@ -208,7 +252,7 @@ impl Aligner<'_> {
         let readings = self.readings(clock, &sample, has_ambiguous_dates);
         let score = |reading: &Reading| {
             let each = sample.iter();
-            each.map(|row| self.settled.score(&row.fact, reading.time(row).0))
+            each.map(|row| self.settled.score(&row.fact, reading.time(row).0, clock))
                 .sum()
         };
         let scores: Vec<u32> = readings.iter().map(score).collect();
@@ -238,12 +282,13 @@ impl Aligner<'_> {
         let zones = [0]
             .into_iter()
             .chain(zones)
-            .map(|quarters| quarters * QUARTER);
+            .map(|quarters| quarters * QUARTER)
+            .filter(|it| !self.is_local_given || [0, self.local].contains(it));
         let offsets: Vec<i64> = match clock {
             Clock::Known(minutes) => vec![i64::from(minutes) * MINUTE],
             Clock::ProbablyUtc => zones.collect(),
             Clock::Local | Clock::LocalWithoutYear => {
-                let others = zones.filter(|offset| *offset != self.local);
+                let others = zones.filter(|offset| *offset != self.local && !self.is_local_given);
                 [self.local].into_iter().chain(others).collect()
             }
             Clock::WithoutDate => {

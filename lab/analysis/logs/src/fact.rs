@@ -9,7 +9,7 @@ use chrono::{DateTime, Datelike};
 use serde::{Serialize, Serializer};
 
 use crate::stamp::{DAY, YEAR_UNKNOWN};
-use crate::{Kind, Source};
+use crate::{Background, Kind, Quote, Recurrence, Source};
 
 /// A name or a short value from a row.
 pub type Name = Arc<str>;
@@ -79,6 +79,10 @@ pub struct Fact {
     pub role: Option<Name>,
     /// A state, status or count.
     pub detail: Option<Name>,
+    /// The row itself. Of very large logs, only the rows of errors and trouble are kept.
+    pub quote: Option<Box<Quote>>,
+    /// Whether it is an error that is logged all the time.
+    pub recurrence: Recurrence,
 }
 
 /// The statistics of one input file.
@@ -109,6 +113,8 @@ pub struct File {
 pub struct Logs {
     /// The facts, oldest first. Those of the same time keep the order of the input.
     pub facts: Vec<Fact>,
+    /// The errors that are logged all the time, the most frequent first.
+    pub background: Vec<Background>,
     /// The files, in the order in which they were read.
     pub files: Vec<File>,
     /// Notes on the alignment of times, on ambiguities, and on input that was not read or kept.
@@ -130,7 +136,7 @@ impl Logs {
     /// Returns whether every row is unrelated text: not in a log format, and without known wording.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.files.iter().all(|file| file.rows == file.other_text)
+        self.facts.is_empty() && self.files.iter().all(|file| file.rows == file.other_text)
     }
 
     /// Returns the facts from `first` to `last`, both included.

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::Fact;
+use crate::{Code, Event, Fact, Provider};
 
 macro_rules! kinds {
     ($($name:ident: $weight:ident $($about:ident)?, $words:literal;)+) => {
@@ -80,6 +80,7 @@ kinds! {
     ServiceStopped: context, "the cluster service has stopped";
     ServiceTerminated: trouble, "a resource host finds that the cluster service has ended";
     ServiceHalted: trouble, "the cluster service ends[: {o}]";
+    ServiceCrashed: trouble, "the cluster service has ended unexpectedly";
     ServiceRestarted: context, "the cluster service runs as a new process";
     ShutdownRequested: context, "Windows is told to shut down or restart[ by {d}]";
     UncleanShutdown: trouble, "Windows starts after it had stopped without a shutdown";
@@ -104,7 +105,8 @@ kinds! {
     NameAccount: trouble, "a network name[ ({s})] {o}[: {d}]";
     NameHeldElsewhere: context, "the password is not reset: another machine seems to have the name";
     MoveRequested: context, "a move is requested[ for role {r}]";
-    FailoverStarted: trouble, "a role fails over[: {r}]";
+    MoveFailed: trouble, "a move, migration or drain has failed[: {s}][, role {r}]";
+    FailoverStarted: trouble node, "a role fails over[: {r}]";
     RoleMoved: context node, "role {r} moves[ to {s}][ ({d})]";
     RoleState: context, "role {r} is {d}";
     RoleFailed: trouble, "a role is not completely online or offline[: {r}]";
@@ -122,13 +124,62 @@ kinds! {
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \
         {r}]";
     Routine: context, "a routine step";
-    OtherError: context, "not understood[: {d}]";
+    Defect: trouble, "a known error[ of {s}]";
+    Harmless: context, "a warning that means no outage[, of {s}]";
+    OtherError: context, "an error or a warning[ of {s}]";
+}
+
+impl Kind {
+    /// Returns whether this is an error that does not by itself say that a node or role has failed.
+    #[must_use]
+    pub fn is_only_error(self) -> bool {
+        matches!(
+            self,
+            Self::OtherError
+                | Self::Defect
+                | Self::Harmless
+                | Self::DiskFlagged
+                | Self::WindowsServiceCrashed
+        )
+    }
 }
 
 impl Fact {
+    /// Returns the text of its row; empty if that was not kept.
+    #[must_use]
+    pub fn text(&self) -> &str {
+        self.quote.as_ref().map_or("", |it| &it.text)
+    }
+
+    /// Returns the first error code in its row.
+    #[must_use]
+    pub fn code(&self) -> Option<Code> {
+        self.quote.as_ref()?.code
+    }
+
+    /// Returns its entry in the catalogue.
+    #[must_use]
+    pub fn entry(&self) -> Option<&'static Event> {
+        self.quote.as_ref()?.event
+    }
+
+    /// Returns the program that has logged it.
+    #[must_use]
+    pub fn provider(&self) -> Provider {
+        self.quote
+            .as_ref()
+            .map_or(Provider::Unnamed, |it| it.provider)
+    }
+
     /// Returns the fact as a sentence, from the template of its kind.
     #[must_use]
     pub fn words(&self) -> String {
+        if let (Kind::OtherError | Kind::Defect | Kind::Harmless, Some(quote)) =
+            (self.kind, &self.quote)
+        {
+            let subject = self.subject.as_ref().map(|it| format!("{it}: "));
+            return subject.unwrap_or_default() + &quote.reason();
+        }
         let value = |letter: char| match letter {
             's' => self.subject.as_deref(),
             'o' => self.object.as_deref(),

@@ -2,13 +2,16 @@
 //!
 //! Start at [`Reader`]. It decodes each file into lines (`lines`), groups the lines into records of
 //! the forms that Windows and its tools print (`text`), and looks each record up in a table of
-//! event numbers and key phrases (`table`). [`Reader::finish`] then puts all times on one clock
-//! (`align`) and gives each node one name (`names`). Nothing here draws a conclusion; the crate
-//! `why` does.
+//! event numbers and key phrases (`table`) and in the `catalogue`. Any other error is kept with the
+//! object that it names (`wording`), and marked if it recurs all the time (`background`).
+//! [`Reader::finish`] then puts all times on one clock (`align`) and gives each node one name
+//! (`names`). Nothing here draws a conclusion; the crate `why` does.
 
 mod align;
 #[cfg(feature = "binary")]
 mod archive;
+mod background;
+mod catalogue;
 #[cfg(feature = "binary")]
 mod evtx;
 mod fact;
@@ -16,17 +19,23 @@ mod kind;
 mod lines;
 mod names;
 mod pattern;
+mod quote;
 mod reader;
+mod recognition;
 mod record;
 mod stamp;
 mod store;
 mod table;
 mod text;
+mod wording;
 
 pub use align::Options;
+pub use background::{Background, Recurrence};
+pub use catalogue::{Code, CodeKind, Event, Level, Provider, advice_for};
 pub use fact::{Fact, File, Logs, Name, Time};
 pub use kind::Kind;
 pub use lines::for_each as for_each_line;
+pub use quote::Quote;
 pub use reader::{Reader, is_log};
 pub use stamp::parse_utc_offset;
 pub use store::FACTS_MAX;

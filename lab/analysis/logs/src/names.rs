@@ -12,6 +12,8 @@ use crate::{Fact, Kind, Name};
 
 /// The maximum gap between rows about the loss of one node, in milliseconds.
 const SAME_LOSS: i64 = 1_000;
+/// How many rows on each side are searched for a name that a row lacks.
+const NEIGHBOURS_MAX: usize = 16;
 /// The maximum number of entries of each map.
 const ENTRIES_MAX: usize = 100_000;
 
@@ -50,6 +52,12 @@ fn classify(text: &str) -> (Rank, &str) {
         let name = text.split(['.', '(']).next().unwrap_or(text);
         (Rank::Name, name.trim_end())
     }
+}
+
+/// Returns the short name in a reference to a node; `None` for a number or an address.
+pub(crate) fn node_name(text: &str) -> Option<&str> {
+    let (rank, name) = classify(references(text).first()?);
+    (rank == Rank::Name).then_some(name)
 }
 
 /// Returns the references to nodes in a row's value. A membership view lists several numbers. Any
@@ -159,10 +167,39 @@ fn writer<'a>(fact: &'a Fact, input: &'a Input) -> Option<&'a str> {
     fact.node.as_deref().or(of_file.filter(|_| !input.is_mixed))
 }
 
+/// Gives a row of a resource DLL that lacks its resource's name that of the nearest row of the same
+/// type, node and moment.
+fn lend_resources(facts: &mut [Fact], names: &Names) {
+    for index in 0..facts.len() {
+        let own = &facts[index];
+        let quote = own.quote.as_ref().filter(|_| own.subject.is_none());
+        let Some(kind) = quote.and_then(|it| it.resource_type()) else {
+            continue;
+        };
+        let near = (1..=NEIGHBOURS_MAX)
+            .flat_map(|it| [index + it, index.wrapping_sub(it)])
+            .filter_map(|it| facts.get(it));
+        let lender = near
+            .filter(|it| it.file == own.file && it.at.since(own.at).abs() <= 2.0)
+            .find_map(|it| {
+                let name = it.subject.as_ref()?;
+                let is_verdict = it.event.is_none()
+                    && matches!(it.kind, Kind::HealthCheckFailed | Kind::OnlineFailed);
+                names
+                    .types
+                    .get(name)
+                    .map_or(is_verdict, |it| **it == *kind)
+                    .then_some(name)
+            });
+        facts[index].subject = lender.cloned();
+    }
+}
+
 /// Replaces numbers and addresses in `facts`, which are in order of time, by the names of the
 /// nodes. Also fills in each fact's role and the node that wrote it. Returns the names of all
 /// nodes.
 pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
+    lend_resources(facts, &store.names);
     let (names, inputs) = (&mut store.names, &mut store.inputs);
     for input in inputs.iter().filter(|input| !input.is_mixed) {
         if let (Some(number), Some(name)) = (&input.number, &input.file.node) {

@@ -6,6 +6,8 @@ use crate::store::{FACTS_MAX, Store};
 use crate::text::TextReader;
 use crate::{File, Logs, Options, align, lines, names};
 
+const XEL: &str = "it has Extended Events of SQL Server (.xel); open it in Management Studio, and \
+    give ERRORLOG from the same folder to `why`";
 const ZIP: &[u8] = b"PK\x03\x04";
 const EVTX: &[u8] = b"ElfFile\0";
 /// The maximum total size of [`Logs::others`], in bytes.
@@ -21,6 +23,14 @@ pub struct Reader {
 }
 
 impl Reader {
+    /// Returns a reader that knows no key phrases. It shows how rows of unknown wording are read.
+    #[must_use]
+    pub fn without_phrases() -> Self {
+        let mut reader = Self::default();
+        reader.store.ignores_phrases = true;
+        reader
+    }
+
     /// Reads a file of any supported form. `name` appears in the results, and a name such as
     /// `NODE_cluster.log` tells the node.
     ///
@@ -64,7 +74,9 @@ impl Reader {
         let start = start_of(&mut input)?;
         let (is_evtx, is_zip) = (start.starts_with(EVTX), start.starts_with(ZIP));
         let mut input = start.as_slice().chain(input);
-        if is_zip {
+        if name.to_ascii_lowercase().ends_with(".xel") {
+            self.skip(name, XEL);
+        } else if is_zip {
             self.skip(name, "it is a zip inside a zip; unpack it");
         } else if is_evtx {
             self.read_evtx(name, &mut input)?;
@@ -109,7 +121,8 @@ impl Reader {
         if store.dropped > 0 {
             store.notes.push(format!(
                 "{} recognised rows were dropped, routine and old ones first: at most {FACTS_MAX} \
-                 are kept. Take the logs of a shorter time (Get-ClusterLog -TimeSpan).",
+                 are kept, with 48 MiB of text. Take the logs of a shorter time \
+                 (Get-ClusterLog -TimeSpan).",
                 store.dropped
             ));
             store
@@ -118,6 +131,7 @@ impl Reader {
                 .for_each(|it| it.file.is_whole = false);
         }
         Logs {
+            background: store.shapes.mark(&mut facts),
             facts,
             files: store.inputs.into_iter().map(|input| input.file).collect(),
             notes: store.notes,

@@ -1,16 +1,25 @@
-//! A log row or event in any input format, and the recognition of the fact that it states.
+//! A log row or event in any input format.
 
-use base::restype::ResourceKind;
+use std::ops::RangeInclusive;
 
-use crate::pattern::{Values, slot};
 use crate::stamp::Stamp;
-use crate::table::{self, Provider, Rule};
+use crate::{Code, Event, Level, Provider, wording};
+
+/// The events of the channel Diagnostic, each of which is a row of cluster.log.
+const DIAGNOSTIC: RangeInclusive<u16> = 2049..=2052;
+/// Parts of the rows with which ERRORLOG reports trouble without an error number.
+const SQL_TROUBLE: [&str; 7] = [
+    "non-yielding",
+    "taking longer than",
+    "paged out",
+    "Stack Dump",
+    "Could not",
+    "Cannot ",
+    "system error",
+];
 
 /// The longest text of a record. Key phrases are near the start of a message.
 pub(crate) const TEXT_MAX: usize = 4_096;
-
-/// Names of operations that event 1207 prints in English, whatever the language of Windows.
-const OPERATIONS: [&str; 2] = ["Password change", "Resource post online"];
 
 /// The form of a record, which decides its time zone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,8 +41,7 @@ pub(crate) struct Record {
     pub(crate) form: Form,
     pub(crate) line: u32,
     pub(crate) stamp: Option<Stamp>,
-    /// Whether its level is that of an error or a warning.
-    pub(crate) is_error: bool,
+    pub(crate) level: Option<Level>,
     /// The process that wrote a row of cluster.log.
     pub(crate) process: Option<u32>,
     pub(crate) event: Option<u16>,
@@ -59,104 +67,72 @@ impl Record {
         }
     }
 
-    /// Returns the rule that recognises this record, with the values that the record has for it.
-    pub(crate) fn recognise(&self) -> Option<(&'static Rule, Values<'_>)> {
-        let (rule, mut values) = self.by_phrase().or_else(|| self.by_number())?;
-        for (value, fixed) in values.iter_mut().zip(rule.fixed) {
-            *value = value.or(fixed);
-        }
-        if rule.event.is_none() && !rule.kind.is_about_node() {
-            values[0] = values[0].or(self.resource().map(|(_, name)| name));
-        }
-        Some((rule, values))
+    /// Returns its entry in the catalogue.
+    pub(crate) fn entry(&self) -> Option<&'static Event> {
+        Event::find(self.provider, self.event?)
     }
 
-    /// Returns the type and the name in a row of a resource DLL: `[RES] Type <name>: text`.
-    pub(crate) fn resource(&self) -> Option<(&str, &str)> {
-        // Up to 2003 these rows have no tag.
-        let text = self.text.strip_prefix("[RES] ").unwrap_or(&self.text);
-        if text.starts_with('[') {
-            return None;
-        }
-        let (kind, rest) = text.split_once(" <")?;
-        let is_type = kind.len() < 48 && !kind.contains([':', '[']);
-        let name = rest.split_once(">:")?.0;
-        (is_type && self.form == Form::ClusterLog).then_some((kind, name))
-    }
-
-    /// Recognises the record by a key phrase. For a known event number only that event's phrases
-    /// count, because an event's message may quote the phrases of other events in its advice.
-    fn by_phrase(&self) -> Option<(&'static Rule, Values<'_>)> {
-        let is_listed = self.rules_of_number().next().is_some();
-        if self.provider == Provider::Other {
-            return None;
-        }
-        table::find(&self.text, |rule| match (self.event, rule.event) {
-            (None, _) => true,
-            (Some(id), Some((_, number))) => id == number,
-            (Some(_), None) => !is_listed && self.provider != Provider::Cluster,
-        })
-    }
-
-    fn rules_of_number(&self) -> impl Iterator<Item = &'static Rule> {
-        let provider = match self.provider {
-            Provider::Unnamed if self.event > Some(7_000) => None,
-            Provider::Unnamed => Some(Provider::Cluster),
-            Provider::Cut if self.text.contains("luster") => Some(Provider::Cluster),
-            named => Some(named),
-        };
-        let rules = self.event.map_or(&[][..], |_| table::EVENTS).iter();
-        rules.filter(move |rule| {
-            rule.event.is_some_and(|(of, id)| {
-                Some(id) == self.event && provider.is_none_or(|wanted| wanted == of)
-            })
-        })
-    }
-
-    /// Recognises an event whose message is missing, cut or translated.
-    fn by_number(&self) -> Option<(&'static Rule, Values<'_>)> {
-        let mut rules = self.rules_of_number();
-        let (rule, letters) = rules.find_map(|rule| Some((rule, rule.values?)))?;
-        let mut values = Values::default();
-        let quoted = Vec::from_iter(self.text.split('\'').skip(1).step_by(2).map(str::trim));
-        let mut given = Vec::from_iter(self.values.iter().map(String::as_str));
-        // Translations change the order of the quoted values, so a value is used only if the
-        // message has exactly one.
-        let is_closed = self.text.matches('\'').count() == 2;
-        if given.is_empty() && is_closed && letters.starts_with(['s', 'r']) {
-            given.clone_from(&quoted);
-        }
-        for (letter, value) in letters.chars().zip(given) {
-            if let Some(slot) = slot(letter) {
-                values[slot] = Some(value).filter(|value| !value.is_empty());
+    /// Returns whether it is an error or a warning. Without a level, its words decide.
+    pub(crate) fn is_error(&self) -> bool {
+        match self.level {
+            Some(level) => level > Level::Information,
+            // Listings and lab files speak of failures too.
+            None if self.form == Form::Text => {
+                self.text
+                    .starts_with(|it: char| it.is_uppercase() || it == '\'')
+                    && wording::reports_failure(&self.text)
+                    && wording::resource(&self.text).is_some()
+            }
+            // ERRORLOG marks its errors, and its routine rows have the word too.
+            None if self.provider == Provider::SqlServer => {
+                SQL_TROUBLE.iter().any(|it| self.text.contains(it))
+            }
+            None => {
+                wording::reports_failure(&self.text)
+                    || self.form == Form::ClusterLog && Code::find(&self.text, false).is_some()
             }
         }
-        // Even a translated message has the name of a resource type in English.
-        let mut types = ResourceKind::ALL.iter().map(|kind| kind.label());
-        let kind = types.find(|kind| quoted.contains(kind));
-        let operation = OPERATIONS.into_iter().find(|it| self.text.contains(it));
-        values[3] = values[3].or(kind).or(operation);
-        Some((rule, values))
     }
-}
 
-/// Returns whether a word is the level of an error or a warning; `None` if it is no level.
-pub(crate) fn is_error_level(word: &str) -> Option<bool> {
-    #[rustfmt::skip]
-    const ERRORS: [&str; 14] = [
-        "error", "critical", "warning", "fehler", "kritisch", "warnung", "erreur", "critique",
-        "avertissement", "crítico", "advertencia", "エラー", "重大", "警告",
-    ];
-    const OTHERS: [&str; 5] = [
-        "information",
-        "verbose",
-        "informationen",
-        "información",
-        "情報",
-    ];
-    let word = word.to_lowercase();
-    let is_error = ERRORS.contains(&word.as_str());
-    (is_error || OTHERS.contains(&word.as_str())).then_some(is_error)
+    /// Fills in the provider and the text of an event whose form lacks them.
+    pub(crate) fn complete(&mut self) {
+        let Some(id) = self.event else { return };
+        let has = |part| {
+            self.values
+                .iter()
+                .chain([&self.text])
+                .any(|it| it.contains(part))
+        };
+        self.provider = match self.provider {
+            _ if id == 129 && (has("RaidPort") || self.provider == Provider::Iscsi) => {
+                Provider::StorageAdapter
+            }
+            Provider::Unnamed | Provider::Cut if has("bugcheck") => Provider::BugCheck,
+            Provider::Unnamed if has("Faulting application") => Provider::ApplicationError,
+            Provider::Cut if id < 7_000 && has("luster") => Provider::Cluster,
+            // Many providers use the low numbers.
+            it @ (Provider::Unnamed | Provider::Cut)
+                if id >= 7_000 || it == Provider::Unnamed && id >= 1_000 =>
+            {
+                Event::numbered(id).next().map_or(it, |it| it.provider)
+            }
+            named => named,
+        };
+        if self.provider == Provider::Cluster && DIAGNOSTIC.contains(&id) {
+            self.event = None;
+        }
+        if self.text.is_empty() {
+            let names = self.entry().map_or(&[][..], |it| &it.values);
+            let pairs = names.iter().zip(&self.values);
+            self.extend(&match pairs.clone().find(|it| *it.0 == "message") {
+                Some((_, message)) => message.replace(['\r', '\n'], " "),
+                None if names.is_empty() => self.values.join("; "),
+                None => {
+                    Vec::from_iter(pairs.map(|(name, value)| format!("{name}: {value}"))).join("; ")
+                }
+            });
+        }
+    }
 }
 
 /// Parses the number of an event. Get-EventLog prints an InstanceID, whose low 16 bits are that

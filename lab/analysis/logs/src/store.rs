@@ -3,10 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use crate::background::Shapes;
 use crate::names::Names;
+use crate::recognition::Statement;
 use crate::record::{Form, Record};
 use crate::stamp::DateForm;
-use crate::{Fact, File, Kind, Name, Source, Time};
+use crate::{Fact, File, Kind, Name, Quote, Recurrence, Source, Time};
 
 /// The maximum number of facts. Beyond it, routine facts are dropped first, oldest first.
 pub const FACTS_MAX: usize = 500_000;
@@ -16,8 +18,8 @@ const NAME_BYTES_MAX: usize = 16 << 20;
 const NAME_OVERHEAD: usize = 64;
 /// The maximum length of a value in bytes; longer ones are truncated.
 const VALUE_MAX: usize = 160;
-/// The maximum number of unrecognised errors whose text is kept.
-const ERRORS_MAX: usize = 20_000;
+/// The maximum total size of the quoted rows, in bytes. Routine rows may use the first quarter.
+const QUOTE_BYTES_MAX: usize = 48 << 20;
 /// The tags of the cluster.log rows that come from the cluster service itself, never from a
 /// resource host.
 const SERVICE_TAGS: [&str; 7] = [
@@ -64,7 +66,9 @@ pub(crate) struct Store {
     pub(crate) dropped: usize,
     values: BTreeSet<Name>,
     value_bytes: usize,
-    errors: usize,
+    quote_bytes: usize,
+    pub(crate) shapes: Shapes,
+    pub(crate) ignores_phrases: bool,
 }
 
 impl Store {
@@ -99,6 +103,7 @@ impl Store {
     /// Counts a record, and keeps the fact that it states. If it is not recognised, it counts as
     /// `rows` rows.
     pub(crate) fn add(&mut self, mut record: Record, rows: u64) {
+        record.complete();
         self.follow_clock(&mut record);
         if record.form == Form::ClusterLog {
             self.follow_writer(&record);
@@ -109,33 +114,48 @@ impl Store {
             let (resource, kind) = (self.intern(resource), self.intern(kind));
             self.names.learn_type(resource, kind);
         }
-        let Some((rule, values)) = record.recognise() else {
-            return self.add_unknown(&record, rows);
-        };
-        self.input().file.rows += 1;
-        if rule.kind == Kind::Routine {
-            return;
+        let found = record.recognise(!self.ignores_phrases);
+        let file = &mut self.input().file;
+        if found
+            .as_ref()
+            .is_some_and(|it| it.kind != Kind::OtherError || it.entry.is_some())
+        {
+            file.rows += 1;
+        } else {
+            file.rows += rows;
+            file.not_understood += rows;
+            file.other_text += if record.form == Form::Text { rows } else { 0 };
+            file.errors_not_understood += u64::from(found.is_some());
         }
-        let kept = values.map(|value| self.intern(value?));
-        if kept.iter().flatten().count() < values.iter().flatten().count() {
-            return self.dropped += 1;
+        if let Some(found) = found.filter(|it| it.kind != Kind::Routine) {
+            self.add_statement(&record, &found);
         }
-        let event = record.event.or(rule.event.map(|(_, id)| id));
-        self.keep(&record, (rule.kind, rule.source, event), kept);
     }
 
-    fn add_unknown(&mut self, record: &Record, rows: u64) {
-        let file = &mut self.input().file;
-        file.rows += rows;
-        file.not_understood += rows;
-        file.other_text += if record.form == Form::Text { rows } else { 0 };
-        file.errors_not_understood += u64::from(record.is_error);
-        if record.is_error && self.errors < ERRORS_MAX {
-            self.errors += 1;
-            let text = self.intern(&record.text).filter(|text| !text.is_empty());
-            let what = (Kind::OtherError, Source::Unverified, record.event);
-            self.keep(record, what, [None, None, None, text]);
+    fn add_statement(&mut self, record: &Record, found: &Statement<'_>) {
+        let is_error = found.kind.is_trouble() || found.kind.is_only_error();
+        let counted = is_error.then(|| {
+            self.shapes
+                .count(record, found.values[0], found.code.map(|it| it.value))
+        });
+        let (shape, is_needed) = counted.unzip();
+        if found.kind.is_only_error() && is_needed == Some(false) {
+            return;
         }
+        let kept = found.values.map(|value| self.intern(value?));
+        if kept.iter().flatten().count() < found.values.iter().flatten().count() {
+            return self.dropped += 1;
+        }
+        let quote = (is_error || self.quote_bytes < QUOTE_BYTES_MAX / 4).then(|| Quote {
+            text: record.text.as_str().into(),
+            level: record.level.or(found.entry.map(|it| it.level)),
+            provider: found.entry.map_or(record.provider, |it| it.provider),
+            event: found.entry,
+            code: found.code,
+            shape,
+        });
+        let event = record.event.or(found.entry.map(|it| it.id));
+        self.keep(record, (found.kind, found.source, event), kept, quote);
     }
 
     /// Records the file's date order. A time without a date is advanced by a day for each midnight
@@ -180,7 +200,7 @@ impl Store {
         {
             let silence = self.intern(&(stamp.at.0 - last.0).to_string());
             let what = (Kind::ServiceRestarted, Source::ProcessId, None);
-            self.keep(record, what, [None, None, None, silence]);
+            self.keep(record, what, [None, None, None, silence], None);
         }
     }
 
@@ -189,8 +209,9 @@ impl Store {
         record: &Record,
         (kind, source, event): (Kind, Source, Option<u16>),
         [subject, object, role, detail]: [Option<Name>; 4],
+        quote: Option<Quote>,
     ) {
-        if self.facts.len() >= FACTS_MAX {
+        if self.facts.len() >= FACTS_MAX || self.quote_bytes > QUOTE_BYTES_MAX {
             self.make_room();
         }
         let node = match &record.computer {
@@ -211,7 +232,10 @@ impl Store {
             object,
             role,
             detail,
+            quote: quote.map(Box::new),
+            recurrence: Recurrence::Rare,
         };
+        self.quote_bytes += quote_bytes(&fact);
         self.facts.push(Unaligned {
             fact,
             form: record.form,
@@ -221,9 +245,15 @@ impl Store {
 
     /// Drops a quarter of the facts: those without trouble first, and the oldest first.
     fn make_room(&mut self) {
-        let rank = |kept: &Unaligned| (kept.fact.kind.is_trouble(), kept.fact.at);
+        let rank = |kept: &Unaligned| {
+            (
+                kept.fact.kind.is_trouble()
+                    || kept.fact.kind.is_only_error() && kept.fact.subject.is_some(),
+                kept.fact.at,
+            )
+        };
         let mut ranks = Vec::from_iter(self.facts.iter().map(rank));
-        let count = FACTS_MAX / 4;
+        let count = self.facts.len() / 4;
         let (below, limit, _) = ranks.select_nth_unstable(count);
         let mut ties = below.iter().filter(|rank| *rank == limit).count();
         self.facts.retain(|kept| match rank(kept).cmp(limit) {
@@ -234,7 +264,14 @@ impl Store {
             order => order.is_ge(),
         });
         self.dropped += count;
+        self.quote_bytes = self.facts.iter().map(|it| quote_bytes(&it.fact)).sum();
     }
+}
+
+fn quote_bytes(fact: &Fact) -> usize {
+    fact.quote
+        .as_ref()
+        .map_or(0, |it| it.text.len() + size_of::<Quote>())
 }
 
 /// Returns the number in a row such as `[QUORUM] Node 2: …`, which is that of its writer.

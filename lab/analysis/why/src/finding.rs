@@ -10,11 +10,14 @@ use std::time::Duration;
 use audit::Fault;
 use logs::{Fact, Kind, Name, Source, Time};
 
+use crate::objects::objects;
 use crate::{Cause, Certainty, Class};
 
 /// The maximum gap between two rows of one burst, in seconds. It exceeds the 90 s for which a node
 /// that is one vote short waits before it gives up.
 pub(crate) const BURST_GAP: i64 = 100;
+/// The maximum number of bursts about resources that are explained.
+pub(crate) const FINDINGS_MAX: usize = 5_000;
 /// The maximum number of names in one sentence.
 const NAMES_MAX: usize = 6;
 
@@ -26,8 +29,21 @@ pub(crate) struct Finding<'a> {
     pub(crate) certainty: Certainty,
     /// Other causes that fit.
     pub(crate) others: Vec<Cause>,
-    /// The log rows that support it; at least one.
+    /// The rows of its burst; none only for logs in which no row was recognised.
     pub(crate) facts: Vec<&'a Fact>,
+    /// Other rows that explain it.
+    pub(crate) evidence: Vec<&'a Fact>,
+    /// The row that states its reason.
+    pub(crate) reason: Option<&'a Fact>,
+    /// The resources and roles that its rows name.
+    pub(crate) objects: BTreeSet<&'a str>,
+    /// The nodes that were lost, stopped, cut off or without quorum.
+    pub(crate) nodes: BTreeSet<&'a str>,
+    /// Whether its rows are known to mean no outage. It then explains nothing.
+    pub(crate) is_notice: bool,
+    /// Whether the rows show that the fault was a passing one, and not ended by a restart.
+    pub(crate) is_transient: bool,
+    last: Time,
     /// When the problem began. For a node that fell silent, that is before the first row.
     pub(crate) start: Time,
     pub(crate) summary: String,
@@ -55,6 +71,13 @@ impl<'a> Finding<'a> {
             },
             others: Vec::new(),
             facts: facts.to_vec(),
+            evidence: Vec::new(),
+            reason: None,
+            objects: facts.iter().flat_map(|it| objects(it)).collect(),
+            nodes: BTreeSet::new(),
+            is_notice: false,
+            is_transient: false,
+            last: facts.iter().map(|it| it.at).max().unwrap_or_default(),
             start: facts.first().map(|fact| fact.at).unwrap_or_default(),
             summary,
             details: Vec::new(),
@@ -89,8 +112,16 @@ impl<'a> Finding<'a> {
     }
 
     pub(crate) fn last(&self) -> Time {
-        let times = self.facts.iter().map(|fact| fact.at);
-        times.max().unwrap_or(self.start)
+        self.last
+    }
+
+    pub(crate) fn rows(&self) -> impl Iterator<Item = &'a Fact> {
+        self.facts.iter().chain(&self.evidence).copied()
+    }
+
+    /// Returns whether a row names one of its resources or roles.
+    pub(crate) fn is_about(&self, fact: &Fact) -> bool {
+        objects(fact).any(|it| self.objects.contains(it))
     }
 
     /// Returns whether any of the finding's rows has a time stamp.

@@ -3,7 +3,7 @@
 
 use html::{Cell, Page, Text, Tone, list, sublist, table};
 
-use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report, Row};
+use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report};
 
 fn cells<const N: usize>(texts: [String; N]) -> Vec<Cell> {
     texts.iter().map(|text| Cell::plain(text)).collect()
@@ -28,6 +28,9 @@ impl Report {
             Some(_) if self.incidents.len() > 1 => {
                 (format!("{} incidents", self.incidents.len()), Tone::Bad)
             }
+            Some((_, Certainty::Unknown)) if first.is_some_and(|it| it.has_reason) => {
+                ("error found".to_owned(), Tone::Bad)
+            }
             Some((_, Certainty::Unknown)) => ("cause unknown".to_owned(), Tone::Doubtful),
             Some((cause, certainty)) => (format!("{cause} ({certainty})"), Tone::Bad),
         };
@@ -35,6 +38,7 @@ impl Report {
         let mut body: String = numbered
             .map(|(number, incident)| incident.html(number))
             .collect();
+        body += &list("Background: errors that recur", &self.background_lines());
         body += &list("Notes", &self.notes);
         body += "<h2>Files</h2>";
         let files = self.files.iter().map(|file| {
@@ -62,20 +66,29 @@ impl Incident {
     fn html(&self, number: usize) -> String {
         let mut html = format!("<h2>Incident {number}: {}</h2>", Text(&self.heading()));
         html += &paragraphs([&self.summary].into_iter().chain(&self.details));
+        html.extend(
+            self.row
+                .iter()
+                .map(|it| format!("<pre class=\"quote\">{}</pre>", Text(&it.quotation()))),
+        );
         html += &sublist(
             "Down",
             &Vec::from_iter(self.outages.iter().map(Outage::to_string)),
         );
         html += &sublist("Check next", &self.checks);
         html += "<h3>Timeline</h3>";
+        html.extend(self.chart());
         html += &table(
-            ["Time", "Node", "What", "Row"],
-            self.timeline.iter().map(Row::cells).map(cells),
+            ["Time", "Node", "What", "Original", "Row"],
+            self.timeline.iter().map(|it| {
+                let [time, node, text, place] = it.cells();
+                cells([time, node, text, it.original.clone(), place])
+            }),
         );
         html.extend(
             (self.rows_omitted > 0).then(|| format!("<p>And {} more rows.</p>", self.rows_omitted)),
         );
-        html.extend(self.replays.iter().map(Replay::html));
+        html.extend(self.distinct_replays().iter().map(Replay::html));
         html + &sublist("Assumed", &self.assumptions)
     }
 }

@@ -1,17 +1,18 @@
 //! Groups findings into incidents: each finding is either a consequence of an earlier finding or
 //! starts an incident. A finding is a conclusion drawn from a burst of related rows (log entries).
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
-use logs::{Fact, Kind, Logs, Name, Time};
+use logs::{Fact, Kind, Logs, Time};
 
-use crate::finding::{Facts, Finding, sentence, values};
+use crate::finding::{Finding, sentence};
+use crate::links::{Link, lead};
 use crate::replay::Setting;
-use crate::resources::is_witness;
-use crate::{Cause, Certainty, Class, Incident, outages, timeline};
+use crate::{Cause, Class, Incident, Outage, Row, outages, timeline};
 
-/// The maximum time between a cause's last row and its consequence, in seconds.
-const REACH: i64 = 180;
+/// The length in milliseconds with which an outage without an end is ranked.
+const OPEN_OUTAGE: i64 = 3_600_000;
 /// The maximum number of findings that are considered as causes at one time.
 const OPEN_MAX: usize = 64;
 /// The maximum number of consequences that an incident lists.
@@ -25,110 +26,25 @@ struct Chain<'a> {
     count: usize,
 }
 
-/// Returns by how many seconds the first row of `finding` may come after the first row of one of
-/// its consequences. For example, a lease expires before the missed heartbeats that share its cause
-/// are reported. This value also orders findings of the same time.
-fn lead(finding: &Finding<'_>) -> i64 {
-    let is_events_only = finding.facts.iter().all(|fact| fact.event.is_some());
-    let has_onset = finding
-        .facts
-        .iter()
-        .any(|fact| fact.kind == Kind::HeartbeatsMissed);
-    let lead = match finding.class {
-        // Events without times have no order. Use a value below the 20 of a paused volume, so that
-        // the paused volume is ranked as the cause of a lost node.
-        Class::NodeLost if !finding.is_timed() && is_events_only => 16,
-        Class::NodeLost if has_onset || finding.cause == Cause::InterfaceFailed => 25,
-        Class::NodeLost => 60,
-        Class::Storage => 20,
-        Class::Deadlock => 15,
-        Class::ServiceEnded | Class::Quorum => 14,
-        Class::None => 13,
-        Class::SqlHealth => 12,
-        Class::Name | Class::Network => 10,
-        Class::Witness | Class::Resource => 3,
-        Class::Online | Class::Join => 2,
-        Class::Failure => 1,
-        Class::Offline | Class::Threshold => 0,
-    };
-    let step = finding.facts.first().and_then(|fact| fact.resolution);
-    lead + i64::from(step.filter(|_| lead > 1).unwrap_or(0) / 1_000)
-}
-
-/// Returns whether two findings are about the same role, or may be.
-fn share_role(one: &Finding<'_>, other: &Finding<'_>) -> bool {
-    let differ = |value: fn(&Fact) -> &Option<Name>| {
-        let first = one.facts.iter().find_map(|fact| value(fact).as_ref())?;
-        let mut values = other
-            .facts
-            .iter()
-            .filter_map(|fact| value(fact).as_ref())
-            .peekable();
-        values.peek()?;
-        Some(values.all(|value| value != first))
-    };
-    let by_role = differ(|fact| &fact.role);
-    !by_role
-        .or_else(|| differ(|fact| &fact.subject).filter(|_| one.class == Class::Name))
-        .unwrap_or(false)
-}
-
-/// Returns whether `effect` can follow from `cause`.
-fn explains(logs: &Logs, cause: &Finding<'_>, effect: &Finding<'_>) -> bool {
-    use Class as C;
-    let is_of_role = matches!(
-        effect.class,
-        C::Resource | C::Witness | C::Online | C::Failure | C::Offline
-    );
-    let is_of_witness = |finding: &Finding<'_>| finding.facts.iter().any(|it| is_witness(logs, it));
-    match (cause.class, effect.class) {
-        (_, C::Threshold) | (C::Threshold, _) => false,
-        (C::Storage, C::NodeLost) => !cause.is_timed() && !effect.is_timed(),
-        (C::Quorum, C::NodeLost | C::ServiceEnded) => true,
-        (_, C::NodeLost | C::ServiceEnded) => false,
-        (C::NodeLost | C::ServiceEnded | C::Quorum, _) => true,
-        (C::None, effect) => effect == C::Offline,
-        (C::Storage | C::Deadlock, C::Quorum | C::SqlHealth | C::Deadlock) => true,
-        (C::Witness | C::Resource, C::Quorum) => {
-            cause.class == C::Witness || cause.facts.first().is_some_and(|it| it.role.is_some())
-        }
-        (C::Storage | C::Deadlock, _) => is_of_role,
-        (C::Network, C::Name | C::Join) => true,
-        // Missed heartbeats alone take nothing down.
-        (C::Network, _) => {
-            is_of_role
-                && cause
-                    .facts
-                    .iter()
-                    .any(|it| it.kind != Kind::HeartbeatsMissed)
-        }
-        (C::Name, _) => is_of_role && (share_role(cause, effect) || is_of_witness(effect)),
-        (C::Resource, C::Resource) => effect.start <= cause.start.plus(2),
-        (C::SqlHealth | C::Resource | C::Witness | C::Online, _) => {
-            is_of_role && share_role(cause, effect)
-        }
-        (C::Failure, effect) => effect == C::Offline,
-        (C::Join | C::Offline, _) => false,
-    }
-}
-
-fn chains<'a>(logs: &Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
+fn chains<'a>(logs: &'a Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
     findings.sort_by_cached_key(|finding| finding.start.plus(-lead(finding)));
-    let (mut chains, mut open): (Vec<Chain<'a>>, Vec<usize>) = (Vec::new(), Vec::new());
+    let (mut chains, mut causes): (Vec<Chain<'a>>, Vec<usize>) = (Vec::new(), Vec::new());
     for finding in findings {
-        open.retain(|index| finding.start <= chains[*index].last.plus(REACH));
-        let is_cause = |index: &&usize| explains(logs, &chains[**index].root, &finding);
+        let explains =
+            |it: &Finding<'a>| Link::between(logs, it, &finding).is_some_and(|it| it.holds());
+        let is_cause = |chain: &Chain<'a>| {
+            explains(&chain.root) || chain.consequences.iter().rev().take(OPEN_MAX).any(explains)
+        };
         // Prefer a fault to a move that was requested at the same time.
-        let cause = open
+        let open = causes
             .iter()
-            .filter(is_cause)
-            .max_by_key(|it| chains[**it].root.class != Class::None);
-        if let Some(chain) = cause.map(|index| &mut chains[*index]) {
-            chain.last = chain.last.max(finding.last());
-            chain.consequences.push(finding);
+            .rev()
+            .take(OPEN_MAX)
+            .filter(|it| is_cause(&chains[**it]));
+        if let Some(index) = open.min_by_key(|it| chains[**it].root.class == Class::None) {
+            chains[*index].add(finding);
         } else {
-            open.drain(..open.len().saturating_sub(OPEN_MAX));
-            open.push(chains.len());
+            causes.extend((finding.class != Class::Error).then_some(chains.len()));
             chains.push(Chain {
                 last: finding.last(),
                 root: finding,
@@ -137,22 +53,28 @@ fn chains<'a>(logs: &Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
             });
         }
     }
-    chains.sort_by_key(|chain| chain.root.start);
+    chains.sort_by_key(|chain| (chain.root.start, chain.root.class == Class::Threshold));
     chains
 }
 
-/// Merges a failure of unknown cause into the exceeded failover threshold that follows it.
-fn merge_thresholds(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
-    let mut merged: Vec<Chain<'_>> = Vec::new();
+/// Merges a failure of unknown cause into the exceeded failover threshold of its role.
+fn merge_thresholds<'a>(logs: &'a Logs, chains: Vec<Chain<'a>>) -> Vec<Chain<'a>> {
+    let mut merged: Vec<Chain<'a>> = Vec::new();
     for mut chain in chains {
-        let is_vague = |before: &mut Chain<'_>| {
+        let is_vague = |index: &usize| {
+            let before = &merged[*index].root;
             chain.root.class == Class::Threshold
-                && before.root.class == Class::Failure
-                && chain.root.start <= before.last.plus(REACH)
+                && before.class == Class::Failure
+                && before.cause == Cause::Unknown
+                && Link::between(logs, before, &chain.root).is_some_and(|it| it.by_role())
         };
-        if let Some(before) = merged.pop_if(is_vague) {
-            (chain.root.start, chain.last) = (before.root.start, chain.last.max(before.last));
-            chain.consequences.push(before.root);
+        if let Some(index) = (0..merged.len()).rev().take(OPEN_MAX).find(is_vague) {
+            let before = merged.remove(index);
+            (chain.root.start, chain.root.reason) = (before.root.start, before.root.reason);
+            [before.root]
+                .into_iter()
+                .chain(before.consequences)
+                .for_each(|it| chain.add(it));
         }
         merged.push(chain);
     }
@@ -164,7 +86,7 @@ fn merge_thresholds(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
 fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     let (mut merged, mut first): (Vec<Chain<'_>>, BTreeMap<String, usize>) = Default::default();
     for chain in chains {
-        if chain.is_harmless() && chain.root.class != Class::None {
+        if matches!(chain.harm(), Harm::Error | Harm::Notice) {
             let index = *first
                 .entry(chain.root.summary.clone())
                 .or_insert(merged.len());
@@ -178,78 +100,124 @@ fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
     merged
 }
 
-/// Returns at most `limit` incidents, and how many more there are. Incidents that did harm are
-/// preferred, then the newest.
-pub(crate) fn of(logs: &Logs, findings: Vec<Finding<'_>>, limit: usize) -> (Vec<Incident>, usize) {
-    let chains = merge_repeats(merge_thresholds(chains(logs, findings)));
-    if chains.is_empty() {
-        return (Vec::from_iter(quiet(logs)), 0);
-    }
-    let mut order = Vec::from_iter(0..chains.len());
-    order.sort_by_key(|index| (chains[*index].is_harmless(), std::cmp::Reverse(*index)));
-    let omitted = order.split_off(limit.min(order.len())).len();
-    order.sort_by_key(|index| (chains[*index].is_harmless(), *index));
-    let incident = |index: usize| {
-        let chain = &chains[index];
-        let mut later = chains[index + 1..].iter().take(OPEN_MAX);
-        let next = later.find(|it| it.root.start > chain.last && it.root.class != Class::Threshold);
-        chain.incident(logs, next.map(|next| next.root.start))
-    };
-    (order.into_iter().map(incident).collect(), omitted)
+/// The degrees of harm, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    QuorumLost,
+    Failure,
+    /// Something is wrong, but no row shows a failure.
+    Error,
+    None,
+    Notice,
 }
 
-impl Chain<'_> {
-    fn is_harmless(&self) -> bool {
-        let class = self.root.class;
-        class == Class::None
-            || matches!(class, Class::Network | Class::Name) && self.consequences.is_empty()
+/// Returns at most `limit` incidents, the most harmful first, and how many more there are.
+pub(crate) fn of<'a>(
+    logs: &'a Logs,
+    findings: Vec<Finding<'a>>,
+    limit: usize,
+) -> (Vec<Incident>, usize) {
+    let mut chains = merge_repeats(merge_thresholds(logs, chains(logs, findings)));
+    chains.sort_by_cached_key(|it| (it.harm(), Reverse(it.root.start)));
+    let omitted = chains.split_off(limit.min(chains.len())).len();
+    let mut all = Vec::from_iter(chains.iter().map(|it| (it.harm(), it.incident(logs))));
+    all.sort_by_cached_key(|(harm, it)| {
+        // The failures that have used up a threshold come before it.
+        let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
+        let length = |it: &Outage| {
+            it.to
+                .zip(it.from)
+                .map_or(OPEN_OUTAGE, |(to, from)| to.0 - from.0)
+        };
+        (*harm, Reverse(outages.map(length).sum::<i64>()), it.start)
+    });
+    (all.into_iter().map(|it| it.1).collect(), omitted)
+}
+
+impl<'a> Chain<'a> {
+    fn add(&mut self, consequence: Finding<'a>) {
+        self.last = self.last.max(consequence.last());
+        self.consequences.push(consequence);
     }
 
-    /// Builds the incident. `next` is the start of the next incident.
-    fn incident(&self, logs: &Logs, next: Option<Time>) -> Incident {
+    fn findings(&self) -> impl Iterator<Item = &Finding<'a>> + Clone {
+        [&self.root].into_iter().chain(&self.consequences)
+    }
+
+    fn harm(&self) -> Harm {
+        match self.root.class {
+            _ if self.root.is_notice => Harm::Notice,
+            Class::None => Harm::None,
+            _ if self
+                .findings()
+                .flat_map(Finding::rows)
+                .any(|it| it.kind == Kind::QuorumLost) =>
+            {
+                Harm::QuorumLost
+            }
+            _ if self
+                .findings()
+                .all(|it| matches!(it.class, Class::Network | Class::Name | Class::Error)) =>
+            {
+                Harm::Error
+            }
+            _ => Harm::Failure,
+        }
+    }
+
+    fn details(&self) -> Vec<String> {
         let root = &self.root;
-        let own = root
-            .facts
-            .iter()
-            .chain(self.consequences.iter().flat_map(|it| &it.facts));
-        let own = Vec::from_iter(own.copied());
-        let first = self
+        // Findings that only state a failure are left out: the outages and the timeline show them.
+        let is_telling = |it: &&Finding<'_>| match it.reason {
+            Some(reason) => !root.rows().any(|it| it.text() == reason.text()),
+            None if matches!(it.class, Class::Failure | Class::Resource) => {
+                matches!(root.class, Class::Name | Class::Threshold)
+            }
+            None => it.class != Class::Offline,
+        };
+        let mut seen = BTreeSet::new();
+        let mut telling = self
             .consequences
             .iter()
-            .map(|it| it.start)
-            .fold(root.start, Time::min);
-        let outages = match self.is_harmless() && root.class != Class::None {
-            true => Vec::new(),
-            false => outages::of(logs, root, (first, self.last), next),
-        };
-        let end = outages
-            .iter()
-            .filter_map(|outage| outage.to)
-            .fold(self.last.plus(10), Time::max);
-        let end = next.map_or(end, |next| end.min(Time(next.0 - 1)));
-        let (timeline, rows_omitted) = timeline::of(logs, &own, logs.between(first.plus(-5), end));
-        let mut details = root.details.clone();
-        // Findings that only state a failure are left out: the outages and the timeline show them.
-        let is_telling = |finding: &&Finding<'_>| {
-            !matches!(
-                finding.class,
-                Class::Failure | Class::Offline | Class::Resource
-            ) || matches!(root.class, Class::Name | Class::Threshold)
-                && finding.class != Class::Offline
-        };
-        let telling = self.consequences.iter().filter(is_telling);
+            .filter(is_telling)
+            .filter(|it| seen.insert(it.reason.map_or(it.summary.as_str(), Fact::text)));
+        let mut details = Vec::from_iter(root.details.iter().map(|it| sentence(it)));
         details.extend(
             telling
-                .clone()
+                .by_ref()
                 .take(CONSEQUENCES_MAX)
                 .map(|it| format!("Also: {}", sentence(&it.summary))),
         );
-        let more = telling.count().saturating_sub(CONSEQUENCES_MAX);
+        let more = telling.count();
         details
             .extend((more > 0).then(|| format!("Also: {more} more findings; see the timeline.")));
         if !root.is_timed() && !self.consequences.is_empty() {
             details.push("The rows have no times, so their order is not certain.".to_owned());
         }
+        details
+    }
+
+    fn incident(&self, logs: &Logs) -> Incident {
+        let root = &self.root;
+        let first = self
+            .findings()
+            .map(|it| it.start)
+            .fold(root.start, Time::min);
+        let objects = BTreeSet::from_iter(self.findings().flat_map(|it| &it.objects).copied());
+        let outages = match self.harm() {
+            Harm::Error | Harm::Notice => Vec::new(),
+            _ => outages::of(logs, root, &objects, (first, self.last)),
+        };
+        let end = outages
+            .iter()
+            .filter_map(|outage| outage.to)
+            .fold(self.last.plus(10), Time::max);
+        let own = Vec::from_iter(
+            root.reason
+                .into_iter()
+                .chain(self.findings().flat_map(Finding::rows)),
+        );
+        let (timeline, rows_omitted) = timeline::of(logs, &own, logs.between(first.plus(-5), end));
         let possible = [root.cause].into_iter().chain(root.others.iter().copied());
         Incident {
             cause: root.cause,
@@ -259,10 +227,13 @@ impl Chain<'_> {
             start: root.is_timed().then_some(root.start),
             count: self.count,
             summary: sentence(&root.summary),
-            details: details.iter().map(|detail| sentence(detail)).collect(),
+            details: self.details(),
+            row: own.first().map(|it| Row::of(logs, it)),
+            has_reason: root.reason.is_some(),
             setting: Setting {
                 faults: root.faults.clone(),
                 window: (first.plus(-5), end),
+                is_transient: root.is_transient,
             },
             outages,
             checks: root.checks.clone(),
@@ -272,67 +243,4 @@ impl Chain<'_> {
             assumptions: Vec::new(),
         }
     }
-}
-
-/// Returns the incident that stands for logs without any finding; `None` if there are no rows.
-/// Missing rows prove nothing, so its cause is never marked as proven.
-fn quiet(logs: &Logs) -> Option<Incident> {
-    if logs.is_empty() {
-        return None;
-    }
-    let errors: u64 = logs
-        .files
-        .iter()
-        .map(|file| file.errors_not_understood)
-        .sum();
-    let joins = || logs.facts.iter().of(&[Kind::NodeJoined]);
-    let joined =
-        values(joins(), |fact| &fact.subject).or_else(|| values(joins(), |fact| &fact.node));
-    let has_rows = logs.facts.iter().any(|fact| fact.kind != Kind::OtherError);
-    let (cause, certainty, summary) = match (errors, joined) {
-        (0, Some(nodes)) => (
-            Cause::NoFault,
-            Certainty::Likely,
-            format!("{nodes} joined, and these rows show no fault."),
-        ),
-        (0, None) if has_rows => (
-            Cause::NoFault,
-            Certainty::Likely,
-            "These rows show no fault.".to_owned(),
-        ),
-        (0, None) => (
-            Cause::Unknown,
-            Certainty::Unknown,
-            "No row was recognised, and none is an error.".to_owned(),
-        ),
-        _ => (
-            Cause::Unknown,
-            Certainty::Unknown,
-            format!(
-                "No known fault is in these rows, but {errors} errors and warnings were not \
-                 understood."
-            ),
-        ),
-    };
-    let unknown = Vec::from_iter(logs.facts.iter().of(&[Kind::OtherError]));
-    let (timeline, rows_omitted) = timeline::of(logs, &unknown, &logs.facts);
-    Some(Incident {
-        cause,
-        certainty,
-        possible: Vec::from_iter(Some(cause).filter(|cause| *cause != Cause::Unknown)),
-        class: Class::None,
-        start: timeline.first().and_then(|row| row.time),
-        count: 1,
-        summary: sentence(&summary),
-        details: Vec::new(),
-        outages: Vec::new(),
-        checks: vec![
-            "If something did happen, take the logs of all nodes for that time.".to_owned(),
-        ],
-        timeline,
-        rows_omitted,
-        replays: Vec::new(),
-        assumptions: Vec::new(),
-        setting: Setting::default(),
-    })
 }

@@ -1,24 +1,31 @@
 //! Explains what happened to a cluster, from the facts in its logs.
 //!
 //! Start at [`Report::of`]. A *row* is one log entry. The rules in `nodes` and `resources` each
-//! turn a burst of related rows into a finding. `incidents` then decides which findings follow from
-//! an earlier finding; every other finding is an incident, and gets its `timeline` and its
-//! `outages`. [`Report::replay`] plays the incidents in the simulator, and compares the simulated
-//! logs with the real ones.
+//! turn a burst of related rows into a finding, `reasons` adds its first error, and `errors` covers
+//! the errors that remain. `links` then decides which findings follow from an earlier finding;
+//! every other finding is an incident, and gets its `timeline` and its `outages`.
+//! [`Report::replay`] plays the incidents in the simulator, and compares the simulated logs with
+//! the real ones.
 //!
 //! A cause is proven only by rows that are there, never by rows that are missing, because users
 //! often supply only extracts of logs.
 
+mod chart;
 mod cluster;
+mod errors;
 mod finding;
 mod html;
 mod incidents;
+mod links;
 mod nodes;
+mod objects;
 mod outages;
+mod reasons;
 mod replay;
 mod report;
 mod resources;
 mod status;
+mod terminal;
 mod text;
 mod timeline;
 

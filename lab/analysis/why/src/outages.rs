@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Fact, Kind, Logs, Name, Time};
 
 use crate::finding::Finding;
+use crate::objects::objects;
 use crate::resources::is_sql_server;
 use crate::{Class, Outage};
 
@@ -88,18 +89,22 @@ impl<'a> Role<'a> {
 }
 
 /// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
-/// [`AFTERMATH`] later. An outage that has not ended when the `next` incident begins is reported
-/// without an end.
+/// [`AFTERMATH`] later. They are those of its `own` resources and roles, and of the nodes that it
+/// took away.
 pub(crate) fn of(
     logs: &Logs,
     root: &Finding<'_>,
+    own: &BTreeSet<&str>,
     (first, last): (Time, Time),
-    next: Option<Time>,
 ) -> Vec<Outage> {
     let mut roles: BTreeMap<&Name, Role<'_>> = BTreeMap::new();
-    let end = next.map_or(Time(i64::MAX), |next| Time(next.0 - 1));
+    let mut ended = BTreeSet::new();
+    let is_of_node = matches!(
+        root.class,
+        Class::NodeLost | Class::ServiceEnded | Class::Quorum
+    );
     let mut silence = (root.class == Class::NodeLost).then_some(root.start);
-    for fact in logs.between(first, end).iter().take(SEARCH_MAX) {
+    for fact in logs.between(first, Time(i64::MAX)).iter().take(SEARCH_MAX) {
         let (Some(change), Some(name)) =
             (change(fact), fact.role.as_ref().or(fact.subject.as_ref()))
         else {
@@ -108,6 +113,28 @@ pub(crate) fn of(
         let is_up = matches!(change, Change::Up(_));
         if !is_up && fact.at > last.plus(AFTERMATH) {
             silence = None;
+            // A role that fails again was back before, although no row says when.
+            ended.extend(
+                (fact.kind == Kind::HealthCheckFailed || fact.object.as_deref() == Some("Online"))
+                    .then_some(name),
+            );
+            continue;
+        }
+        let is_own = objects(fact).any(|it| own.contains(it))
+            || match change {
+                Change::Up(_) => true,
+                _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
+                Change::Orphaned => is_of_node,
+                Change::Down(_) => {
+                    is_of_node
+                        && !fact.kind.is_trouble()
+                        && fact
+                            .node
+                            .as_deref()
+                            .is_none_or(|it| root.nodes.contains(it))
+                }
+            };
+        if !is_own || ended.contains(name) {
             continue;
         }
         if !is_up {

@@ -3,11 +3,11 @@
 
 use std::fmt;
 
-use logs::{File, Logs, Time};
+use logs::{Background, File, Logs, Time};
 use serde::Serialize;
 
 use crate::replay::{Replay, Setting};
-use crate::{incidents, nodes, resources};
+use crate::{errors, incidents, nodes, resources};
 
 /// The maximum number of incidents in a report. Older ones are counted in a note.
 const INCIDENTS_MAX: usize = 200;
@@ -67,7 +67,7 @@ words! {
         FailoverThreshold = "failover-threshold",
         /// Nothing is wrong.
         NoFault = "no-fault",
-        /// The rows do not show why.
+        /// The rows do not show why, or state a reason that has no name here.
         Unknown = "unknown",
     }
 }
@@ -117,6 +117,10 @@ words! {
         Offline = "offline",
         /// A role has used up the failovers that its threshold allows.
         Threshold = "threshold",
+        /// A move, a migration or a drain.
+        Move = "move",
+        /// An error was logged, and no row shows an outage.
+        Error = "error",
         /// Nothing: a requested move, a join, or no change at all.
         None = "none",
     }
@@ -133,6 +137,8 @@ pub struct Row {
     pub fact: logs::Kind,
     /// The fact as a sentence.
     pub text: String,
+    /// The text of the row as it was logged; empty for routine rows of very large logs.
+    pub original: String,
     /// The number of its event.
     pub event: Option<u16>,
     /// Its file.
@@ -173,6 +179,10 @@ pub struct Incident {
     pub summary: String,
     /// Further observations and consequences.
     pub details: Vec<String>,
+    /// The row that states the reason, or else the first row.
+    pub row: Option<Row>,
+    /// Whether `row` states a reason, for which `cause` may have no name.
+    pub has_reason: bool,
     /// The roles that were down.
     pub outages: Vec<Outage>,
     /// What to check next.
@@ -192,9 +202,10 @@ pub struct Incident {
 /// The incidents that were found in logs.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The incidents: first those with an outage or a fault, then the harmless ones, each group
-    /// oldest first.
+    /// The incidents, the most harmful first.
     pub incidents: Vec<Incident>,
+    /// The errors that are logged all the time, the most frequent first.
+    pub background: Vec<Background>,
     /// The files that were read.
     pub files: Vec<File>,
     /// Whether the times were converted to UTC; otherwise they are as the input has them.
@@ -208,14 +219,18 @@ impl Report {
     #[must_use]
     pub fn of(logs: &Logs) -> Self {
         let mut findings = nodes::findings(logs);
-        findings.extend(resources::findings(logs));
+        let (of_resources, skipped) = resources::findings(logs);
+        findings.extend(of_resources);
+        findings.extend(errors::findings(logs, &findings));
         let (incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
+        let omitted = omitted + skipped;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
             format!("{omitted} older incidents are left out; take the logs of a shorter time.")
         }));
         Self {
             incidents,
+            background: logs.background.clone(),
             files: logs.files.clone(),
             is_utc: logs.is_utc,
             notes,

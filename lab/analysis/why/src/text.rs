@@ -1,28 +1,41 @@
-//! Formats the report of `looksalive why` for the terminal, and provides the texts that the HTML
-//! page shares. A row is one entry of a log.
+//! The texts that the terminal report and the HTML page of `looksalive why` share. A row is one
+//! entry of a log.
 
 use std::fmt::{self, Display, Formatter};
 
 use base::counted;
 
 use crate::finding::span;
-use crate::{Certainty, Incident, Milestone, Outage, Replay, Report, Row};
-
-/// The maximum number of outages that the text lists for one incident; JSON has all.
-const OUTAGES_MAX: usize = 12;
-
-/// Replaces the control characters in text from a log, which a terminal would obey.
-fn plain(text: &str) -> String {
-    text.replace(char::is_control, "?")
-}
+use crate::{Certainty, Class, Incident, Milestone, Outage, Replay, Report, Row};
 
 impl Incident {
+    /// Returns the replays, with those that have the same results as one.
+    pub(crate) fn distinct_replays(&self) -> Vec<Replay> {
+        let mut distinct: Vec<Replay> = Vec::new();
+        for replay in &self.replays {
+            match distinct.iter_mut().find(|it| it.has_results_of(replay)) {
+                Some(equal) => equal.fault += &format!(", or {}", replay.fault),
+                None => distinct.push(replay.clone()),
+            }
+        }
+        distinct
+    }
+
     /// Returns the incident's heading: its cause and certainty, with the time and the number of
     /// repeats.
     #[must_use]
     pub fn heading(&self) -> String {
         let possible = Vec::from_iter(self.possible.iter().map(ToString::to_string));
         let mut heading = match self.certainty {
+            Certainty::Unknown if self.has_reason => match self.class {
+                Class::Move => "failed move",
+                Class::Join => "failed join",
+                Class::ServiceEnded => "end of the cluster service",
+                Class::Witness => "failed witness",
+                Class::Error => "error without a known outage",
+                _ => "failed resource",
+            }
+            .to_owned(),
             Certainty::Unknown if possible.is_empty() => "cause unknown".to_owned(),
             Certainty::Unknown => format!("cause unknown (possible: {})", possible.join(", ")),
             certainty => format!("{} ({certainty})", self.cause),
@@ -51,9 +64,33 @@ impl Display for Outage {
 }
 
 impl Row {
+    /// Returns the original text after its place, time, node and event.
+    pub(crate) fn quotation(&self) -> String {
+        let [time, node, _, place] = self.cells();
+        let head = [
+            place,
+            time,
+            node,
+            self.event.map(|id| format!("[{id}]")).unwrap_or_default(),
+        ];
+        format!(
+            "{}: {}",
+            Vec::from_iter(head.into_iter().filter(|it| !it.is_empty())).join(" "),
+            if self.original.is_empty() {
+                &self.text
+            } else {
+                &self.original
+            }
+        )
+    }
+
     /// Returns the row's table cells: its time, its node, its text, and its file and line.
     pub(crate) fn cells(&self) -> [String; 4] {
-        let event = self.event.map(|id| format!(" [{id}]")).unwrap_or_default();
+        let event = self
+            .event
+            .map(|id| format!(" [{id}]"))
+            .filter(|it| !self.text.contains(it))
+            .unwrap_or_default();
         [
             self.time.map(|time| time.to_string()).unwrap_or_default(),
             self.node.clone().unwrap_or_default(),
@@ -80,6 +117,24 @@ impl Milestone {
 }
 
 impl Replay {
+    /// Returns whether both have the same remedies, differences and milestones, to within a heartbeat.
+    fn has_results_of(&self, other: &Self) -> bool {
+        let is_same = |(a, b): (&Milestone, &Milestone)| {
+            a.what == b.what
+                && a.simulated
+                    .zip(b.simulated)
+                    .map_or(a.simulated == b.simulated, |(a, b)| (a - b).abs() <= 1.0)
+        };
+        self.differences == other.differences
+            && self
+                .remedies
+                .iter()
+                .map(|it| &it.text)
+                .eq(other.remedies.iter().map(|it| &it.text))
+            && self.milestones.len() == other.milestones.len()
+            && self.milestones.iter().zip(&other.milestones).all(is_same)
+    }
+
     /// Returns the replay's heading: its fault, and whether the simulation agrees with the logs.
     #[must_use]
     pub fn heading(&self) -> String {
@@ -94,6 +149,20 @@ impl Replay {
 }
 
 impl Report {
+    /// Returns a line for each error of the background.
+    pub(crate) fn background_lines(&self) -> Vec<String> {
+        let line = |it: &logs::Background| {
+            format!(
+                "{} times since {}: {}{}",
+                it.count,
+                it.first,
+                it.event.map(|id| format!("[{id}] ")).unwrap_or_default(),
+                it.text
+            )
+        };
+        self.background.iter().map(line).collect()
+    }
+
     /// Returns how many rows were read, and how many of them were not understood.
     #[must_use]
     pub fn reading(&self) -> String {
@@ -110,87 +179,5 @@ impl Report {
              warning: {}. Times are {clock}.",
             sum(|file| file.errors_not_understood)
         )
-    }
-}
-
-/// Writes rows with their columns aligned.
-fn table<const N: usize>(f: &mut Formatter<'_>, rows: &[[String; N]]) -> fmt::Result {
-    let width = |column: usize| {
-        rows.iter()
-            .map(|row| row[column].chars().count())
-            .max()
-            .unwrap_or(0)
-    };
-    let widths: [usize; N] = std::array::from_fn(|column| width(column).min(64));
-    rows.iter().try_for_each(|row| {
-        let cells = row.iter().zip(widths).filter(|(_, width)| *width > 0);
-        let cells = Vec::from_iter(cells.map(|(cell, width)| format!("{:width$}", plain(cell))));
-        writeln!(f, "    {}", cells.join("  ").trim_end())
-    })
-}
-
-fn list(f: &mut Formatter<'_>, heading: &str, lines: &[String]) -> fmt::Result {
-    if !lines.is_empty() {
-        writeln!(f, "\n  {heading}")?;
-    }
-    lines
-        .iter()
-        .try_for_each(|line| writeln!(f, "    {}", plain(line)))
-}
-
-impl Display for Incident {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}", self.heading())?;
-        let mut sentences = [&self.summary].into_iter().chain(&self.details);
-        sentences.try_for_each(|sentence| writeln!(f, "  {}", plain(sentence)))?;
-        let mut outages =
-            Vec::from_iter(self.outages.iter().take(OUTAGES_MAX).map(Outage::to_string));
-        let more = self.outages.len().saturating_sub(OUTAGES_MAX);
-        outages.extend((more > 0).then(|| format!("and {more} more: --format json")));
-        list(f, "Down", &outages)?;
-        if !self.timeline.is_empty() {
-            writeln!(f, "\n  Timeline")?;
-            table(f, &Vec::from_iter(self.timeline.iter().map(Row::cells)))?;
-        }
-        if self.rows_omitted > 0 {
-            writeln!(f, "    and {} more rows", self.rows_omitted)?;
-        }
-        list(f, "Check next", &self.checks)?;
-        for replay in &self.replays {
-            writeln!(f, "\n  {}", plain(&replay.heading()))?;
-            let head = ["", "logs", "simulator"].map(str::to_owned);
-            table(
-                f,
-                &Vec::from_iter(
-                    [head]
-                        .into_iter()
-                        .chain(replay.milestones.iter().map(Milestone::cells)),
-                ),
-            )?;
-            replay
-                .differences
-                .iter()
-                .try_for_each(|it| writeln!(f, "    Difference: {it}"))?;
-            for remedy in &replay.remedies {
-                writeln!(f, "    Remedy: {}", plain(&remedy.text))?;
-                remedy
-                    .powershell
-                    .lines()
-                    .try_for_each(|line| writeln!(f, "      {}", plain(line)))?;
-            }
-        }
-        list(f, "Assumed", &self.assumptions)
-    }
-}
-
-impl Display for Report {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        for (number, incident) in (1..).zip(&self.incidents) {
-            writeln!(f, "Incident {number}: {incident}")?;
-        }
-        writeln!(f, "{}", self.reading())?;
-        self.notes
-            .iter()
-            .try_for_each(|note| writeln!(f, "Note: {}", plain(note)))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use logs::{Fact, Kind, Logs, Time};
+use logs::{Fact, Kind, Logs, Recurrence, Time};
 
 use crate::Row;
 use crate::resources::{fails_while_online, is_sql_server};
@@ -18,6 +18,7 @@ const REPEAT: i64 = 2;
 fn is_of_interest(fact: &Fact) -> bool {
     let subject = fact.subject.as_deref().unwrap_or_default();
     match fact.kind {
+        kind if kind.is_only_error() && fact.recurrence != Recurrence::Rare => false,
         Kind::ResourceState => fails_while_online(fact),
         Kind::WindowsService | Kind::WindowsServiceCrashed => {
             is_sql_server(subject)
@@ -30,7 +31,8 @@ fn is_of_interest(fact: &Fact) -> bool {
 }
 
 /// Returns the timeline of the `own` rows of an incident and of those `around` it, and how many
-/// rows were left out. If there are too many, the earliest rows of each kind are preferred.
+/// rows were left out. If there are too many, the first of `own` and the earliest rows of each kind
+/// are preferred.
 pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usize) {
     let others = around
         .iter()
@@ -39,13 +41,13 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
     let mut facts = Vec::from_iter(own.iter().copied().take(CANDIDATES_MAX).chain(others));
     // Sorting by memory address restores the order of `logs.facts`.
     facts.sort_by_key(|fact| std::ptr::from_ref(*fact));
+    let is_decisive = |fact: &Fact| own.first().is_some_and(|it| std::ptr::eq(*it, fact));
     let mut seen: BTreeMap<_, Time> = BTreeMap::new();
     facts.retain(|fact| {
         let subject = fact.subject.as_ref().or(fact.role.as_ref());
         let is_by_value = matches!(
             fact.kind,
-            Kind::OtherError
-                | Kind::VolumePaused
+            Kind::VolumePaused
                 | Kind::ReplicaState
                 | Kind::ResourceState
                 | Kind::RoleState
@@ -56,6 +58,7 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
             fact.kind,
             subject,
             fact.detail.as_ref().filter(|_| is_by_value),
+            (fact.kind.is_only_error() || is_decisive(fact)).then(|| fact.text()),
         );
         seen.insert(key, fact.at)
             .is_none_or(|before| fact.at > before.plus(REPEAT))
@@ -66,13 +69,25 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
             .filter(|it| it.subject.is_some())
             .map(|it| (&it.node, it.kind)),
     );
-    facts.retain(|fact| fact.subject.is_some() || !named.contains(&(&fact.node, fact.kind)));
+    facts.retain(|fact| {
+        fact.subject.is_some()
+            || fact.kind.is_only_error()
+            || is_decisive(fact)
+            || !named.contains(&(&fact.node, fact.kind))
+    });
     let mut counts: BTreeMap<Kind, usize> = BTreeMap::new();
     let mut ranked = Vec::from_iter(facts.into_iter().enumerate().map(|(index, fact)| {
         let count = counts.entry(fact.kind).or_default();
         *count += 1;
         (
-            *count * if fact.kind.is_trouble() { 1 } else { 2 },
+            *count
+                * if is_decisive(fact) {
+                    0
+                } else if fact.kind.is_trouble() {
+                    1
+                } else {
+                    2
+                },
             index,
             fact,
         )
@@ -82,14 +97,23 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
     let omitted = ranked.split_off(ROWS_MAX.min(ranked.len())).len()
         + unexamined.filter(|fact| is_of_interest(fact)).count();
     ranked.sort_by_key(|(_, index, _)| *index);
-    let row = |(_, _, fact): (usize, usize, &Fact)| Row {
-        time: fact.resolution.map(|_| fact.at),
-        node: fact.node.as_deref().map(str::to_owned),
-        fact: fact.kind,
-        text: fact.words(),
-        event: fact.event,
-        file: logs.files[fact.file].name.clone(),
-        line: fact.line,
-    };
-    (ranked.into_iter().map(row).collect(), omitted)
+    (
+        ranked.into_iter().map(|it| Row::of(logs, it.2)).collect(),
+        omitted,
+    )
+}
+
+impl Row {
+    pub(crate) fn of(logs: &Logs, fact: &Fact) -> Self {
+        Self {
+            time: fact.resolution.map(|_| fact.at),
+            node: fact.node.as_deref().map(str::to_owned),
+            fact: fact.kind,
+            text: fact.words(),
+            original: fact.text().to_owned(),
+            event: fact.event,
+            file: logs.files[fact.file].name.clone(),
+            line: fact.line,
+        }
+    }
 }

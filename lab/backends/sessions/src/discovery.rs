@@ -19,7 +19,7 @@ pub const THIS_NODE: &str = ".";
 /// The output of `Find-Cluster` in `discover.ps1`.
 #[derive(Deserialize)]
 struct Found {
-    name: String,
+    name: Option<String>,
     domain: String,
     nodes: Vec<String>,
 }
@@ -31,7 +31,7 @@ struct Found {
 /// # Errors
 /// The cluster has not answered within 25 seconds; the finding has the cause and the remedy.
 pub fn discover(name: &str) -> Result<RealCluster, Finding> {
-    ask(name).map_err(|why| {
+    ask("Find-Cluster", name).map_err(|why| {
         let needs = match name {
             THIS_NODE => "a cluster on this machine".to_owned(),
             name => format!("an answer from {name}"),
@@ -41,8 +41,15 @@ pub fn discover(name: &str) -> Result<RealCluster, Finding> {
     })
 }
 
-fn ask(name: &str) -> Result<RealCluster, String> {
-    let (agent, request) = remoting::discovery(name);
+/// Asks a node whose cluster service is down for the nodes in its copy of the cluster database.
+/// Without access to that, it returns this node alone; `None` if it does not answer or is no node.
+#[must_use]
+pub fn discover_stopped(name: &str) -> Option<RealCluster> {
+    ask("Find-StoppedCluster", name).ok()
+}
+
+fn ask(function: &str, name: &str) -> Result<RealCluster, String> {
+    let (agent, request) = remoting::discovery(function, name);
     let launch = Launch::in_powershell(agent);
     let mut link = Link::open(name, launch, Agent::PowerShell(""), &Secrets::default())?;
     link.send(&request);
@@ -58,5 +65,5 @@ fn ask(name: &str) -> Result<RealCluster, String> {
         domain => (name.clone(), format!("{name}.{domain}")),
     };
     let nodes = found.nodes.iter().map(node).collect();
-    Ok(RealCluster::by_remoting(Some(found.name), nodes))
+    Ok(RealCluster::by_remoting(found.name, nodes))
 }

@@ -20,7 +20,7 @@ mod tests;
 
 pub use agent::Agent;
 pub use diagnosis::{DIAGNOSIS_MAX, Finding, advice};
-pub use discovery::{THIS_NODE, discover};
+pub use discovery::{THIS_NODE, discover, discover_stopped};
 pub use link::{Answer, Link};
 pub use pool::{Session, Sessions};
 pub use reader::Reader;

@@ -8,22 +8,21 @@ use import::{INPUT_BYTES_MAX, Input, Part};
 use sessions::{Reader, Secrets};
 
 use super::{Contact, LISTING, bundle};
-use crate::cluster_name::ClusterName;
 use crate::import::Refusal;
 use crate::output;
 
 /// The maximum size of one node's zipped logs.
 const ZIP_BYTES_MAX: usize = 1 << 30;
 
-/// Finds a cluster on which the scripts can run.
-pub(crate) fn windows_cluster(name: &ClusterName) -> anyhow::Result<Result<RealCluster, Refusal>> {
-    Ok(match name.find()? {
+/// Checks that the scripts can run on a cluster that was found.
+pub(crate) fn windows_cluster(found: Option<RealCluster>) -> Result<RealCluster, Refusal> {
+    match found {
         None => Err(Refusal::BAD_SUBJECT_FILE),
         Some(it) if it.kind == ClusterKind::Windows => Ok(it),
         Some(_) => Err(Refusal::of(
             "only `subject: windows` becomes a lab: labs decide as Windows does".to_owned(),
         )),
-    })
+    }
 }
 
 impl Contact {

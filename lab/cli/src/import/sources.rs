@@ -116,7 +116,7 @@ impl Sources {
 /// Returns the listings of a cluster. Only commands that read are sent.
 fn collect(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Result<Inputs, Refusal>> {
     contact.begin()?;
-    let cluster = match windows_cluster(name)? {
+    let cluster = match windows_cluster(name.find()?) {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Err(refusal)),
     };

@@ -11,6 +11,7 @@ mod topics;
 use base::code;
 use clap::Args;
 use conformance::{Fact, REFERENCE, Reference};
+use logs::{Code, CodeKind, Event, Provider};
 use play::words::{PropertyText, properties};
 use serde::Serialize;
 use why::Status;
@@ -43,12 +44,16 @@ pub(crate) struct Explain {
 
 #[derive(Debug, Default, Serialize)]
 struct Explanation {
-    /// `event`, `error`, `status`, `property`, or `row` for a line of a log.
+    /// `event`, `error`, `status`, `stop`, `property`, or `row` for a line of a log.
     kind: &'static str,
     name: String,
     /// The level of an event, or the symbol of an error.
     label: Option<String>,
     meaning: Vec<String>,
+    /// The program that logs an event, its family, and the names of its values.
+    provider: Option<String>,
+    family: Option<&'static str>,
+    values: Vec<&'static str>,
     /// Its usual causes.
     causes: Vec<String>,
     checks: Vec<String>,
@@ -64,6 +69,16 @@ struct Explanation {
 }
 
 impl Explanation {
+    /// Adds what the catalogue has of an event, except for its meaning.
+    fn describe(&mut self, event: &Event) {
+        let (causes, checks) = event.advice().unzip();
+        self.causes.extend(causes.map(str::to_owned));
+        self.checks.extend(checks.map(str::to_owned));
+        self.label = Some(format!("{:?}", event.level));
+        (self.provider, self.family) = (Some(format!("{:?}", event.provider)), Some(event.family));
+        self.values.clone_from(&event.values);
+    }
+
     /// Adds a document of this section of the reference as the source, unless the explanation has a
     /// source already.
     fn cite_if_unsourced(&mut self, section: &str) {
@@ -115,25 +130,32 @@ fn explain(topic: &Topic, reference: &Reference) -> Vec<Explanation> {
         Topic::Row(words) => return vec![of_row(words)],
     };
     let decimal = word.parse::<u32>().ok();
-    // An HRESULT of the facility Win32 carries the error in its low half.
-    let hexadecimal = word
-        .strip_prefix("0x")
-        .and_then(|it| u32::from_str_radix(it, 16).ok());
-    let error = decimal
-        .or(hexadecimal)
-        .map(|it| if it >> 16 == 0x8007 { it & 0xffff } else { it });
-    let mut errors = code::ALL.iter();
-    let error = errors.find(|it| Some(it.0) == error || it.1.eq_ignore_ascii_case(word));
+    let code = Code::parse(word).or_else(|| Code::named(word));
+    let own = code::ALL
+        .iter()
+        .find(|it| Some(it.0) == code.and_then(Code::win32) || it.1.eq_ignore_ascii_case(word));
+    let id = decimal.and_then(|it| u16::try_from(it).ok());
     let all = [
-        decimal.and_then(|it| event(it.try_into().ok()?, reference)),
-        error.map(|it| of_error(*it, reference)),
+        id.and_then(|it| event(it, reference)),
         decimal.and_then(of_sql_error),
-        Status::find(word).map(of_status),
+        own.map(|it| of_error(*it, reference)).or(code.map(of_code)),
+        Code::parse_stop(word)
+            .filter(|_| decimal.is_none())
+            .map(of_code),
         property(word, reference),
     ];
-    let found = all.into_iter().flatten();
+    let others = id.into_iter().flat_map(|it| Event::numbered(it).skip(1));
+    let found = all
+        .into_iter()
+        .flatten()
+        .chain(others.map(of_other_provider));
+    let is_of_sql = id.is_some_and(|it| Event::find(Provider::SqlServer, it).is_some());
     found
-        .filter(|it| kind.is_none_or(|kind| kind == it.kind || it.kind == "status"))
+        .filter(|it| {
+            kind.is_none_or(|kind| {
+                kind == it.kind || it.kind == "status" || is_of_sql && it.kind == "event"
+            })
+        })
         .collect()
 }
 
@@ -147,19 +169,41 @@ fn of_row(words: &str) -> Explanation {
     }
 }
 
-fn of_status(status: &Status) -> Explanation {
-    Explanation {
-        kind: "status",
-        name: format!("{:08x}", status.code),
-        label: Some(status.name.to_owned()),
-        meaning: vec![format!(
+fn of_code(code: Code) -> Explanation {
+    let status = Status::of(code);
+    let of_volume = status.map(|it| {
+        format!(
             "In event 5120: I/O to a shared volume was paused after {}",
-            status.meaning
-        )],
-        checks: vec![status.check.to_owned()],
-        sources: Vec::from_iter(conformance::address("auto-pause")),
+            it.meaning
+        )
+    });
+    let source = status.and_then(|_| conformance::address("auto-pause"));
+    Explanation {
+        kind: match code.kind {
+            CodeKind::Status => "status",
+            CodeKind::Stop => "stop",
+            CodeKind::Win32 | CodeKind::Hresult => "error",
+        },
+        name: code
+            .win32()
+            .map_or_else(|| format!("{:08x}", code.value), |it| it.to_string()),
+        label: Some(code.name.to_owned()),
+        meaning: vec![of_volume.unwrap_or_else(|| code.meaning())],
+        checks: Vec::from_iter(status.map(|it| it.check.to_owned())),
+        sources: vec![source.unwrap_or_else(|| "the headers of the Windows SDK".to_owned())],
         ..Explanation::default()
     }
+}
+
+fn of_other_provider(event: &Event) -> Explanation {
+    let mut found = Explanation {
+        kind: "event",
+        name: event.id.to_string(),
+        meaning: vec![event.meaning.to_owned()],
+        ..Explanation::default()
+    };
+    found.describe(event);
+    found
 }
 
 fn of_sql_error(number: u32) -> Option<Explanation> {
@@ -258,7 +302,9 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         rows.insert(0, row);
         found.cases.extend(about.cases);
     }
-    if let Some(meaning) = events::meaning(id) {
+    let entry = Event::numbered(id).next();
+    if let Some(entry) = entry {
+        found.describe(entry);
         // Replace the rows of the list of events, which give only the topic, with the full meaning.
         let is_of_list = |text: &String| text.starts_with(|it: char| it.is_ascii_digit());
         let mut listed = rows.into_iter().filter(|row| is_of_list(&row.text));
@@ -266,15 +312,13 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         found.meaning.retain(|text| !is_of_list(text));
         found
             .meaning
-            .splice(..0, [meaning.to_owned()].into_iter().chain(lacking));
+            .splice(..0, [entry.meaning.to_owned()].into_iter().chain(lacking));
     }
     if let Some(main) = events::source(id).and_then(conformance::address) {
         found.sources.retain(|source| *source != main);
         found.sources.insert(0, main);
     }
-    let (causes, checks) = events::advice(id).unzip();
-    found.causes.extend(causes.map(str::to_owned));
-    found.checks.extend(checks.map(str::to_owned));
+
     let when = conformance::when_logged(id).map(str::to_owned);
     found.when = when.or(base::event_label(id));
     let is_logged = !found.meaning.is_empty() || found.when.is_some();
@@ -290,9 +334,12 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     found
         .related
         .retain(|it| !found.cases.contains(it) && !it.starts_with("events/"));
-    let label = play::words::event_level(id);
+    let emulated = play::words::event_level(id);
     // Section 9 lists all events of the cluster; section 16 covers SQL Server and Hyper-V.
-    found.cite_if_unsourced(if label.is_some() { "9" } else { "16" });
+    if emulated.is_none() || entry.is_none_or(|it| it.provider == Provider::Cluster) {
+        found.cite_if_unsourced(if emulated.is_some() { "9" } else { "16" });
+    }
+    let label = found.label.take().or(emulated);
     let is_known = !(found.meaning.is_empty() && found.when.is_none() && found.labs.is_empty());
     is_known.then_some(Explanation {
         kind: "event",
@@ -357,6 +404,19 @@ fn text(found: &Explanation) -> String {
         }
     };
     part("means", found.meaning.clone());
+    part(
+        "logged by",
+        found
+            .provider
+            .iter()
+            .zip(found.family)
+            .map(|(by, family)| format!("{by}; family: {family}"))
+            .collect(),
+    );
+    part(
+        "values",
+        Vec::from_iter(Some(found.values.join(", ")).filter(|it| !it.is_empty())),
+    );
     part("likely", found.causes.clone());
     part("check", found.checks.clone());
     for it in &found.properties {

@@ -214,10 +214,9 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
             .retain(|it| newest.since(it.at) <= began.elapsed().as_secs_f64());
     }
     let report = why::Report::of(&logs);
-    let faults = report
-        .incidents
-        .into_iter()
-        .filter(|it| !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown));
+    let faults = report.incidents.into_iter().filter(|it| {
+        it.has_reason || !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown)
+    });
     faults
         .take(3)
         .map(|it| format!("why: {}", it.summary))

@@ -5,6 +5,7 @@ use std::io::{self, BufRead, IsTerminal, Read, Seek, SeekFrom, stdin};
 use std::path::{Path, PathBuf};
 
 use audit::Progress;
+use file::RealCluster;
 use logs::Reader;
 
 use super::Why;
@@ -16,8 +17,8 @@ use crate::progress::with_progress;
 
 /// The file extensions that are read in a folder. Files without an extension or with a numeric one,
 /// such as `ERRORLOG.1`, are read too.
-const ENDINGS: [&str; 9] = [
-    "log", "txt", "csv", "tsv", "xml", "json", "evtx", "zip", "yaml",
+const ENDINGS: [&str; 10] = [
+    "log", "txt", "csv", "tsv", "xml", "json", "evtx", "xel", "zip", "yaml",
 ];
 /// The maximum number of files in a folder and its subfolders.
 const FILES_MAX: usize = 10_000;
@@ -70,7 +71,7 @@ impl Why {
         contact: &mut Contact,
     ) -> anyhow::Result<Result<(), Refusal>> {
         contact.begin()?;
-        let cluster = match windows_cluster(name)? {
+        let cluster = match windows_cluster(nodes_of(name, contact)?) {
             Ok(cluster) => cluster,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -83,6 +84,25 @@ impl Why {
             .for_each(|it| it.read_into(reader));
         Ok(Ok(()))
     }
+}
+
+/// Finds the nodes of a cluster, which need not be running.
+fn nodes_of(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Option<RealCluster>> {
+    name.find().or_else(|why| {
+        let Some(found) = name.computer().and_then(sessions::discover_stopped) else {
+            return Err(why);
+        };
+        let names = Vec::from_iter(found.nodes.iter().map(|it| it.0.clone()));
+        contact.miss(
+            "The cluster's list of nodes".to_owned(),
+            &format!(
+                "its service does not answer, so only {} was asked; for other nodes, name one \
+                 with --cluster or all in a subject file",
+                import::some_of(&names)
+            ),
+        );
+        Ok(Some(found))
+    })
 }
 
 fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Result<()> {

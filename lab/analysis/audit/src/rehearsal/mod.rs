@@ -96,15 +96,19 @@ impl Rehearsal {
         })
     }
 
-    /// Returns the changes that keep the cluster and its roles running. For a fault that ends by
-    /// itself, also returns the smallest increase of timeouts that avoids a failover. Each change
-    /// has been verified in the simulator.
+    /// Returns the changes that keep the cluster and its roles running. If the fault
+    /// `is_transient`, also returns the smallest increase of timeouts that avoids a failover. Each
+    /// change has been verified in the simulator.
     #[must_use]
-    pub fn preventions(&self) -> Vec<Prevention> {
+    pub fn preventions(&self, is_transient: bool) -> Vec<Prevention> {
         let Some(search) = Search::of((&self.subject, &self.baseline)) else {
             return Vec::new();
         };
-        let mut all = Vec::from_iter(self.longer_timeouts(&search));
+        let mut all = Vec::from_iter(
+            is_transient
+                .then(|| self.longer_timeouts(&search))
+                .flatten(),
+        );
         let down = self.outcome.down().count();
         if self.outcome.stops || down > 0 {
             let helps = |remedy: &Remedy| {

@@ -45,6 +45,11 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::NodeNotReached, SqlGuide, "New join with n{s}: {*}status ({d}) reason"),
     row(K::JoinRefused, OldRelease, "Unable to begin join, status {d}"),
     row(K::JoinRefused, OldRelease, "NmJoinCluster failed, status {d}"),
+    row(K::JoinRefused, ClusterGuide, "Schannel Authentication or Authorization Failed")
+        .because("the nodes failed to authenticate each other through Schannel (TLS)"),
+    row(K::JoinRefused, Unverified, "Ignoring duplicate connection")
+        .because("its connection was turned away as a duplicate"),
+    row(K::JoinFailed, ClusterGuide, "No connection to node(s) ({s})"),
     row(K::Votes, PublishedLog, "<QuorumConfig {*}set='({o})' weights='({d})'"),
     row(K::OneVoteShort, PublishedLog, "One off quorum ("),
     row(K::WitnessWon, PublishedLog, "quorum is arbitrated by"),
@@ -70,6 +75,8 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::HealthCheckFailed, SqlGuide, "FAILURENOTIFICATION for '{s}'"),
     row(K::ResourceFailed, ClusterGuide, "RcmResource::HandleFailure: ({s})"),
     row(K::OnlineFailed, ClusterGuide, "Online for resource {s} failed"),
+    row(K::OnlineFailed, PublishedLog, "Resource {s} has indicated that it cannot come online"),
+    row(K::OnlineFailed, ClusterGuide, "Failing online"),
     row(K::OnlineFailed, PublishedLog, "Arbitrating resource '{s}' returned error {d}"),
     row(K::OnlineFailed, PublishedLog, "does not allow IP address resources")
         .because("its network is not for clients"),

@@ -3,10 +3,12 @@
 //! The phrase is needed because the sections System and Operational of cluster.log have no event
 //! numbers.
 
-use super::Provider::{self, Cluster, Disk, EventLog, Power, ServiceControl, SqlServer, User32};
 use super::Source::{self, EventList, OldRelease, SqlGuide, SystemLog, Unverified};
 use super::{Rule, row};
 use crate::Kind as K;
+use crate::Provider::{
+    self, BugCheck, Cluster, Disk, EventLog, HyperV, Power, ServiceControl, SqlServer, User32,
+};
 
 /// Returns the rule for an event of the cluster service; `values` says which placeholder each of
 /// the event's values fills, as in [`Rule::values`].
@@ -170,7 +172,9 @@ pub(crate) const EVENTS: &[Rule] = &[
         .of(Cluster, Unverified),
     event(5157, K::VolumePaused, "s-d", ""),
     event(5142, K::VolumeInaccessible, "s-d", "Volume '{s}' {*}is no longer accessible"),
-    event(1153, K::FailoverStarted, "r", "attempting to fail over the clustered role '{r}'"),
+    wording(1153, K::FailoverStarted, "fail over the clustered role '{r}' from node '{o}'"),
+    event(1153, K::FailoverStarted, "ro", "attempting to fail over the clustered role '{r}'"),
+    wording(1641, K::RoleMoved, "role '{r}' is moving from cluster node '{o}' to {*}node '{s}'"),
     wording(1641, K::RoleMoved, "role '{r}' is moving {*}to cluster node '{s}'"),
     event(1641, K::RoleMoved, "r", ""),
     event(1201, K::RoleState, "r", "successfully brought the clustered role '{r}' online")
@@ -180,8 +184,14 @@ pub(crate) const EVENTS: &[Rule] = &[
     event(1674, K::RoleState, "r-d", "Group '{r}' has transitioned from state {*}to state '{d}'"),
     event(1205, K::RoleFailed, "r", "failed to bring clustered {*}'{r}' completely online"),
     event(1254, K::ThresholdReached, "r", "role '{r}' has exceeded its failover threshold"),
+    wording(1196, K::Defect, "resource '{s}' failed registration of one or more"),
+    wording(1257, K::Defect, "secure DNS zone was denied"),
+    wording(1155, K::MoveFailed, "pending move for the role '{r}'"),
+    wording(1677, K::MoveFailed, "Node drain failed"),
+    wording(21502, K::MoveFailed, "migration of '{s}' failed").of(HyperV, EventList),
     // Windows and SQL Server.
     event(41, K::UncleanShutdown, "", "without cleanly shutting down").of(Power, SystemLog),
+    wording(1001, K::UncleanShutdown, "rebooted from a bugcheck").of(BugCheck, SystemLog),
     event(6008, K::UncleanShutdown, "", "previous system shutdown at {*}was unexpected")
         .of(EventLog, SystemLog),
     event(1074, K::ShutdownRequested, "d", "The process {d} has initiated \
@@ -193,6 +203,10 @@ pub(crate) const EVENTS: &[Rule] = &[
     event(7031, K::WindowsServiceCrashed, "s", "").of(ServiceControl, SystemLog),
     event(157, K::DiskRemoved, "-s", "Disk {s} has been surprise removed").of(Disk, Unverified),
     event(19407, K::LeaseExpired, "s", "group '{s}' and {*}has expired").of(SqlServer, SqlGuide),
+    event(19419, K::LeaseExpired, "s", "signal from SQL Server hosting availability group '{s}'")
+        .of(SqlServer, SqlGuide),
+    event(19421, K::LeaseExpired, "s", "group '{s}' did not receive a process event signal")
+        .of(SqlServer, SqlGuide),
     event(19406, K::ReplicaState, "rod", "group '{r}' has changed from '{o}' to '{d}'")
         .of(SqlServer, SqlGuide),
 ];

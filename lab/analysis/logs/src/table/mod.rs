@@ -9,8 +9,8 @@ use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
 
-use crate::Kind;
 use crate::pattern::{Pattern, Values};
+use crate::{Kind, Provider};
 
 pub(crate) use events::EVENTS;
 
@@ -38,48 +38,6 @@ pub enum Source {
     /// No publication of the phrase was found, so a row that matches it is not accepted as proof of
     /// a cause.
     Unverified,
-}
-
-/// The program that has logged an event. Different providers use the same numbers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Provider {
-    /// The input does not name the provider.
-    #[default]
-    Unnamed,
-    /// Get-EventLog has truncated the provider's name.
-    Cut,
-    Cluster,
-    ServiceControl,
-    Power,
-    EventLog,
-    User32,
-    Disk,
-    SqlServer,
-    Other,
-}
-
-impl Provider {
-    /// Returns the provider whose name is in `text`, or else [`Self::Other`].
-    pub(crate) fn of(text: &str) -> Self {
-        const NAMES: [(&str, Provider); 9] = [
-            ("failovercluste", Provider::Cluster),
-            ("clussvc", Provider::Cluster),
-            ("service control", Provider::ServiceControl),
-            ("kernel-power", Provider::Power),
-            ("eventlog", Provider::EventLog),
-            ("user32", Provider::User32),
-            ("mssql", Provider::SqlServer),
-            ("microsoft-windows...", Provider::Cut),
-            ("microsoft-windows…", Provider::Cut),
-        ];
-        let text = text.to_ascii_lowercase();
-        let is_disk = text.split([' ', ',', ';', '\t']).any(|word| word == "disk");
-        match NAMES.iter().find(|(name, _)| text.contains(name)) {
-            Some((_, provider)) => *provider,
-            None if is_disk => Self::Disk,
-            None => Self::Other,
-        }
-    }
 }
 
 /// One entry of the table.

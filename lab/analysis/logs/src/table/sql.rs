@@ -4,10 +4,13 @@ use super::Source::{AgDiag, PublishedLog, SqlGuide, Unverified};
 use super::{Rule, row};
 use crate::Kind as K;
 
+const NO_RIGHTS: &str = "the login NT AUTHORITY\\SYSTEM lacks permissions or is disabled";
+
 #[rustfmt::skip]
 pub(super) const ROWS: &[Rule] = &[
     row(K::LeaseExpired, SqlGuide, "Lease timeout detected"),
     row(K::LeaseExpired, SqlGuide, "lease is no longer valid"),
+    row(K::LeaseExpired, PublishedLog, "group '{s}' is going offline because either the lease"),
     row(K::LeaseExpired, PublishedLog, "Lease renewal failed"),
     row(K::Routine, SqlGuide, "Date/Time, Processor time"),
     row(K::ProcessorSample, SqlGuide, "[hadrag] {*}:{*}, {d}.{*}, {*}.000000,"),
@@ -22,6 +25,10 @@ pub(super) const ROWS: &[Rule] = &[
         .because("the resource DLL cannot connect to SQL Server"),
     row(K::OnlineFailed, AgDiag, "[hadrag] Failed to run diagnostics command")
         .because("the resource DLL cannot run its health check"),
+    // These errors are not proof of an Online, because the health check gets them too.
+    row(K::OnlineFailed, Unverified, "[hadrag] ODBC Error: {*}(297)").because(NO_RIGHTS),
+    row(K::OnlineFailed, Unverified, "[hadrag] ODBC Error: {*}(15151)").because(NO_RIGHTS),
+    row(K::OnlineFailed, Unverified, "[hadrag] ODBC Error: {*}(18470)").because(NO_RIGHTS),
     row(K::HealthCheckFailed, SqlGuide, "Resource Alive result 0"),
     // An availability group logs these rows whenever it goes offline or fails, so they show no
     // cause.
@@ -38,11 +45,11 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::ReplicaTimeout, PublishedLog, "connection timeout has occurred {*}replica '{s}'"),
     row(K::MoveRequested, Unverified, "is being manually failed over"),
     row(K::SqlStopping, Unverified, "terminating in response to a 'stop' request"),
-    row(K::Routine, SqlGuide, "Error: 17053,"),
-    row(K::DatabaseUnavailable, SqlGuide, "Error: 9001,"),
-    row(K::DatabaseUnavailable, SqlGuide, "Error: 41653,"),
+    row(K::SqlStopping, PublishedLog, "terminating because of a system shutdown"),
     row(K::DeviceError, SqlGuide, "Operating system error {d}("),
     row(K::DeviceError, Unverified, "operating system returned error {d}("),
     row(K::DatabaseUnavailable, SqlGuide, "Database '{s}' {*}failure of {*}group '{r}'"),
     row(K::DatabaseUnavailable, SqlGuide, "log for database '{s}' is not available"),
+    row(K::DatabaseUnavailable, SqlGuide, "Error: 9001,"),
+    row(K::DatabaseUnavailable, SqlGuide, "Error: 41653,"),
 ];

@@ -2,9 +2,9 @@
 //! Get-WinEvent, Get-EventLog and Event Viewer print them.
 
 use super::fields::Field;
-use crate::record::{Form, Record, event_number, is_error_level};
+use crate::record::{Form, Record, event_number};
 use crate::stamp::Stamp;
-use crate::table::Provider;
+use crate::{Level, Provider};
 
 const GAPS: [char; 6] = [' ', '\t', ',', ';', '|', '"'];
 /// The maximum number of words before the time, such as an index or a level.
@@ -24,7 +24,7 @@ fn words(text: &str, count: usize) -> impl Iterator<Item = (usize, &str)> {
 
 /// Returns whether a word is the column Source of ERRORLOG.
 pub(super) fn is_sql_process(word: &str) -> bool {
-    word.starts_with("spid") || matches!(word, "Server" | "Logon" | "Backup")
+    word.starts_with("spid") || matches!(word, "Server" | "server" | "Logon" | "Backup")
 }
 
 /// Returns whether a line is the head of a printed table, or the rule below it.
@@ -47,13 +47,11 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
         .iter()
         .copied()
         .take(number.map_or(1, |index| index + 2));
-    let level = before
-        .chain(near)
-        .find_map(|(_, word)| is_error_level(word));
+    let level = before.chain(near).find_map(|(_, word)| Level::of(word));
     let mut record = Record {
         form: Form::Printed,
         stamp: Some(stamp),
-        is_error: level == Some(true),
+        level,
         ..Record::default()
     };
     let mut message = rest;
@@ -82,11 +80,27 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
             message = &rest[end(index)..];
         }
     }
-    record.is_error |= is_sql && rest.contains(" Error: ");
+    if let Some((at, process)) = after.first().filter(|_| is_sql) {
+        (record.provider, record.level, message) =
+            (Provider::SqlServer, None, &rest[at + process.len()..]);
+    }
     record.extend(message.trim_start_matches(GAPS));
     Some(record)
 }
 
 fn is_host(word: &str) -> bool {
     word.contains('.') && !word.ends_with('.') && Provider::of(word) == Provider::Other
+}
+
+/// Returns the number and the level in `Error: N, Severity: S, State: T.`, if no text follows.
+pub(super) fn sql_error(text: &str) -> Option<(u16, Level)> {
+    let (number, rest) = text.strip_prefix("Error: ")?.split_once(", Severity: ")?;
+    let (severity, state) = rest.split_once(", State: ")?;
+    // Lower severities are mistakes of a client.
+    let level = if severity.parse::<u8>().ok()? < 16 {
+        Level::Warning
+    } else {
+        Level::Error
+    };
+    (!state.contains(' ')).then_some((number.parse().ok()?, level))
 }

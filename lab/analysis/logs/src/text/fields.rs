@@ -1,8 +1,8 @@
 //! The names of an event's fields, as labels of a list and as columns of a CSV file.
 
-use crate::record::{Record, event_number, is_error_level};
+use crate::record::{Record, event_number};
 use crate::stamp::Stamp;
-use crate::table::Provider;
+use crate::{Level, Provider};
 
 /// A field of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,9 +72,11 @@ impl Field {
         match self {
             Self::Source if !value.is_empty() => {
                 // Log File Viewer has the process of SQL Server as the source of its rows.
-                if !super::dated::is_sql_process(value) {
-                    record.provider = Provider::of(value);
-                }
+                record.provider = if super::dated::is_sql_process(value) {
+                    Provider::SqlServer
+                } else {
+                    Provider::of(value)
+                };
             }
             Self::Number => record.event = event_number(value),
             Self::Instance => record.event = record.event.or(event_number(value)),
@@ -83,7 +85,7 @@ impl Field {
                 value.clone_into(date);
             }
             Self::Time => record.stamp = stamp(value).or(stamp(&format!("{date} {value}"))),
-            Self::Level => record.is_error |= is_error_level(value) == Some(true),
+            Self::Level => record.level = record.level.max(Level::of(value)),
             Self::Computer => {
                 record.computer = Some(value.to_owned()).filter(|name| !name.is_empty());
             }
@@ -97,4 +99,23 @@ impl Field {
 pub(super) fn labelled(line: &str) -> Option<(Field, &str)> {
     let (label, value) = line.split_once([':', '：'])?;
     Some((Field::named(label)?, value.trim_matches([' ', '\t', '*'])))
+}
+
+/// Splits a heading as people type it, such as `Error Event ID 1069: text`, into the number and the
+/// text.
+pub(super) fn heading(line: &str) -> Option<(&str, &str)> {
+    let start = line.bytes().take(32).position(|it| it.is_ascii_digit())?;
+    let (label, rest) = line.split_at(start);
+    let label = label.to_ascii_lowercase();
+    let mut words = label
+        .split(|it: char| !it.is_alphabetic())
+        .filter(|it| !it.is_empty() && Level::of(it).is_none());
+    let is_label = matches!(
+        (words.next()?, words.next()),
+        ("event", None | Some("id")) | ("eventid", None)
+    );
+    let (number, text) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
+    let text = text.trim_start_matches([' ', '\t', ':', '-', '–', ',', '*']);
+    // A sentence about an event goes on in lower case.
+    (is_label && !text.starts_with(char::is_lowercase)).then_some((number, text))
 }

@@ -16,7 +16,7 @@ use head::Head;
 
 use crate::record::{Form, Record, TEXT_MAX};
 use crate::store::Store;
-use crate::table::{self, Provider};
+use crate::{Provider, table};
 
 /// The longest event as XML or CSV. The rest of a longer one is read as other text.
 const EVENT_MAX: usize = 128 << 10;
@@ -99,6 +99,11 @@ impl<'a> TextReader<'a> {
             self.awaits_xml = true;
         } else if is_frame(line) {
             self.close();
+        } else if let Some((id, text)) = fields::heading(line).filter(|_| !self.is_in_row()) {
+            self.add_field(number, Field::Number, id);
+            if !text.is_empty() {
+                self.add_field(number, Field::Message, text);
+            }
         } else if let Some((field, value)) = fields::labelled(line).filter(|_| !self.is_in_row()) {
             self.add_field(number, field, value);
         } else if let Some(columns) = Columns::of(line) {
@@ -141,7 +146,22 @@ impl<'a> TextReader<'a> {
         )
     }
 
-    fn begin(&mut self, line: u32, record: Record) {
+    fn begin(&mut self, line: u32, mut record: Record) {
+        if let Some((number, level)) = dated::sql_error(&record.text) {
+            (record.provider, record.event, record.level) =
+                (Provider::SqlServer, Some(number), Some(level));
+        } else if let Some(open) = &mut self.open
+            && record.provider == Provider::SqlServer
+            && dated::sql_error(&open.record.text).is_some()
+            && record
+                .stamp
+                .zip(open.record.stamp)
+                .is_some_and(|(own, head)| own.at.since(head.at).abs() < 0.1)
+        {
+            // The text of an error of SQL Server is in the row after its number.
+            self.store.input().file.rows += 1;
+            return open.record.extend(&record.text);
+        }
         self.close();
         self.open = Some(Open {
             record: Record { line, ..record },
@@ -199,7 +219,8 @@ impl<'a> TextReader<'a> {
 
     /// Adds a line in no known format to the open record, unless it is a message of its own.
     fn add_text(&mut self, number: u32, line: &str) {
-        let has_phrase = |text: &str| table::find(text, |_| true).is_some();
+        let has_phrase =
+            |text: &str| !self.store.ignores_phrases && table::find(text, |_| true).is_some();
         let continues = self.open.as_ref().is_some_and(|open| {
             let is_message = open.fields.contains(&Field::Message);
             let is_row = open.fields.is_empty() && open.record.form != Form::Text;
@@ -208,7 +229,11 @@ impl<'a> TextReader<'a> {
                 (false, true, _) | (false, _, true) => true,
                 (true, true, _) => open.record.text.is_empty() || !has_phrase(line),
                 (true, _, true) => self.head_is_whole(),
-                (true, ..) => !open.fields.is_empty(),
+                // Hyper-V gives its reason in a further paragraph, each with the machine's id.
+                (true, ..) => {
+                    !open.fields.is_empty()
+                        || line.contains("(Virtual machine ID") && !has_phrase(line)
+                }
                 (false, ..) => has_room && !(has_phrase(line) && has_phrase(&open.record.text)),
             }
         });

@@ -4,6 +4,7 @@
 
 use crate::record::{Form, Record};
 use crate::stamp::{DateForm, Stamp};
+use crate::{Level, Provider};
 
 /// The maximum offset of a row's process and thread ids, in bytes.
 const PREFIX_MAX: usize = 160;
@@ -28,7 +29,8 @@ pub(super) fn parse(line: &str) -> Option<Record> {
     let mut record = Record {
         form: Form::ClusterLog,
         stamp,
-        is_error: level.is_some_and(|(is_error, _)| is_error),
+        level: level.map(|it| it.0),
+        provider: Provider::Cluster,
         // Ignore the process id of rows in the named sections: they are not in order with the
         // diagnostic rows, so they would look like restarts of the service.
         process: process.filter(|_| !SECTIONS.iter().any(|name| line.starts_with(name))),
@@ -61,7 +63,7 @@ fn ids(line: &str) -> Option<(u32, &str)> {
 fn after_placeholder(text: &str, has_ids: bool) -> &str {
     let mut rests = text
         .match_indices(' ')
-        .take(2)
+        .take(if has_ids { 4 } else { 2 })
         .map(|(at, _)| text[at..].trim_ascii_start());
     let is_row = |rest: &&str| level(rest).is_some_and(|(_, text)| has_ids || has_tag(text));
     match level(text) {
@@ -70,15 +72,16 @@ fn after_placeholder(text: &str, has_ids: bool) -> &str {
     }
 }
 
-/// Parses the level; returns whether it is an error or a warning, and the text after it.
-fn level(text: &str) -> Option<(bool, &str)> {
+/// Parses the level; also returns the text after it.
+fn level(text: &str) -> Option<(Level, &str)> {
     let (word, rest) = text.split_at(text.bytes().take(6).position(|it| it <= b' ')?);
-    let is_error = match word {
-        "INFO" | "DBG" => false,
-        "WARN" | "ERR" => true,
+    let level = match word {
+        "INFO" | "DBG" => Level::Information,
+        "WARN" => Level::Warning,
+        "ERR" => Level::Error,
         _ => return None,
     };
-    Some((is_error, rest.trim_ascii_start()))
+    Some((level, rest.trim_ascii_start()))
 }
 
 fn has_tag(text: &str) -> bool {

@@ -4,7 +4,7 @@ use quick_xml::events::{BytesStart, Event};
 
 use crate::record::{Form, Record, event_number};
 use crate::stamp::Stamp;
-use crate::table::Provider;
+use crate::{Level, Provider};
 
 /// The maximum number of values that are kept of an event.
 const VALUES_MAX: usize = 16;
@@ -15,6 +15,8 @@ pub(crate) struct EventBuilder {
     /// The name of the element that was opened last; empty once any element has ended since.
     element: String,
     text: String,
+    /// Whether the elements are values with names of their own, as Hyper-V logs them.
+    is_in_user_data: bool,
 }
 
 impl EventBuilder {
@@ -27,12 +29,15 @@ impl EventBuilder {
             },
             element: String::new(),
             text: String::new(),
+            is_in_user_data: false,
         }
     }
 
     pub(crate) fn start(&mut self, name: &str) {
         name.clone_into(&mut self.element);
         self.text.clear();
+        self.is_in_user_data =
+            name == "UserData" || self.is_in_user_data && name != "RenderingInfo";
     }
 
     pub(crate) fn attribute(&mut self, key: &str, value: &str) {
@@ -54,9 +59,23 @@ impl EventBuilder {
         match std::mem::take(&mut self.element).as_str() {
             "EventID" => record.event = event_number(&text),
             "Computer" => record.computer = Some(text),
-            "Level" => record.is_error |= matches!(text.as_str(), "1" | "2" | "3"),
+            "Level" => {
+                record.level = match text.as_str() {
+                    "1" => Some(Level::Critical),
+                    "2" => Some(Level::Error),
+                    "3" => Some(Level::Warning),
+                    _ => record
+                        .level
+                        .or(Level::of(&text))
+                        .or(Some(Level::Information)),
+                }
+            }
             "Message" => record.extend(&text),
-            "Data" if record.values.len() < VALUES_MAX => record.values.push(text),
+            name if (name == "Data" || self.is_in_user_data && !name.is_empty())
+                && record.values.len() < VALUES_MAX =>
+            {
+                record.values.push(text)
+            }
             _ => {}
         }
     }

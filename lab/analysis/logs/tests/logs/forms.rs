@@ -112,10 +112,9 @@ fn get_eventlog_has_the_number_in_its_instance_id_and_no_year() {
          13818 Jan 17 19:14  Error       Microsoft-Windows...         1135 Something else has \
          this number.",
     );
-    let known = lines(&logs)
-        .into_iter()
-        .filter(|it| !it.contains("not understood"));
+    let known = lines(&logs).into_iter();
     let wanted = [
+        "01-17 19:14:00.000 \"Something else has this number\"",
         "01-17 19:15:00.000 the service SQL Server (A) is stopped",
         "01-17 19:16:00.000 a node is removed from the membership: n2",
     ];

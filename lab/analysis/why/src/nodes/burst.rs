@@ -1,7 +1,7 @@
 //! A burst of rows (log entries) about nodes: which node lost which, when the heartbeats stopped,
 //! and what followed. The *silence* is the time in which a node's heartbeats were missing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use logs::{Fact, Kind, Logs, Time};
@@ -13,7 +13,7 @@ pub(super) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::N
 /// The rows with which a node reports trouble on a route.
 pub(super) const ROUTES: [Kind; 3] = [Kind::HeartbeatsMissed, Kind::RouteLost, Kind::Reconnected];
 /// Nodes that are lost within this many seconds count as lost together.
-const TOGETHER: i64 = 30;
+pub(super) const TOGETHER: i64 = 30;
 /// The time after a burst that is searched for a node's return, in seconds.
 const RETURN_MAX: i64 = 3_600;
 /// The time before a burst that is searched for a node that was missing already, in seconds.
@@ -95,9 +95,10 @@ impl<'a> Burst<'a> {
         let kinds: &[Kind] = if loss.is_some() { &LOSSES } else { &ROUTES };
         let began = all().of(kinds).next().unwrap_or(first).at;
         let reports = || all().of(kinds).filter(|it| it.at <= began.plus(TOGETHER));
-        let witness = reports()
-            .find(|it| !losers.contains(&it.node))
-            .or(reports().next());
+        // The side that has lost the fewest nodes is the larger one.
+        let mut lost: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        reports().for_each(|it| lost.entry(&it.node).or_default().extend(subjects(it)));
+        let witness = reports().min_by_key(|it| (losers.contains(&it.node), lost[&it.node].len()));
         let is_other = |fact: &Fact| {
             let witness = witness.and_then(|it| it.node.as_deref());
             witness.is_some() && subjects(fact).any(|node| Some(node) == witness)
@@ -203,6 +204,18 @@ impl<'a> Burst<'a> {
             });
         back.filter(|fact| fact.resolution.is_some())
             .map(|fact| fact.at.since(self.start))
+    }
+
+    /// Returns whether a silent node came back without a restart of Windows.
+    pub(super) fn has_kept_running(&self) -> bool {
+        self.absence().is_some_and(|seconds| {
+            let absent = self
+                .later()
+                .take_while(|it| it.at.since(self.start) <= seconds);
+            !absent
+                .of(&[Kind::UncleanShutdown, Kind::ShutdownRequested])
+                .any(|it| self.is_by_silent(it))
+        })
     }
 
     /// Returns sentences about the other observations in the rows.

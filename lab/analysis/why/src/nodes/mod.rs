@@ -2,6 +2,8 @@
 //! of rows that follow each other closely, and explains each burst.
 
 mod burst;
+mod episodes;
+mod restarts;
 mod silence;
 
 use std::collections::BTreeSet;
@@ -9,84 +11,31 @@ use std::collections::BTreeSet;
 use audit::Fault;
 use logs::{Fact, Kind, Logs};
 
-use crate::finding::{BURST_GAP, Facts, Finding, and, values};
+use crate::finding::{Facts, Finding, and, values};
 use crate::{Cause, Certainty, Class};
 use burst::{Burst, subjects};
 
 pub(crate) use burst::heartbeat_threshold;
 
-/// The kinds of rows that make up a burst.
-const KINDS: [Kind; 18] = [
-    Kind::HeartbeatsMissed,
-    Kind::RouteLost,
-    Kind::Reconnected,
-    Kind::InterfaceFailed,
-    Kind::InterfaceUnreachable,
-    Kind::NetworkPartitioned,
-    Kind::NetworkDown,
-    Kind::ConnectivityLost,
-    Kind::NodeLost,
-    Kind::NodeRemoved,
-    Kind::NodeIsolated,
-    Kind::NodeQuarantined,
-    Kind::WitnessNewer,
-    Kind::QuorumLost,
-    Kind::StopRequested,
-    Kind::ServiceTerminated,
-    Kind::ServiceHalted,
-    Kind::UncleanShutdown,
-];
 /// The maximum time between a graceful stop and its detection by other nodes, in seconds.
 const STOP_TAKES: i64 = 30;
-/// Rows that a lost node logs after more than this many seconds belong to a new incident.
-const ABSENCE_MAX: i64 = 7_200;
 
 /// Returns a finding for each burst of rows about nodes, or two if a requested stop of a node
 /// explains only a part of the burst.
 pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
     let mut findings = Vec::new();
-    for facts in bursts(logs) {
+    for facts in episodes::of(logs) {
         let (stop, rest) = orderly_stop(logs, facts);
         findings.extend(stop);
         findings.extend(Burst::new(logs, rest).map(|burst| silence::explain(&burst)));
     }
-    findings
-}
-
-/// Splits the rows about nodes into bursts. Rows that a lost node logs when it runs again belong to
-/// the burst of its loss.
-fn bursts(logs: &Logs) -> Vec<Vec<&Fact>> {
-    let mut bursts: Vec<Vec<&Fact>> = Vec::new();
-    let mut absent: BTreeSet<&str> = BTreeSet::new();
-    for fact in &logs.facts {
-        let node = fact.node.as_deref();
-        if fact.kind == Kind::NodeJoined {
-            absent.retain(|it| Some(*it) != node && Some(*it) != fact.subject.as_deref());
-        }
-        if !KINDS.contains(&fact.kind) {
-            continue;
-        }
-        let is_absent = node.is_some_and(|node| absent.contains(node));
-        let is_late = is_absent || fact.kind == Kind::UncleanShutdown && node.is_none();
-        let gap = if is_late { ABSENCE_MAX } else { BURST_GAP };
-        match bursts.last_mut() {
-            Some(burst)
-                if burst
-                    .last()
-                    .is_some_and(|last| fact.at <= last.at.plus(gap)) =>
-            {
-                burst.push(fact);
-            }
-            _ => {
-                absent.clear();
-                bursts.push(vec![fact]);
-            }
-        }
-        if !is_absent && matches!(fact.kind, Kind::NodeLost | Kind::NodeRemoved) {
-            absent.extend(subjects(fact));
-        }
+    for finding in &mut findings {
+        let without_quorum = finding.facts.iter().copied().of(&[Kind::QuorumLost]);
+        finding
+            .nodes
+            .extend(without_quorum.filter_map(|it| it.node.as_deref()));
     }
-    bursts
+    findings
 }
 
 /// Returns the node that a request to stop is about.
@@ -121,7 +70,8 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
         let is_about_it =
             |name| Some(name) == node || is_soon && (is_unnamed(name) || node.is_none());
         let is_own = fact.node.is_some() && fact.node.as_deref() == node && is_soon;
-        fact.kind != Kind::UncleanShutdown && (is_own || subjects(fact).all(is_about_it))
+        !matches!(fact.kind, Kind::UncleanShutdown | Kind::ServiceCrashed)
+            && (is_own || subjects(fact).all(is_about_it))
     };
     let latest = &requests[requests.len().saturating_sub(64)..];
     // The requests are the evidence of the finding, which therefore always has a row.
@@ -156,7 +106,9 @@ fn stop_finding<'a>(requests: &[&'a Fact], facts: &[&'a Fact]) -> Finding<'a> {
         |it| &it.node,
     );
     let what = (Class::ServiceEnded, Cause::ClusterServiceStopped, certainty);
-    Finding::new(facts, what, summary)
+    let mut finding = Finding::new(facts, what, summary);
+    finding.nodes.extend(nodes.clone());
+    finding
         .detail(quorum.map(|nodes| format!("Too few votes were left for {nodes}.")))
         .check(format!(
             "The cluster's log does not say who asked. In the System log of {names}, look for \

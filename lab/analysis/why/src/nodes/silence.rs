@@ -8,8 +8,11 @@ use std::time::Duration;
 use audit::Fault;
 use logs::{Fact, Kind, Time};
 
-use super::burst::{Burst, LOSSES, ROUTES, subjects};
+use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
+use super::restarts::{add_stop_codes, crash, halted, hardware_check, service_crash, terminated};
 use crate::finding::{Facts, Finding, and, span, values};
+use crate::objects::{backwards, family};
+use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
 
 /// The maximum time between two nodes' warnings about the same missed heartbeats, in seconds. Their
@@ -27,6 +30,7 @@ const NETWORK_CHECK: &str = "Check the switches, firewalls (UDP and TCP 3343), a
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let rules = [
         halted,
+        service_crash,
         quorum_first,
         adapter,
         mutual,
@@ -37,11 +41,16 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     ];
     let finding = rules.iter().find_map(|rule| rule(burst));
     let mut finding = finding
+        .or_else(|| reset_adapter(burst))
         .or_else(|| alive(burst))
         .unwrap_or_else(|| undecided(burst));
     finding.start = burst.start;
     finding.details.extend(burst.details());
-    finding.facts.extend(burst.earlier_absence());
+    finding.evidence.extend(burst.earlier_absence());
+    if finding.class != Class::Network || finding.nodes.is_empty() {
+        finding.nodes.extend(&burst.silent);
+    }
+    add_stop_codes(burst, &mut finding);
     finding
 }
 
@@ -53,17 +62,17 @@ fn class(burst: &Burst<'_>) -> Class {
     }
 }
 
-fn lasting(seconds: Option<f64>) -> Option<Duration> {
+pub(super) fn lasting(seconds: Option<f64>) -> Option<Duration> {
     Duration::try_from_secs_f64(seconds?.round().max(1.0)).ok()
 }
 
-fn writer(fact: &Fact) -> &str {
+pub(super) fn writer(fact: &Fact) -> &str {
     fact.node.as_deref().unwrap_or("a node")
 }
 
 /// Returns the row of this kind if it has the time of the burst's first row. Except for a halted
 /// service, it does not count if a lost node or route trouble is reported at that time too.
-fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact> {
+pub(super) fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact> {
     let first = burst.all().next()?.at;
     let before = burst.all().take_while(|fact| fact.at == first);
     let has_symptom = before
@@ -72,42 +81,6 @@ fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact> {
     before
         .first_of(kind)
         .filter(|_| !has_symptom || kind == Kind::ServiceHalted)
-}
-
-fn halted<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
-    let halt = begins_with(burst, Kind::ServiceHalted)?;
-    let reasons = values(burst.all().of(&[Kind::ServiceHalted]), |fact| &fact.object)?;
-    let summary = format!(
-        "The cluster service on {} ended by itself: {reasons}.",
-        writer(halt)
-    );
-    let finding = Finding::unknown(&burst.facts, Class::ServiceEnded, summary);
-    Some(service_advice(finding, halt))
-}
-
-fn terminated<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
-    let end = begins_with(burst, Kind::ServiceTerminated)?;
-    let summary = format!(
-        "The cluster service on {} ended while Windows ran on; the rows do not show why.",
-        writer(end)
-    );
-    Some(service_advice(
-        Finding::unknown(&burst.facts, Class::ServiceEnded, summary),
-        end,
-    ))
-}
-
-fn service_advice<'a>(finding: Finding<'a>, end: &Fact) -> Finding<'a> {
-    let node = writer(end);
-    finding
-        .check(format!(
-            "Read the last errors in the cluster log of {node} before that time, and events 7024, \
-             7031 and 1000 in its System and Application logs."
-        ))
-        .played_as(
-            Fault::KillService(Vec::from_iter(end.node.as_deref().map(str::to_owned))),
-            None,
-        )
 }
 
 /// Explains a loss of quorum that comes before any loss of a node: the witness has failed, or rows
@@ -184,7 +157,8 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     };
     let what = (class(burst), Cause::InterfaceFailed, certainty);
     let mut finding = Finding::new(&burst.facts, what, summary);
-    finding.facts.extend(removal.map(|(fact, _)| fact));
+    finding.evidence.extend(removal.map(|(fact, _)| fact));
+    finding.nodes.extend(&nodes);
     let mut nodes = Vec::from_iter(nodes.into_iter().map(str::to_owned));
     nodes.sort();
     nodes.dedup();
@@ -201,6 +175,29 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
             .check(check)
             .played_as(Fault::AdapterDown(nodes), lasts),
     )
+}
+
+/// Detects an error of an adapter's driver on a silent node, as its heartbeats stop.
+fn reset_adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let row = backwards(burst.logs, burst.start.plus(-TOGETHER), burst.noticed())
+        .filter(|it| family(it) == "adapter" && burst.is_by_silent(it))
+        .last()?;
+    let summary = format!(
+        "{} was probably cut off by its own network adapter: {}.",
+        writer(row),
+        words(row)
+    );
+    let mut finding = Finding::new(
+        &burst.facts,
+        (class(burst), Cause::InterfaceFailed, Certainty::Likely),
+        summary,
+    );
+    finding.reason = Some(row);
+    finding.evidence.push(row);
+    Some(finding.check(NETWORK_CHECK).played_as(
+        Fault::AdapterDown(burst.silent_nodes()),
+        lasting(burst.absence()),
+    ))
 }
 
 /// Proves a network failure: two nodes that each log the other's missed heartbeats are both
@@ -227,66 +224,21 @@ fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         "The network between {one} and {other} failed: both were running, and each missed the \
          other's heartbeats."
     );
-    let finding = Finding::new(
+    let mut finding = Finding::new(
         &burst.facts,
         (class(burst), Cause::NetworkLost, Certainty::Proven),
         summary,
     );
+    finding.details.extend(
+        burst
+            .loss
+            .map(|_| format!("{} was cut off.", burst.silent_words())),
+    );
+    finding.is_transient = burst.has_kept_running();
     Some(finding.check(NETWORK_CHECK).played_as(
         Fault::Partition(burst.silent_nodes()),
         lasting(burst.absence()),
     ))
-}
-
-fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
-    let is_alone = burst.all().all(|fact| fact.kind == Kind::UncleanShutdown);
-    let mut rows = burst.all().of(&[Kind::UncleanShutdown]);
-    let row = rows.find(|it| is_alone || it.node.is_none() || burst.is_by_silent(it))?;
-    // A node that has logged the loss itself was running then, and stopped only later.
-    let is_earlier = |fact: &Fact| fact.kind != Kind::UncleanShutdown && fact.at < row.at;
-    if row.node.is_some()
-        && burst
-            .all()
-            .any(|fact| fact.node == row.node && is_earlier(fact))
-    {
-        return None;
-    }
-    let certainty = if is_alone || row.node.is_some() {
-        Certainty::Proven
-    } else {
-        Certainty::Likely
-    };
-    let node = if is_alone {
-        writer(row).to_owned()
-    } else {
-        burst.silent_words()
-    };
-    let summary = format!(
-        "{node} lost power, crashed or was reset: Windows reports an unclean shutdown at its next \
-         start."
-    );
-    let finding = Finding::new(
-        &burst.facts,
-        (Class::NodeLost, Cause::NodeDown, certainty),
-        summary,
-    );
-    let nodes = if is_alone {
-        Vec::from_iter(row.node.as_deref().map(str::to_owned))
-    } else {
-        burst.silent_nodes()
-    };
-    Some(
-        finding
-            .check(hardware_check(&node))
-            .played_as(Fault::PowerOff(nodes), lasting(burst.absence())),
-    )
-}
-
-fn hardware_check(node: &str) -> String {
-    format!(
-        "In the System log of {node}, events 41 and 6008 confirm it, and 1001 names a bug check. \
-         Otherwise read the log of its management controller or hypervisor."
-    )
 }
 
 /// Returns the time of the last row in the first silent node's cluster log, if that log is complete
@@ -326,7 +278,8 @@ fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         "Look for a snapshot, a backup or a live migration of {node} at its hypervisor, and for \
          exhausted processors or memory."
     );
-    let finding = Finding::unknown(&burst.facts, class(burst), summary).check(check);
+    let mut finding = Finding::unknown(&burst.facts, class(burst), summary).check(check);
+    finding.is_transient = true;
     Some(finding.played_as(Fault::Freeze(burst.silent_nodes()), lasting(Some(took))))
 }
 
@@ -356,7 +309,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     );
     let what = (Class::NodeLost, Cause::NodeDown, Certainty::Likely);
     let mut finding = Finding::new(&burst.facts, what, summary).check(hardware_check(&node));
-    finding.facts.extend(restart);
+    finding.evidence.extend(restart);
     Some(finding.played_as(
         Fault::PowerOff(burst.silent_nodes()),
         lasting(burst.absence()),

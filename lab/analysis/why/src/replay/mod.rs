@@ -30,6 +30,8 @@ pub(crate) struct Setting {
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
     /// The times of the incident's first and last row (log line or event).
     pub(crate) window: (Time, Time),
+    /// Whether the rows show that the fault ended by itself, so that a longer timeout may help.
+    pub(crate) is_transient: bool,
 }
 
 /// One fault that fits an incident, as the simulator plays it.
@@ -76,6 +78,7 @@ impl Incident {
             .filter(|it| it.detail.as_deref() == Some("NodeDown"));
         let roles = Vec::from_iter(moved.filter_map(|it| it.role.as_deref().map(str::to_owned)));
         for (fault, lasts) in self.setting.faults.clone() {
+            let is_transient = self.setting.is_transient && lasts.is_some();
             let lasts = lasts.or_else(|| self.assume_pause(&fault, real));
             let lasts = lasts.filter(|it| *it <= LASTS_MAX);
             let incident = audit::Incident {
@@ -84,10 +87,15 @@ impl Incident {
                 roles: roles.clone(),
             };
             let played = match cluster {
-                Some(cluster) => play(cluster, &incident, (logs, real)),
+                Some(cluster) => play(cluster, &incident, (logs, real), is_transient),
                 None => Assumed::of(logs, real, &incident).and_then(|assumed| {
                     self.assume(assumed.words);
-                    play(&assumed.subject, &assumed.incident, (logs, real))
+                    play(
+                        &assumed.subject,
+                        &assumed.incident,
+                        (logs, real),
+                        is_transient,
+                    )
                 }),
             };
             match played {
@@ -128,6 +136,7 @@ fn play(
     cluster: &Subject,
     incident: &audit::Incident,
     (logs, real): (&Logs, &[Fact]),
+    is_transient: bool,
 ) -> Result<Replay, String> {
     let rehearsals = Rehearsal::all(cluster, incident).map_err(|why| why.to_string())?;
     let compared = rehearsals.into_iter().map(|rehearsal| {
@@ -164,7 +173,7 @@ fn play(
         fault: String::new(),
         milestones,
         differences,
-        remedies: rehearsal.preventions(),
+        remedies: rehearsal.preventions(is_transient),
         lab: rehearsal.lab,
     })
 }

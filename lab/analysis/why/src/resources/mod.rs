@@ -1,19 +1,22 @@
 //! Findings about resources and roles: sorts the rows (log entries) about them into bursts, each
 //! about one class of failure, and explains each burst.
 
+mod joins;
+mod moves;
 mod roles;
 mod sql;
 mod storage;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use logs::{Fact, Kind, Logs, Name};
+use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
-use crate::finding::{BURST_GAP, Facts, Finding};
+use crate::finding::{BURST_GAP, FINDINGS_MAX, Facts, Finding};
+use crate::objects::{Category, resource};
 
 /// Errors of Windows that mean that a device is gone or fails.
-const DEVICE_ERRORS: [&str; 5] = ["21", "55", "433", "1117", "1167"];
+const DEVICE_ERRORS: [u32; 5] = [21, 55, 433, 1117, 1167];
 
 /// Rows of one class about one role that follow each other closely.
 pub(crate) struct Burst<'a> {
@@ -33,6 +36,15 @@ impl<'a> Burst<'a> {
         self.logs.between(first.plus(-seconds), first.plus(seconds))
     }
 
+    /// Returns ` on NODE` for the node of its first row, if that is known.
+    fn place(&self) -> String {
+        self.facts[0]
+            .node
+            .as_ref()
+            .map(|it| format!(" on {it}"))
+            .unwrap_or_default()
+    }
+
     /// Returns the first resource that a row names.
     fn resource(&self) -> Option<String> {
         self.all()
@@ -43,6 +55,13 @@ impl<'a> Burst<'a> {
 /// Returns whether a service of Windows is the engine of SQL Server.
 pub(crate) fn is_sql_server(service: &str) -> bool {
     service.starts_with("SQL Server (") || service.starts_with("MSSQL")
+}
+
+/// Returns whether a row's code means that a device is gone or fails.
+pub(crate) fn is_device_error(fact: &Fact) -> bool {
+    fact.code()
+        .and_then(Code::win32)
+        .is_some_and(|it| DEVICE_ERRORS.contains(&it))
 }
 
 /// Returns whether a row is about the witness.
@@ -69,17 +88,13 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         fact.detail.as_deref().unwrap_or_default(),
     );
     let is_sql = fact.subject.as_deref().is_some_and(is_sql_server);
-    let health = || match fact
-        .subject
-        .as_ref()
-        .and_then(|resource| logs.types.get(resource))
-    {
-        Some(kind) if &**kind == "Physical Disk" => Class::Storage,
+    let health = || match Category::of(logs, fact) {
+        Category::Disk => Class::Storage,
         _ if is_witness(logs, fact) => Class::Witness,
         _ => Class::Resource,
     };
     Some(match fact.kind {
-        Kind::DeviceError if DEVICE_ERRORS.contains(&detail) => Class::Storage,
+        Kind::DeviceError if is_device_error(fact) => Class::Storage,
         Kind::DiskRemoved | Kind::ReservationLost | Kind::ReservationRefused => Class::Storage,
         Kind::VolumePaused | Kind::VolumeInaccessible => Class::Storage,
         Kind::Deadlock | Kind::CrashOrDeadlock => Class::Deadlock,
@@ -89,6 +104,8 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         Kind::WitnessFailed | Kind::HealthCheckFailed => health(),
         Kind::ResourceState if fails_while_online(fact) => health(),
         Kind::OnlineFailed => Class::Online,
+        Kind::MoveFailed => Class::Move,
+        Kind::OtherError if is_sql && fact.provider() == Provider::ServiceControl => Class::Failure,
         Kind::JoinRefused | Kind::JoinFailed => Class::Join,
         Kind::ResourceFailed | Kind::RoleFailed | Kind::FailoverStarted => Class::Failure,
         Kind::HostEnded | Kind::DatabaseUnavailable => Class::Failure,
@@ -109,23 +126,37 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
     })
 }
 
-/// Returns a finding for each burst of rows about resources.
-pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
+/// Returns what the rows of one burst have in common, besides their class.
+fn key(class: Class, fact: &Fact) -> (Option<&str>, Option<&str>) {
+    let (role, node) = (fact.role.as_deref(), fact.node.as_deref());
+    match class {
+        Class::None => (None, None),
+        // A node loses its connection to all volumes at once.
+        _ if matches!(fact.kind, Kind::VolumePaused | Kind::VolumeInaccessible) => (
+            Some(if storage::is_harmless(fact) {
+                "harmless pause"
+            } else {
+                "pause"
+            }),
+            node,
+        ),
+        Class::Join => (None, node),
+        Class::Failure | Class::Offline | Class::Threshold if role.is_some() => (role, None),
+        _ => resource(fact)
+            .or(role)
+            .map_or((None, node), |it| (Some(it), None)),
+    }
+}
+
+/// Returns a finding for each burst of rows about resources, and how many bursts were too many.
+pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     let mut bursts: Vec<(Class, Burst<'_>)> = Vec::new();
-    let mut latest: BTreeMap<(Class, Option<&Name>), usize> = BTreeMap::new();
+    let mut latest: BTreeMap<_, usize> = BTreeMap::new();
     for fact in &logs.facts {
         let Some(class) = class(logs, fact) else {
             continue;
         };
-        let is_by_role = matches!(
-            class,
-            Class::Name | Class::Resource | Class::Online | Class::Threshold
-        );
-        let key = fact
-            .role
-            .as_ref()
-            .or(fact.subject.as_ref())
-            .filter(|_| is_by_role);
+        let key = key(class, fact);
         let is_open = |index: &usize| {
             let last = bursts[*index].1.facts.last();
             last.is_some_and(|last| fact.at <= last.at.plus(BURST_GAP))
@@ -144,24 +175,44 @@ pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
             }
         }
     }
-    Vec::from_iter(bursts.iter().map(|(class, burst)| explain(*class, burst)))
+    bursts.sort_by_key(|(class, _)| !matches!(class, Class::None | Class::Offline | Class::Name));
+    let skipped = bursts.len().saturating_sub(FINDINGS_MAX);
+    let mut found = Vec::from_iter(
+        bursts[skipped..]
+            .iter()
+            .filter_map(|(class, burst)| explain(*class, burst)),
+    );
+    // A vanished disk is better reported with the resource that has failed for it.
+    let used = BTreeSet::from_iter(
+        found
+            .iter()
+            .filter(|it| it.facts[0].kind != Kind::DiskRemoved)
+            .flat_map(|it| &it.evidence)
+            .map(|it| std::ptr::from_ref(*it)),
+    );
+    found.retain(|it| {
+        it.facts[0].kind != Kind::DiskRemoved || !used.contains(&std::ptr::from_ref(it.facts[0]))
+    });
+    (found, skipped)
 }
 
-fn explain<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
-    match class {
+fn explain<'a>(class: Class, burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let finding = match class {
         Class::Storage => storage::explain(burst),
         Class::SqlHealth => sql::explain(burst),
         Class::Deadlock => roles::deadlock(burst),
         Class::Name => roles::name_account(burst),
         Class::Resource | Class::Witness => roles::health_check(class, burst),
         Class::Online => roles::online_failed(burst),
-        Class::Join => roles::join(burst),
-        Class::Threshold => roles::threshold(burst),
-        Class::None => roles::planned(burst),
-        Class::Offline => roles::offline(burst),
+        Class::Join => joins::explain(burst)?,
+        Class::Threshold => return Some(roles::threshold(burst)),
+        Class::None => return moves::requested(burst),
+        Class::Move => moves::failed(burst),
+        Class::Offline => return Some(roles::offline(burst)),
         _ => match burst.all().first_of(Kind::WindowsServiceCrashed) {
             Some(crash) if crash.at == burst.facts[0].at => sql::crashed(burst),
             _ => roles::failure(burst),
         },
-    }
+    };
+    Some(finding.with_reason(burst.logs))
 }

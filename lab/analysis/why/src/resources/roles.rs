@@ -1,55 +1,47 @@
 //! Explains bursts of related rows (log entries) about deadlocks, failed resources, network names,
-//! joins, and roles that move or go offline.
+//! and roles that go offline.
 
 use audit::{Fault, ResourceFault};
-use logs::{Fact, Kind};
+use logs::{Kind, Provider};
 
-use super::Burst;
+use super::{Burst, is_witness};
 use crate::finding::{Facts, Finding, and, values};
-use crate::status::error_words;
+use crate::reasons::words;
+
 use crate::{Cause, Certainty, Class};
 
-/// The statuses of a failed join that mean that the sponsor (the member that admits a node) was not
-/// reached.
-const NOT_REACHED: [&str; 6] = ["53", "1460", "1722", "1726", "1753", "10060"];
-/// The maximum number of reasons in one sentence.
-const REASONS_MAX: usize = 3;
 /// The maximum number of rows before a failed Online that are searched for the resource's earlier
 /// state.
 const HISTORY_MAX: usize = 2_000;
 
 impl Burst<'_> {
     fn resources(&self) -> String {
-        values(self.all(), |fact| &fact.subject).unwrap_or_else(|| "A resource".to_owned())
+        let first = self.facts[0];
+        let kind = first.quote.as_ref().and_then(|it| it.resource_type());
+        let server = (first.provider() == Provider::SqlServer).then_some("SQL Server");
+        self.resource().unwrap_or_else(|| {
+            first
+                .role
+                .as_deref()
+                .or(kind)
+                .or(server)
+                .unwrap_or("A resource")
+                .to_owned()
+        })
+    }
+
+    /// Returns the reasons that the phrases of the rows stand for, in brackets, or nothing.
+    pub(super) fn reasons(&self) -> String {
+        values(
+            self.all().filter(|it| it.kind != Kind::ResourceState),
+            |it| &it.object,
+        )
+        .map(|it| format!(" ({it})"))
+        .unwrap_or_default()
     }
 
     fn roles(&self) -> String {
         values(self.all(), |fact| &fact.role).unwrap_or_else(|| "A role".to_owned())
-    }
-
-    /// Returns the reasons and error numbers of the rows as a clause in brackets, or nothing.
-    fn reasons(&self) -> String {
-        let reason = |fact: &Fact| match (&fact.object, fact.detail.as_deref().map(error_words)) {
-            (Some(reason), Some(error)) => Some(format!("{reason}: error {error}")),
-            (reason, error) => error
-                .map(|it| format!("error {it}"))
-                .or(reason.as_deref().map(str::to_owned)),
-        };
-        let rows = self
-            .all()
-            .filter(|fact| fact.kind != Kind::ResourceState)
-            .take(64);
-        let mut reasons: Vec<String> = Vec::new();
-        for reason in rows.filter_map(reason) {
-            reasons.extend(
-                (reasons.len() < REASONS_MAX && !reasons.contains(&reason)).then_some(reason),
-            );
-        }
-        if reasons.is_empty() {
-            String::new()
-        } else {
-            format!(" ({})", reasons.join("; "))
-        }
     }
 }
 
@@ -59,7 +51,12 @@ fn own_rows(resource: &str) -> String {
 
 pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let resource = burst.resource().unwrap_or_else(|| "a resource".to_owned());
-    let (certainty, summary) = match burst.all().first_of(Kind::Deadlock) {
+    let place = burst.place();
+    let (certainty, summary) = match burst
+        .all()
+        .of(&[Kind::Deadlock])
+        .min_by_key(|it| it.detail.is_none())
+    {
         Some(row) => {
             let call = row
                 .detail
@@ -67,12 +64,12 @@ pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
                 .map_or("A call".to_owned(), |it| format!("The call {it}"));
             (
                 Certainty::Proven,
-                format!("{call} of {resource} hung, and its resource host (RHS) was ended."),
+                format!("{call} of {resource} hung{place}, and its resource host (RHS) was ended."),
             )
         }
         None => (
             Certainty::Likely,
-            format!("{resource} hung, or crashed its resource host (RHS)."),
+            format!("{resource} hung{place}, or crashed its resource host (RHS)."),
         ),
     };
     let restarted = burst
@@ -107,12 +104,11 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
         format!("The network name {it}")
     });
     let what = values(burst.all(), |fact| &fact.object).unwrap_or_default();
-    let errors = Vec::from_iter(
-        burst
-            .all()
-            .take(64)
-            .filter_map(|it| it.detail.as_deref().map(error_words)),
-    );
+    let errors = Vec::from_iter(burst.all().take(64).filter_map(|it| {
+        it.code()
+            .map(|it| it.to_string())
+            .or(it.detail.as_deref().map(str::to_owned))
+    }));
     let errors = and(errors.iter().map(String::as_str)).map(|it| format!(" ({it})"));
     let summary = format!("{name} {what}{}.", errors.unwrap_or_default());
     let withheld = burst.around(60).first_of(Kind::NameHeldElsewhere).map(|_| {
@@ -126,6 +122,15 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
         summary,
     )
     .detail(withheld)
+    .detail(
+        burst
+            .all()
+            .find(|it| {
+                it.entry().is_some_and(|it| it.values.contains(&"reason"))
+                    && words(it).contains("]: ")
+            })
+            .map(|it| format!("{}.", words(it))),
+    )
     .check(
         "In Active Directory, check that the account exists and is enabled, and when its \
             password was set.",
@@ -139,7 +144,7 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
 pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
     let (resources, reasons) = (burst.resources(), burst.reasons());
     if class == Class::Witness {
-        let summary = format!("The witness failed{reasons}; the rows do not show why.");
+        let summary = format!("The witness failed{reasons}.");
         return Finding::unknown(&burst.facts, class, summary)
             .check(
                 "Check that the nodes reach the witness, and the rights of the cluster's \
@@ -147,8 +152,10 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
             )
             .played_as(Fault::Witness, None);
     }
-    let summary =
-        format!("{resources} failed while it was online{reasons}; the rows do not show why.");
+    let summary = format!(
+        "{resources} failed while it was online{}{reasons}.",
+        burst.place()
+    );
     let comes_back = burst.around(300).first_of(Kind::OnlineFailed).is_none();
     let fault = if comes_back {
         ResourceFault::Fails
@@ -173,7 +180,9 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         .iter()
         .rev()
         .take(HISTORY_MAX);
-    let mut earlier = earlier.take_while(|fact| fact.kind != Kind::MoveRequested);
+    let mut earlier = earlier.take_while(|fact| {
+        fact.kind != Kind::MoveRequested || first.role.is_some() && fact.role != first.role
+    });
     let was_online = earlier.any(|fact| {
         let states = [fact.object.as_deref(), fact.detail.as_deref()];
         let is_online = fact.kind == Kind::ResourceOnline || states.contains(&Some("Online"));
@@ -184,8 +193,12 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
     } else {
         Certainty::Proven
     };
-    let summary = format!("{resources} did not come online{}.", burst.reasons());
-    let flagged = burst.around(120).first_of(Kind::DiskFlagged).map(|_| {
+    let summary = format!(
+        "{resources} did not come online{}{}.",
+        burst.place(),
+        burst.reasons()
+    );
+    let flagged = burst.around(120).of(&[Kind::DiskFlagged]).find(|it| it.subject == first.subject).map(|_| {
         "The cluster marked the disk for chkdsk. It does so whenever it cannot read the volume, so \
          that is no proof of corruption."
             .to_owned()
@@ -200,31 +213,6 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         "{}: they have the step that failed.",
         own_rows(&resources)
     ))
-}
-
-pub(super) fn join<'a>(burst: &Burst<'a>) -> Finding<'a> {
-    let nodes = values(burst.all(), |fact| &fact.node).unwrap_or_else(|| "this node".to_owned());
-    let is_refusal = |fact: &Fact| {
-        let status = fact.detail.as_deref().unwrap_or_default();
-        fact.kind == Kind::JoinRefused && !NOT_REACHED.contains(&status)
-    };
-    let reasons = burst.reasons();
-    if burst.all().any(is_refusal) {
-        let what = (Class::Join, Cause::JoinRefused, Certainty::Proven);
-        return Finding::new(
-            &burst.facts,
-            what,
-            format!("The cluster refused to let {nodes} join{reasons}."),
-        )
-        .check("The cluster log of a running member has its side of the refusal.");
-    }
-    Finding::unknown(
-        &burst.facts,
-        Class::Join,
-        format!("{nodes} could not join or form the cluster{reasons}."),
-    )
-    .or(&[Cause::NetworkLost, Cause::NodeDown])
-    .check("Check that the other nodes and the witness run, and that UDP and TCP 3343 pass.")
 }
 
 pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
@@ -253,36 +241,6 @@ pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
     )
 }
 
-pub(super) fn planned<'a>(burst: &Burst<'a>) -> Finding<'a> {
-    let summary = format!(
-        "{} went offline because a move was requested, which is no fault.",
-        burst.roles()
-    );
-    let role = burst
-        .all()
-        .find_map(|fact| fact.role.as_deref().map(str::to_owned));
-    // The cause counts as proven only for manual moves, because no published log shows the rows of
-    // other types of moves.
-    let is_stated = burst
-        .all()
-        .any(|it| it.kind == Kind::MoveRequested || it.detail.as_deref() == Some("Manual"));
-    let certainty = if is_stated {
-        Certainty::Proven
-    } else {
-        Certainty::Likely
-    };
-    Finding::new(
-        &burst.facts,
-        (Class::None, Cause::NoFault, certainty),
-        summary,
-    )
-    .check(
-        "The cluster log does not say who asked: an administrator, a drain, a failback or \
-            an update.",
-    )
-    .played_as(Fault::Move(role), None)
-}
-
 const MORE_LOGS: &str =
     "Add the cluster logs of all nodes and SQL Server's ERRORLOG for that time.";
 
@@ -296,16 +254,19 @@ pub(super) fn offline<'a>(burst: &Burst<'a>) -> Finding<'a> {
 }
 
 pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
-    let failed = burst
-        .all()
-        .of(&[Kind::ResourceFailed, Kind::DatabaseUnavailable]);
+    let failed = burst.all().of(&[
+        Kind::ResourceFailed,
+        Kind::DatabaseUnavailable,
+        Kind::OtherError,
+    ]);
     let names = and(failed.filter_map(|it| it.subject.as_deref().or(it.detail.as_deref())));
     let summary = match names.or_else(|| values(burst.all(), |fact| &fact.role)) {
-        Some(names) => format!("{names} failed; the rows do not show why."),
-        None if burst.facts[0].kind == Kind::HostEnded => {
-            "A resource host (RHS) ended; the rows do not show why.".to_owned()
+        Some(names) if is_witness(burst.logs, burst.facts[0]) && !names.contains("Witness") => {
+            format!("The witness {names} failed{}.", burst.place())
         }
-        None => "A resource failed; the rows do not show why.".to_owned(),
+        Some(names) => format!("{names} failed{}.", burst.place()),
+        None if burst.facts[0].kind == Kind::HostEnded => "A resource host (RHS) ended.".to_owned(),
+        None => "A resource failed.".to_owned(),
     };
     Finding::unknown(&burst.facts, Class::Failure, summary).check(MORE_LOGS)
 }

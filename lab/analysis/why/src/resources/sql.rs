@@ -6,6 +6,7 @@ use logs::Kind;
 
 use super::Burst;
 use crate::finding::{Facts, Finding, values};
+use crate::objects::may_share_node;
 use crate::{Cause, Certainty, Class};
 
 /// From this CPU load on, in percent, a lease may have expired because SQL Server got no CPU time.
@@ -15,12 +16,20 @@ const BUSY: u32 = 80;
 /// check then fails others as well.
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let first = burst.facts[0];
-    let named = burst
-        .all()
-        .chain(burst.around(2).of(&[Kind::HealthCheckFailed]));
-    let resource = named.filter_map(|fact| fact.subject.as_deref()).next();
-    let name = resource.unwrap_or("An availability group");
+    let resource = burst.all().find_map(|fact| fact.subject.as_deref());
+    let name = resource.unwrap_or(if first.text().contains("[sqsrvres]") {
+        "A SQL Server instance"
+    } else {
+        "An availability group"
+    });
     let (cause, fault, reason, check) = match first.kind {
+        Kind::LeaseExpired if burst.all().any(|it| it.event == Some(19421)) => (
+            Cause::LeaseTimeout,
+            ResourceFault::SqlStalls,
+            "its lease timed out: the cluster did not signal SQL Server (error 19421)".to_owned(),
+            "In the cluster log look for lost quorum, and else for what kept the resource host \
+             from running: busy processors, paging or a dump.",
+        ),
         Kind::LeaseExpired => (
             Cause::LeaseTimeout,
             ResourceFault::SqlStalls,
@@ -53,7 +62,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
              with FailureConditionLevel.",
         ),
     };
-    let summary = format!("{name} failed because {reason}.");
+    let summary = format!("{name} failed{} because {reason}.", burst.place());
     Finding::new(
         &burst.facts,
         (Class::SqlHealth, cause, Certainty::Proven),
@@ -65,7 +74,10 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
 }
 
 fn processor(burst: &Burst<'_>) -> Option<String> {
-    let samples = burst.around(5).of(&[Kind::ProcessorSample]);
+    let samples = burst
+        .around(5)
+        .of(&[Kind::ProcessorSample])
+        .filter(|it| may_share_node(it, burst.facts[0]));
     let percent = Vec::from_iter(samples.filter_map(|it| it.detail.as_ref()?.parse::<u32>().ok()));
     // The CPU percentages are read without their fractions, so the upper bound is rounded up.
     let (low, high) = (

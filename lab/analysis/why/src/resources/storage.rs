@@ -1,11 +1,12 @@
 //! Explains lost devices, lost reservations and paused shared volumes.
 
 use audit::{Fault, ResourceFault};
-use logs::Kind;
+use logs::{Fact, Kind};
 
 use super::Burst;
 use crate::finding::{Facts, Finding, and, values};
-use crate::status::{Status, error_words};
+use crate::reasons::words;
+use crate::status::Status;
 use crate::{Cause, Certainty, Class};
 
 const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or the HBA at that \
@@ -20,28 +21,34 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
         Kind::VolumePaused | Kind::VolumeInaccessible => Some(volume(burst)),
         _ => None,
     });
-    let finding = explained.unwrap_or_else(|| failed_disk(burst));
-    let paused = values(burst.all().of(&[Kind::VolumePaused]), |fact| &fact.subject);
-    let paused = paused.filter(|_| finding.cause != Cause::CsvPaused);
-    finding.detail(paused.map(|volumes| format!("I/O to the shared volume {volumes} was paused.")))
+    explained.unwrap_or_else(|| failed_disk(burst))
+}
+
+/// Returns whether a pause has the status that follows the deletion of a snapshot, which
+/// Microsoft's guide to event 5120 calls harmless.
+pub(super) fn is_harmless(fact: &Fact) -> bool {
+    fact.kind == Kind::VolumePaused
+        && fact
+            .code()
+            .is_some_and(|it| matches!(it.value, 0xc013_0021 | 0xc013_0027))
 }
 
 fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let stopped = || burst.around(60).of(&[Kind::DatabaseUnavailable]);
-    let error = burst
-        .all()
-        .first_of(Kind::DeviceError)
-        .and_then(|it| it.detail.as_deref());
-    let (certainty, summary) = match (error.map(error_words), values(stopped(), |it| &it.subject)) {
+    let error = burst.all().first_of(Kind::DeviceError).and_then(Fact::code);
+    let (certainty, summary) = match (error, values(stopped(), |it| &it.subject)) {
         (Some(error), Some(databases)) => (
             Certainty::Proven,
-            format!("Database {databases} lost a device (error {error}), and was shut down."),
+            format!("Database {databases} lost a device ({error}), and was shut down."),
         ),
         (Some(error), None) => (
             Certainty::Likely,
-            format!("SQL Server lost a device (error {error})."),
+            format!("SQL Server lost a device ({error})."),
         ),
-        (None, _) => (Certainty::Likely, "Windows lost a disk.".to_owned()),
+        (None, _) => (
+            Certainty::Likely,
+            format!("Windows lost a disk{}.", burst.place()),
+        ),
     };
     let groups = values(stopped(), |fact| &fact.role);
     Finding::new(
@@ -60,17 +67,18 @@ fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
     let status = burst
         .all()
         .of(&[Kind::ReservationRefused])
-        .find_map(|fact| fact.detail.as_deref())
-        .map(error_words);
-    let status = status
-        .map(|it| format!(" (status {it})"))
-        .unwrap_or_default();
+        .find_map(Fact::code);
+    let status = status.map(|it| format!(" ({it})")).unwrap_or_default();
     let summary = match kind {
         Kind::ReservationLost => format!(
-            "The owner of {disks} lost its reservation: it was cleared or taken, or the disk could \
-             not be reached."
+            "{} lost the reservation of {disks}: it was cleared or taken, or the disk could not be \
+             reached.",
+            burst.facts[0].node.as_deref().unwrap_or("The owner")
         ),
-        _ => format!("The reservation of {disks} could not be taken{status}."),
+        _ => format!(
+            "The reservation of {disks} could not be taken{}{status}.",
+            burst.place()
+        ),
     };
     Finding::new(
         &burst.facts,
@@ -95,7 +103,10 @@ fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
 
 fn failed_disk<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let disks = values(burst.all(), |fact| &fact.subject).unwrap_or_default();
-    let summary = format!("The disk {disks} failed while it was online; the rows do not show why.");
+    let summary = format!(
+        "The disk {disks} failed while it was online{}.",
+        burst.place()
+    );
     Finding::unknown(&burst.facts, Class::Storage, summary)
         .or(&[Cause::StorageLost, Cause::DiskReservation])
         .check(PATHS)
@@ -110,31 +121,37 @@ fn volume<'a>(burst: &Burst<'a>) -> Finding<'a> {
         .all()
         .of(&[Kind::VolumePaused, Kind::VolumeInaccessible]);
     let volumes = values(volumes, |fact| &fact.subject).unwrap_or_else(|| "a shared volume".into());
-    let details = || {
+    let codes = || {
         burst
             .all()
+            .take(64)
             .of(&[Kind::VolumePaused])
-            .filter_map(|it| it.detail.as_deref())
+            .filter_map(Fact::code)
     };
-    let reasons = details().map(|it| Status::find(it).map_or(it, |status| status.meaning));
-    let reasons = and(reasons)
+    let reasons = Vec::from_iter(codes().map(|it| {
+        Status::of(it).map_or_else(
+            || it.to_string(),
+            |status| format!("{} ({})", status.meaning, it.name),
+        )
+    }));
+    let reasons = and(reasons.iter().map(String::as_str))
         .map(|it| format!(" after {it}"))
         .unwrap_or_default();
     let what = (Class::Storage, Cause::CsvPaused, Certainty::Proven);
     let mut finding = Finding::new(
         &burst.facts,
         what,
-        format!("I/O to {volumes} was paused{reasons}."),
+        format!("I/O to {volumes} was paused{}{reasons}.", burst.place()),
     );
-    for status in details().take(64).filter_map(Status::find) {
-        let check = format!("For {}, check {}.", status.name, status.check);
+    finding.is_notice = is_harmless(burst.facts[0]);
+    for (code, status) in codes().filter_map(|it| Some((it, Status::of(it)?))) {
+        let check = format!("For {}, check {}.", code.name, status.check);
         finding
             .checks
             .extend((!finding.checks.contains(&check)).then_some(check));
     }
     let ended = burst.all().first_of(Kind::VolumeInaccessible);
-    let ended =
-        ended.map(|_| "The volume did not come back in time, and its I/O failed.".to_owned());
+    let ended = ended.map(|it| format!("The volume did not come back in time. {}.", words(it)));
     finding
         .detail(ended)
         .check("Add the logs of the node that owned the volume.")

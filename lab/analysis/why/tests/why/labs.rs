@@ -12,7 +12,7 @@ use super::report_of_files;
 
 /// A step with a fault, the classes that name it, and the causes that are true of it, its own
 /// first.
-type Fault = (&'static str, &'static [Class], &'static [C]);
+pub(super) type Fault = (&'static str, &'static [Class], &'static [C]);
 
 const LOST: &[Class] = &[Class::NodeLost];
 const NETWORK: &[Class] = &[Class::NodeLost, Class::Network];
@@ -20,7 +20,7 @@ const ENDED: &[Class] = &[Class::ServiceEnded];
 const SQL: &[Class] = &[Class::SqlHealth];
 
 #[rustfmt::skip]
-const FAULTS: &[Fault] = &[
+pub(super) const FAULTS: &[Fault] = &[
     ("fault: { node: NODE, do: power-off }", LOST, &[C::NodeDown]),
     ("fault: { node: NODE, do: power-off, for: 2m }", LOST, &[C::NodeDown]),
     ("fault: { node: NODE, do: crash }", LOST, &[C::NodeDown]),
@@ -117,7 +117,7 @@ pub(super) fn logs_of(lab: &str, seed: u64) -> Vec<(String, String)> {
     play::cluster_log::files_of_all(plan, entries, start)
 }
 
-fn report(logs: &[(String, String)], mut keeps: impl FnMut() -> bool) -> Report {
+pub(super) fn report(logs: &[(String, String)], mut keeps: impl FnMut() -> bool) -> Report {
     let file = |(node, log): &(String, String)| {
         // Without the health checks, which Windows does not log at its default level.
         let lines = log.lines().filter(|it| !it.contains(" DBG   [RHS]"));
@@ -178,13 +178,18 @@ fn check(seed: u64, tallies: &mut BTreeMap<&str, Tally>) -> Vec<String> {
     wrong
 }
 
+pub(super) fn seeds(default: &str) -> std::ops::RangeInclusive<u64> {
+    let seeds = std::env::var("WHY_SEEDS").unwrap_or_else(|_| default.to_owned());
+    let (first, last) = seeds.split_once('-').unwrap();
+    first.parse().unwrap()..=last.parse().unwrap()
+}
+
 #[test]
 fn a_fault_is_named_and_no_other_cause_is_proven_also_with_rows_missing() {
-    let seeds = std::env::var("WHY_SEEDS").unwrap_or_else(|_| "1-120".to_owned());
-    let (first, last) = seeds.split_once('-').unwrap();
     let mut tallies = BTreeMap::new();
-    let seeds = first.parse().unwrap()..=last.parse().unwrap();
-    let wrong: Vec<String> = seeds.flat_map(|seed| check(seed, &mut tallies)).collect();
+    let wrong: Vec<String> = seeds("1-120")
+        .flat_map(|seed| check(seed, &mut tallies))
+        .collect();
     tallies
         .iter()
         .for_each(|(step, tally)| eprintln!("{tally:?}: {step:.70}"));

@@ -3,8 +3,10 @@
 mod damaged;
 mod labs;
 mod mixed;
+mod reasons;
 mod replays;
 mod rows;
+mod several;
 
 use std::io::Cursor;
 

@@ -125,7 +125,18 @@ fn each_fault_that_fits_is_played_on_an_assumed_cluster_and_its_lab_runs() {
         "{report}"
     );
     assert!(incident.assumptions[0].contains("SameSubnetThreshold 20 as the rows imply"));
+    assert_eq!(
+        report.to_string().matches("Replay (").count(),
+        2,
+        "{report}"
+    );
     for replay in &incident.replays {
+        assert!(
+            replay
+                .remedies
+                .iter()
+                .all(|it| !it.text.contains("Threshold"))
+        );
         assert!(replay.differences.is_empty(), "{replay:#?}");
         let again = logs_of(&replay.lab, 1);
         assert!(

@@ -12,6 +12,8 @@ pub(super) fn log(rows: &[&str]) -> Vec<u8> {
         let seconds: u32 = seconds.parse().unwrap();
         let time = format!("10:{:02}:{:02}", seconds / 60, seconds % 60);
         match text.starts_with('[') {
+            _ if text.starts_with("ERR ") => format!("0a10.0b24::2025/03/24-{time}.000 {text}\n"),
+            _ if text.starts_with("spid") => format!("2025-03-24 {time}.00 {text}\n"),
             true => format!("0a10.0b24::2025/03/24-{time}.000 INFO  {text}\n"),
             false => format!(
                 "2025-03-24 {time} Error {}\n",
@@ -22,7 +24,7 @@ pub(super) fn log(rows: &[&str]) -> Vec<u8> {
     rows.iter().map(line).collect::<String>().into_bytes()
 }
 
-fn report(rows: &[&str]) -> Report {
+pub(super) fn report(rows: &[&str]) -> Report {
     report_of_files(&[("log".to_owned(), log(rows))])
 }
 
@@ -35,7 +37,7 @@ const FAILED: &str =
     "21 n1 FailoverClustering 1069 resource 'r' of type 'T' in clustered role 'g' failed";
 
 #[rustfmt::skip]
-const CASES: &[(&[&str], C, Certainty)] = &[
+pub(super) const CASES: &[(&[&str], C, Certainty)] = &[
     (&[REMOVED], C::Unknown, Unknown),
     (&["21 n1 FailoverClustering 1177 It may be the network or the witness \
         disk"], C::Unknown, Unknown),
@@ -58,7 +60,8 @@ const CASES: &[(&[&str], C, Certainty)] = &[
     (&[LEASE], C::LeaseTimeout, Proven),
     // The lease ends first, but the silence began before.
     (&[WARNING, LEASE, LOST], C::NetworkLost, Unknown),
-    (&[LEASE, REMOVED], C::Unknown, Unknown),
+    // No row says that the lost node had the lease.
+    (&[LEASE, REMOVED], C::LeaseTimeout, Proven),
     (&[WARNING, LEASE], C::LeaseTimeout, Proven),
     // A stop that comes later explains nothing.
     (&[LEASE, "40 [CS] Service Stopping..."], C::LeaseTimeout, Proven),

@@ -20,3 +20,18 @@ function Find-Cluster([string]$Name) {
     try { $session = Connect-Node $Name } catch { throw "remoting failed: $(Format-Failure $_)" }
     try { Invoke-Command -Session $session $List -ArgumentList '.' } finally { Remove-PSSession $session }
 }
+
+# The service loads its database as HKLM:\Cluster, also while it waits for quorum.
+$ListStopped = {
+    $null = Get-Service ClusSvc -ErrorAction Stop
+    $known = @(Get-ItemProperty 'HKLM:\Cluster\Nodes\*' -ErrorAction Ignore | ForEach-Object { $_.NodeName })
+    $service = Get-ItemProperty 'HKLM:\SYSTEM\CurrentControlSet\Services\ClusSvc\Parameters' -ErrorAction Ignore
+    $nodes = $known + "$($service.NodeNames)".Split(',') + $env:COMPUTERNAME | Where-Object { $_ } | Sort-Object -Unique
+    ConvertTo-Json -Compress @{ domain = ''; nodes = @($nodes) }
+}
+
+function Find-StoppedCluster([string]$Name) {
+    if (Test-ThisComputer $Name) { return & $ListStopped }
+    $session = Connect-Node $Name
+    try { Invoke-Command -Session $session $ListStopped } finally { Remove-PSSession $session }
+}

@@ -21,8 +21,8 @@ pub(crate) fn agent(computer: &str, commands: &str) -> String {
 }
 
 /// Returns the line that starts an agent on this machine, and the request that finds a cluster.
-pub(crate) fn discovery(name: &str) -> (String, String) {
+pub(crate) fn discovery(function: &str, name: &str) -> (String, String) {
     let discover = include_str!("discover.ps1");
     let agent = one_line(&format!("{SEND}{REQUEST}{CONNECT}{discover}{SERVE}"));
-    (agent, format!("Find-Cluster {}", text(name)))
+    (agent, format!("{function} {}", text(name)))
 }

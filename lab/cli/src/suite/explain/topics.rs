@@ -3,10 +3,9 @@
 use std::io::Cursor;
 
 use logs::{Kind, Options, Reader};
-use why::Status;
 
 /// Words that are skipped, such as `id` in `event id 1135`.
-const FILLERS: [&str; 5] = ["id", "code", "number", "status", "property"];
+const FILLERS: [&str; 6] = ["id", "code", "number", "status", "stop", "property"];
 
 /// One thing to explain.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +19,15 @@ pub(super) enum Topic {
 /// Returns the topics of a text: the events, status codes and log rows in a pasted message, or each
 /// word if there are none.
 pub(super) fn of(text: &str) -> Vec<Topic> {
-    let mut topics = of_message(text);
+    // `event 1135 1177` has the form of a heading with its message.
+    let is_list = of_words(text).iter().all(
+        |it| matches!(it, Topic::Word(_, word) if word.starts_with(|it: char| it.is_ascii_digit())),
+    );
+    let mut topics = if is_list {
+        Vec::new()
+    } else {
+        of_message(text)
+    };
     if topics.is_empty() {
         topics = of_words(text);
     }
@@ -40,7 +47,7 @@ fn of_message(text: &str) -> Vec<Topic> {
     let _read = reader.read("", Cursor::new(text));
     let facts = reader.finish(Options::default()).facts.into_iter();
     let topics = facts.flat_map(|fact| {
-        let status = fact.detail.as_deref().and_then(Status::find);
+        let status = fact.code();
         let own = match fact.event {
             Some(id) => Some(Topic::Word(Some("event"), id.to_string())),
             None => (fact.kind != Kind::OtherError).then(|| Topic::Row(fact.words())),

@@ -1,0 +1,219 @@
+//! Recognises the fact that a record states: by a key phrase, by its event number, or as an error
+//! of the object that it names.
+
+use base::restype::ResourceKind;
+
+use crate::pattern::{Values, slot};
+use crate::record::{Form, Record};
+use crate::table::{self, Rule};
+use crate::wording::{self, DllRow};
+use crate::{Code, Event, Kind, Level, Provider, Source};
+
+/// Names of operations that event 1207 prints in English, whatever the language of Windows.
+const OPERATIONS: [&str; 2] = ["Password change", "Resource post online"];
+
+/// The names of the cluster service, in several languages.
+const CLUSTER_SERVICE: [&str; 7] = [
+    "Cluster Service",
+    "ClusSvc",
+    "clussvc.exe",
+    "Clusterdienst",
+    "Service de cluster",
+    "Servicio de clúster",
+    "クラスター サービス",
+];
+
+/// What a record states.
+pub(crate) struct Statement<'r> {
+    pub(crate) kind: Kind,
+    pub(crate) source: Source,
+    pub(crate) entry: Option<&'static Event>,
+    pub(crate) values: Values<'r>,
+    pub(crate) code: Option<Code>,
+}
+
+impl Record {
+    /// Returns what the record states; `None` if it is unknown and no error.
+    pub(crate) fn recognise(&self, uses_phrases: bool) -> Option<Statement<'_>> {
+        let by_phrase = uses_phrases.then(|| self.by_phrase()).flatten();
+        let (kind, source, entry, values) =
+            match (by_phrase.or_else(|| self.by_number()), self.entry()) {
+                (Some((rule, values)), entry) => (
+                    rule.kind,
+                    rule.source,
+                    entry.or_else(|| {
+                        rule.event
+                            .and_then(|(provider, id)| Event::find(provider, id))
+                    }),
+                    std::array::from_fn(|it| values[it].or(rule.fixed[it])),
+                ),
+                (None, Some(entry)) => (
+                    entry.kind,
+                    Source::EventList,
+                    Some(entry),
+                    Values::default(),
+                ),
+                (None, None) if self.is_error() => (
+                    Kind::OtherError,
+                    Source::Unverified,
+                    None,
+                    Values::default(),
+                ),
+                (None, None) => return None,
+            };
+        let mut found = Statement {
+            kind,
+            source,
+            entry,
+            values,
+            code: None,
+        };
+        if kind.is_trouble() || kind.is_only_error() {
+            self.find_objects(&mut found);
+            found.kind = self.refined_kind(&found);
+            // Event 7024 has a number that only its service knows.
+            let has_own_numbers = self.provider == Provider::SqlServer
+                || self.event == Some(7024) && found.kind != Kind::ServiceCrashed;
+            let status = found.values[3].filter(|_| {
+                matches!(
+                    kind,
+                    Kind::OnlineFailed
+                        | Kind::WitnessFailed
+                        | Kind::JoinRefused
+                        | Kind::ReservationRefused
+                )
+            });
+            found.code = Code::find(&self.text, has_own_numbers).or_else(|| Code::parse(status?));
+        }
+        Some(found)
+    }
+
+    /// Fills in the resource and the role that no phrase has captured.
+    fn find_objects<'r>(&'r self, found: &mut Statement<'r>) {
+        if found.kind.is_about_node() {
+            return;
+        }
+        let names = found.entry.map_or(&[][..], |it| &it.values);
+        let place = |wanted: &[&str]| names.iter().position(|it| wanted.contains(it));
+        let value = |place: Option<usize>| {
+            self.values
+                .get(place?)
+                .map(String::as_str)
+                .filter(|it| !it.is_empty())
+        };
+        let (own, role) = (
+            place(&["resource", "volume", "service", "program"]),
+            place(&["role"]),
+        );
+        let by_words = || match self.provider {
+            Provider::Other => None,
+            Provider::ServiceControl => wording::service(&self.text),
+            Provider::HyperV => wording::quoted_after(&self.text, &[""]).or(value(Some(0))),
+            _ if let Some(row) = DllRow::parse(&self.text) => row.name,
+            _ if own.is_some() => wording::resource(&self.text).or_else(|| {
+                wording::quoted_after(&self.text, &[""]).filter(|_| self.text.is_ascii())
+            }),
+            _ if found.kind == Kind::OtherError => wording::resource(&self.text),
+            _ => None,
+        };
+        let [subject, _, named_role, _] = &mut found.values;
+        *subject = subject.or(value(own)).or_else(by_words);
+        if role.is_some() || self.text.contains("[hadrag]") {
+            *named_role = named_role
+                .or(value(role))
+                .or_else(|| wording::quoted_after(&self.text, wording::ROLE));
+        }
+    }
+
+    /// Returns the kind of a row whose number or phrase stands for several facts.
+    fn refined_kind(&self, found: &Statement<'_>) -> Kind {
+        let has = |part| self.text.contains(part);
+        let is_cluster_service = found.values[0].is_some_and(|name| {
+            CLUSTER_SERVICE
+                .iter()
+                .any(|it| it.eq_ignore_ascii_case(name))
+        });
+        match found.entry.map_or(self.provider, |it| it.provider) {
+            Provider::ServiceControl | Provider::ApplicationError if is_cluster_service => {
+                Kind::ServiceCrashed
+            }
+            Provider::FileSystem if self.level == Some(Level::Information) || has("is healthy") => {
+                Kind::Routine
+            }
+            Provider::HyperV if self.level != Some(Level::Warning) && has("igration") => {
+                Kind::MoveFailed
+            }
+            Provider::HyperV if has("failed to start") => Kind::OnlineFailed,
+            _ => found.kind,
+        }
+    }
+
+    /// Returns the type and the name in a row of a resource DLL.
+    pub(crate) fn resource(&self) -> Option<(&str, &str)> {
+        let row = DllRow::parse(&self.text).filter(|_| self.form == Form::ClusterLog)?;
+        Some((row.resource_type, row.name?))
+    }
+
+    /// Recognises the record by a key phrase. For a known event number only that event's phrases
+    /// count, because an event's message may quote the phrases of other events in its advice.
+    fn by_phrase(&self) -> Option<(&'static Rule, Values<'_>)> {
+        let is_listed = self.rules_of_number().next().is_some();
+        if self.provider == Provider::Other {
+            return None;
+        }
+        table::find(&self.text, |rule| match (self.event, rule.event) {
+            (None, _) => true,
+            (Some(id), Some((provider, number))) => {
+                id == number && (provider == self.provider || self.entry().is_none())
+            }
+            (Some(_), None) => {
+                !is_listed
+                    && self.provider != Provider::Cluster
+                    && self.entry().is_none_or(|it| it.kind == Kind::Defect)
+            }
+        })
+    }
+
+    fn rules_of_number(&self) -> impl Iterator<Item = &'static Rule> {
+        let rules = self.event.map_or(&[][..], |_| table::EVENTS).iter();
+        let own = self.event.map(|id| (self.provider, id));
+        rules.filter(move |rule| rule.event == own)
+    }
+
+    /// Recognises an event whose message is missing, cut or translated.
+    fn by_number(&self) -> Option<(&'static Rule, Values<'_>)> {
+        let mut rules = self.rules_of_number();
+        let (rule, letters) = rules.find_map(|rule| Some((rule, rule.values?)))?;
+        let mut values = Values::default();
+        let quoted = Vec::from_iter(
+            self.text
+                .trim_start_matches('"')
+                .split(['\'', '"'])
+                .skip(1)
+                .step_by(2)
+                .map(str::trim),
+        );
+        let mut given = Vec::from_iter(self.values.iter().map(String::as_str));
+        // Translations change the order of the quoted values, so a value is used only if the
+        // message has exactly one.
+        let is_closed = self.text.matches('\'').count() == 2;
+        if given.is_empty()
+            && is_closed
+            && letters.starts_with(['s', 'r'])
+            && !self.text.contains('"')
+        {
+            given.clone_from(&quoted);
+        }
+        for (letter, value) in letters.chars().zip(given) {
+            if let Some(slot) = slot(letter) {
+                values[slot] = Some(value).filter(|value| !value.is_empty());
+            }
+        }
+        // Even a translated message has the name of a resource type in English.
+        let mut types = ResourceKind::ALL.iter().map(|kind| kind.label());
+        let kind = types.find(|kind| quoted.contains(kind));
+        let operation = OPERATIONS.into_iter().find(|it| self.text.contains(it));
+        values[3] = values[3].or(kind).or(operation);
+        Some((rule, values))
+    }
+}

@@ -1,0 +1,361 @@
+//! Decides whether one finding explains another. That takes an owner, a dependency, a volume or
+//! quorum; time alone links nothing.
+
+use logs::{Fact, Kind, Logs, Provider, Recurrence};
+
+use crate::finding::{Facts, Finding};
+use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
+use crate::reasons::is_below;
+use crate::resources::is_witness;
+use crate::{Cause, Class};
+
+/// The maximum time between a cause's last row and its consequence, in seconds. It covers the 240 s
+/// for which an isolated node keeps its virtual machines.
+const REACH: i64 = 270;
+/// The same for the attempts of a node or resource to come back.
+const ABSENCE_MAX: i64 = 7_200;
+/// The seconds in which the roles of a node that has ended are stopped there, and taken over.
+const TAKEOVER: i64 = 30;
+/// Rows within this many seconds are of one moment.
+const MOMENT: i64 = 5;
+/// How long a virtual machine waits for its storage, and a node for the witness, in seconds.
+const WAIT: i64 = 100;
+
+/// The resource with the cluster's own name, in several languages.
+const CLUSTER_NAME: [&str; 4] = [
+    "Cluster Name",
+    "Clustername",
+    "Nom du cluster",
+    "クラスター名",
+];
+
+/// Returns by how many seconds the first row of `finding` may come after the first row of one of
+/// its consequences. For example, a lease expires before the missed heartbeats that share its cause
+/// are reported. This value also orders findings of the same time.
+pub(crate) fn lead(finding: &Finding<'_>) -> i64 {
+    let is_events_only = finding.facts.iter().all(|fact| fact.event.is_some());
+    let has_onset = finding
+        .facts
+        .iter()
+        .any(|fact| fact.kind == Kind::HeartbeatsMissed);
+    let lead = match finding.class {
+        // Events without times have no order. Use a value below the 20 of a paused volume, so that
+        // the paused volume is ranked as the cause of a lost node.
+        Class::NodeLost if !finding.is_timed() && is_events_only => 16,
+        Class::NodeLost if has_onset || finding.cause == Cause::InterfaceFailed => 25,
+        Class::NodeLost => 60,
+        Class::Storage => 20,
+        Class::Deadlock => 15,
+        Class::ServiceEnded | Class::Quorum => 14,
+        Class::None => 13,
+        Class::SqlHealth => 12,
+        Class::Name | Class::Network => 10,
+        Class::Witness | Class::Resource => 3,
+        Class::Online | Class::Join => 2,
+        Class::Failure => 1,
+        Class::Offline | Class::Threshold => 0,
+        Class::Move | Class::Error => -MOMENT,
+    };
+    let step = finding.facts.first().and_then(|fact| fact.resolution);
+    lead + i64::from(step.filter(|_| lead > 1).unwrap_or(0) / 1_000)
+}
+
+/// A finding, and one that may follow from it.
+pub(crate) struct Link<'l, 'a> {
+    logs: &'a Logs,
+    cause: &'l Finding<'a>,
+    effect: &'l Finding<'a>,
+    /// The first rows of the two.
+    origin: &'a Fact,
+    row: &'a Fact,
+}
+
+impl<'l, 'a> Link<'l, 'a> {
+    /// Returns `None` if the two are too far apart.
+    pub(crate) fn between(
+        logs: &'a Logs,
+        cause: &'l Finding<'a>,
+        effect: &'l Finding<'a>,
+    ) -> Option<Self> {
+        let link = Self {
+            logs,
+            cause,
+            effect,
+            origin: cause.facts.first()?,
+            row: effect.facts.first()?,
+        };
+        // Only a whole log shows that a resource has not recovered before it is tried again.
+        let is_retry = effect.class == Class::Online
+            && logs.files[link.row.file].is_whole
+            && link.origin.subject == link.row.subject
+            && matches!(cause.class, Class::Online | Class::Storage);
+        link.is_within(
+            if is_retry || matches!(effect.class, Class::Join | Class::Quorum) {
+                ABSENCE_MAX
+            } else {
+                REACH
+            },
+        )
+        .then_some(link)
+    }
+
+    /// Returns whether the cause explains the effect.
+    pub(crate) fn holds(&self) -> bool {
+        use Class as C;
+        let is_of_role = matches!(
+            self.effect.class,
+            C::Resource | C::Witness | C::Online | C::Failure | C::Offline | C::Move | C::Error
+        );
+        let is_local = may_share_node(self.origin, self.row);
+        match (self.cause.class, self.effect.class) {
+            _ if self.cause.is_notice => false,
+            (C::Join, C::Join) => is_local && self.is_within(WAIT),
+            (_, C::Threshold) | (C::Threshold | C::Error | C::Join, _) => false,
+            (C::Quorum, C::NodeLost | C::ServiceEnded) => {
+                self.effect
+                    .nodes
+                    .iter()
+                    .all(|it| self.cause.nodes.contains(it))
+                    && !self.has_rejoined()
+            }
+            (_, C::NodeLost | C::ServiceEnded) => false,
+            (C::NodeLost | C::ServiceEnded | C::Quorum, _) => self.by_node(),
+            (C::Network, C::Name | C::Join) => self.by_network(),
+            (C::Network, _) => is_of_role && self.by_network(),
+            (_, C::Quorum) => self.is_within(WAIT) && self.is_of_quorum(self.origin),
+            (C::None | C::Offline, effect) => effect == C::Offline && self.by_role(),
+            (C::Storage, C::Storage | C::SqlHealth | C::Deadlock) => {
+                self.by_role() || is_local && self.by_storage()
+            }
+            (C::SqlHealth, C::SqlHealth) => self.is_within(MOMENT) && self.by_role(),
+            (C::Deadlock, C::SqlHealth | C::Deadlock) => {
+                self.by_role() || is_local && self.by_host()
+            }
+            _ if !is_of_role => false,
+            _ if self.by_role() => true,
+            (C::Storage, _) => is_local && self.by_storage(),
+            (C::Deadlock | C::Failure, _) => is_local && self.by_host(),
+            // A witness share is opened with the cluster's account.
+            (C::Name, _) => {
+                is_witness(self.logs, self.row)
+                    && self.is_within(WAIT)
+                    && (self.is_of_quorum(self.origin)
+                        || resource(self.origin).is_none_or(|it| CLUSTER_NAME.contains(&it)))
+            }
+            _ => false,
+        }
+    }
+
+    fn is_within(&self, seconds: i64) -> bool {
+        self.effect.start <= self.cause.last().plus(seconds)
+    }
+
+    fn category(&self) -> Category {
+        Category::of(self.logs, self.row)
+    }
+
+    /// Returns whether a row is about the witness or its role.
+    fn is_of_quorum(&self, fact: &Fact) -> bool {
+        is_witness(self.logs, fact)
+            || fact.role.as_deref() == Some("Cluster Group")
+            || resource(fact).is_some_and(|it| it.to_lowercase().contains("quorum"))
+    }
+
+    /// Returns whether both are about one resource or role, which has not recovered in between.
+    pub(crate) fn by_role(&self) -> bool {
+        let (cause, effect) = (&self.cause.objects, &self.effect.objects);
+        if cause.is_empty() || effect.is_empty() {
+            return self.may_be_one_object();
+        }
+        // SQL Server names a listener's resources after their group.
+        let is_listener = |own: &str, group: &str| {
+            own.strip_prefix(group)
+                .is_some_and(|it| it.starts_with('_'))
+        };
+        let is_named = resource(self.origin)
+            .zip(resource(self.row))
+            .is_some_and(|(a, b)| {
+                mentions(self.origin, b)
+                    || mentions(self.row, a)
+                    || is_listener(a, b)
+                    || is_listener(b, a)
+            });
+        (is_named || !cause.is_disjoint(effect)) && !self.has_recovered()
+    }
+
+    /// Judges two findings of which one names no object, by their node, moment and type.
+    fn may_be_one_object(&self) -> bool {
+        let category = Category::of(self.logs, self.origin);
+        let is_bare = |it: &Fact| {
+            it.subject.is_none()
+                && it.role.is_none()
+                && matches!(family(it), "resource" | "threshold" | "move")
+        };
+        let is_alike = category == self.category()
+            && !matches!(category, Category::Other)
+            && (category != Category::Disk || self.origin.provider() == self.row.provider())
+            || is_witness(self.logs, self.origin) && is_witness(self.logs, self.row);
+        let is_of_drain = self.cause.class == Class::Move && self.effect.class == Class::Move;
+        may_share_node(self.origin, self.row)
+            && (is_alike || is_bare(self.origin) || is_bare(self.row))
+            && self.is_within(if category == Category::SqlServer || is_of_drain {
+                WAIT
+            } else {
+                MOMENT
+            })
+    }
+
+    /// Returns whether the effect's resource or role came online on its node after the cause.
+    fn has_recovered(&self) -> bool {
+        let since = if self.cause.nodes.is_empty() {
+            self.cause.last()
+        } else {
+            self.origin.at
+        };
+        backwards(self.logs, since, self.effect.start.plus(-MOMENT)).any(|it| {
+            is_online(it)
+                && may_share_node(it, self.row)
+                && (it.subject.is_none() || it.subject == self.row.subject)
+                && self.effect.is_about(it)
+        })
+    }
+
+    fn is_affected(&self, node: Option<&str>) -> bool {
+        node.is_some_and(|it| self.cause.nodes.contains(it))
+    }
+
+    fn has_rejoined(&self) -> bool {
+        backwards(
+            self.logs,
+            self.cause.last(),
+            self.effect.start.plus(-MOMENT),
+        )
+        .of(&[Kind::NodeJoined])
+        .any(|it| it.subject.as_ref().or(it.node.as_ref()) == self.row.node.as_ref())
+    }
+
+    /// Links by the node that was lost, stopped or without quorum, or by what that node owned.
+    fn by_node(&self) -> bool {
+        const ENDS: [Kind; 4] = [
+            Kind::QuorumLost,
+            Kind::ServiceTerminated,
+            Kind::ServiceHalted,
+            Kind::StopRequested,
+        ];
+        let own_end = |it: &Fact| {
+            it.subject.is_none()
+                && may_share_node(it, self.row)
+                && (self.row.at.since(it.at).abs() <= TAKEOVER as f64
+                    || it.kind == Kind::QuorumLost && self.row.at < it.at)
+        };
+        let rows = || self.cause.facts.iter().copied().take(256);
+        // The node was missing heartbeats then, and may have been the one that was cut off.
+        let was_cut_off = || {
+            self.row.node.is_none()
+                && self.is_within(MOMENT)
+                && rows()
+                    .of(&[Kind::HeartbeatsMissed, Kind::RouteLost])
+                    .any(|it| it.file == self.row.file && it.at <= self.row.at)
+        };
+        if self.is_affected(self.row.node.as_deref()) && !self.has_rejoined()
+            || rows().of(&ENDS).any(own_end)
+            || was_cut_off()
+        {
+            return true;
+        }
+        match self.effect.class {
+            Class::Join | Class::Network => self
+                .effect
+                .nodes
+                .iter()
+                .any(|it| self.cause.nodes.contains(it)),
+            Class::Quorum => self.is_within(WAIT),
+            _ if self.is_of_quorum(self.row) => self.is_within(MOMENT) || self.by_owner(),
+            _ => self.by_owner(),
+        }
+    }
+
+    fn by_owner(&self) -> bool {
+        let own = |it: &&Fact| self.effect.is_about(it);
+        let before = backwards(self.logs, logs::Time(i64::MIN), self.cause.start)
+            .filter(own)
+            .find(|it| is_online(it));
+        let is_taken_over = |it: &Fact| match (it.kind, it.detail.as_deref()) {
+            // To a node that is cut off, all the others seem to be down.
+            _ if self.is_affected(it.node.as_deref()) => false,
+            (Kind::RoleMoved, Some("NodeDown")) | (Kind::RoleState, Some("Orphaned")) => true,
+            (Kind::RoleMoved | Kind::FailoverStarted, _) => {
+                self.is_affected(it.object.as_deref()) && it.at <= self.cause.last().plus(TAKEOVER)
+            }
+            _ => false,
+        };
+        (before.is_some_and(|it| self.is_affected(it.node.as_deref()))
+            || backwards(self.logs, self.cause.start, self.effect.start.plus(MOMENT))
+                .filter(own)
+                .any(is_taken_over))
+            && !self.has_recovered()
+    }
+
+    /// Links what needs the network to a failed adapter of its node. Missed heartbeats alone take
+    /// nothing down.
+    fn by_network(&self) -> bool {
+        let needs_it = matches!(self.category(), Category::Address | Category::Name)
+            || is_witness(self.logs, self.row)
+            || self.effect.class == Class::Join
+            || family(self.row) == "adapter";
+        needs_it
+            && self
+                .cause
+                .facts
+                .iter()
+                .any(|it| it.kind != Kind::HeartbeatsMissed)
+            && (self.cause.nodes.is_empty()
+                || self.row.node.is_none()
+                || self.is_affected(self.row.node.as_deref()))
+    }
+
+    /// Links by the volume's path, by a driver's error, or a guest without an error of its own to a
+    /// volume that its node has lost.
+    fn by_storage(&self) -> bool {
+        let is_named = self.effect.rows().take(16).any(|row| {
+            self.cause
+                .objects
+                .iter()
+                .take(16)
+                .any(|it| mentions(row, it))
+        });
+        let shares_evidence =
+            self.cause.cause == self.effect.cause
+                && self.cause.evidence.iter().take(16).any(|it| {
+                    it.provider() != Provider::Cluster && self.effect.evidence.contains(it)
+                });
+        let is_lost = self
+            .cause
+            .facts
+            .iter()
+            .any(|it| it.kind == Kind::VolumeInaccessible);
+        let is_guest =
+            self.category() == Category::Guest && self.effect.reason.is_none() && is_lost;
+        is_named
+            || shares_evidence
+            || self.is_within(WAIT)
+                && self.origin.recurrence != Recurrence::Chronic
+                && (is_guest || is_below(self.logs, self.row, self.origin))
+    }
+
+    /// Links by the resource host that was ended.
+    fn by_host(&self) -> bool {
+        let has_ended = self.cause.class == Class::Deadlock || self.origin.kind == Kind::HostEnded;
+        let is_restarted = || {
+            backwards(self.logs, self.cause.start, self.cause.last().plus(WAIT))
+                .of(&[Kind::HostRestarted])
+                .any(|it| self.effect.is_about(it))
+        };
+        has_ended
+            && (self.row.kind == Kind::HostEnded
+                || self.is_within(MOMENT)
+                    && self.effect.cause == Cause::Unknown
+                    && self.effect.reason.is_none()
+                || is_restarted() && !self.has_recovered())
+    }
+}

@@ -1,0 +1,117 @@
+//! Tells which resource, role and node a row (log entry) is about.
+
+use logs::{Fact, Kind, Logs, Provider, Time};
+
+/// The maximum number of rows that one search examines.
+const SEARCH_MAX: usize = 2_000;
+
+/// Returns the rows of a period, the newest first. Of very many, only the newest.
+pub(crate) fn backwards(
+    logs: &Logs,
+    first: Time,
+    last: Time,
+) -> impl Iterator<Item = &Fact> + Clone {
+    logs.between(first, last).iter().rev().take(SEARCH_MAX)
+}
+
+/// Returns a name without what Windows adds to it for the resource of a virtual machine, or for the
+/// service of SQL Server's default instance.
+pub(crate) fn stem(name: &str) -> &str {
+    let prefixes = [
+        "Virtual Machine Configuration ",
+        "Virtual Machine ",
+        "SCVMM ",
+    ];
+    prefixes
+        .iter()
+        .find_map(|it| name.strip_prefix(it))
+        .or(name.strip_suffix(" (MSSQLSERVER)"))
+        .unwrap_or(name)
+}
+
+/// Returns the stem of the resource that a row names.
+pub(crate) fn resource(fact: &Fact) -> Option<&str> {
+    fact.subject
+        .as_deref()
+        .filter(|_| !fact.kind.is_about_node())
+        .map(stem)
+}
+
+/// Returns the stems of the resource and the role that a row names.
+pub(crate) fn objects(fact: &Fact) -> impl Iterator<Item = &str> {
+    resource(fact)
+        .into_iter()
+        .chain(fact.role.as_deref().map(stem))
+}
+
+pub(crate) fn mentions(fact: &Fact, name: &str) -> bool {
+    fact.quote.as_ref().is_some_and(|it| it.mentions(name))
+}
+
+/// Returns the family of a row's event; empty for other rows.
+pub(crate) fn family(fact: &Fact) -> &'static str {
+    fact.entry().map_or("", |it| it.family)
+}
+
+/// Returns whether one node may have written both rows: a writer is unknown, or one has a name and
+/// the other a number.
+pub(crate) fn may_share_node(one: &Fact, other: &Fact) -> bool {
+    one.node
+        .as_ref()
+        .zip(other.node.as_ref())
+        .is_none_or(|(a, b)| a == b || a.starts_with("node ") != b.starts_with("node "))
+}
+
+/// Returns whether a row says that a resource or role is online.
+pub(crate) fn is_online(fact: &Fact) -> bool {
+    fact.kind == Kind::ResourceOnline
+        || matches!(
+            fact.kind,
+            Kind::ResourceState | Kind::RoleState | Kind::ReplicaState
+        ) && matches!(fact.detail.as_deref(), Some("Online" | "PRIMARY_NORMAL"))
+}
+
+/// The groups of resource types that depend on the same parts of their node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Category {
+    Disk,
+    Address,
+    Name,
+    Guest,
+    SqlServer,
+    Other,
+}
+
+impl Category {
+    /// Goes by the type of a row's resource, or else by its default name or the row's event.
+    pub(crate) fn of(logs: &Logs, fact: &Fact) -> Self {
+        let named = fact
+            .subject
+            .as_ref()
+            .map(|it| &**logs.types.get(it).unwrap_or(it));
+        let stated = fact
+            .detail
+            .as_deref()
+            .filter(|_| fact.kind == Kind::ResourceFailed);
+        let text = fact
+            .quote
+            .as_ref()
+            .and_then(|it| it.resource_type())
+            .or(stated)
+            .or(named)
+            .unwrap_or_default();
+        match (family(fact), fact.provider()) {
+            (_, Provider::SqlServer) => Self::SqlServer,
+            (_, Provider::HyperV) => Self::Guest,
+            ("disk" | "volume" | "storage" | "file-system", _) => Self::Disk,
+            ("address", _) => Self::Address,
+            ("account" | "dns", _) => Self::Name,
+            _ if text.starts_with("Virtual Machine") => Self::Guest,
+            _ if text.contains("Disk") || text == "Storage Pool" => Self::Disk,
+            _ if text.contains(" Address") => Self::Address,
+            _ if text.contains(" Name") => Self::Name,
+            _ if text.starts_with("SQL Server") => Self::SqlServer,
+            _ => Self::Other,
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Explains why a node could not join or form the cluster.
+
+use logs::{Fact, Kind};
+
+use super::Burst;
+use crate::finding::{Facts, Finding, values};
+use crate::objects::backwards;
+use crate::{Cause, Certainty, Class};
+
+/// The errors that mean that the sponsor (the member that admits a node) was not reached.
+const NOT_REACHED: [u32; 6] = [53, 1460, 1722, 1726, 1753, 10060];
+/// A join that succeeds within this many seconds has not failed, whatever it logged on the way.
+const JOIN_TAKES: i64 = 30;
+
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let first = burst.facts[0];
+    let succeeds = backwards(burst.logs, first.at, first.at.plus(JOIN_TAKES))
+        .first_of(Kind::NodeJoined)
+        .is_some();
+    if succeeds
+        && burst
+            .all()
+            .all(|it| it.event.is_none() && it.code().is_none())
+    {
+        return None;
+    }
+    let (node, reasons) = (first.node.as_deref().unwrap_or("a node"), burst.reasons());
+    let is_refusal = |it: &Fact| {
+        it.kind == Kind::JoinRefused && it.code().is_none_or(|it| !NOT_REACHED.contains(&it.value))
+    };
+    if burst.all().any(is_refusal) {
+        // Both sides write the rows of cluster.log.
+        let summary = match first.event {
+            Some(_) => format!("The cluster refused to let {node} join{reasons}."),
+            None => format!("A join was refused{}{reasons}.", burst.place()),
+        };
+        return Some(
+            Finding::new(
+                &burst.facts,
+                (Class::Join, Cause::JoinRefused, Certainty::Proven),
+                summary,
+            )
+            .check("The cluster log of a running member has its side of the refusal."),
+        );
+    }
+    let summary = format!("{node} could not join or form the cluster{reasons}.");
+    let unreached = values(burst.all().filter(|it| it.event.is_none()), |it| {
+        &it.subject
+    });
+    // These nodes run, since they are members of the cluster that was found.
+    let finding =
+        if unreached.is_some() || burst.all().any(|it| matches!(it.event, Some(1572 | 1652))) {
+            Finding::new(
+                &burst.facts,
+                (Class::Join, Cause::NetworkLost, Certainty::Likely),
+                summary,
+            )
+            .detail(unreached.map(|it| {
+                format!("It has no connection to node {it}, whose heartbeats use UDP port 3343.")
+            }))
+        } else {
+            Finding::unknown(&burst.facts, Class::Join, summary)
+                .or(&[Cause::NetworkLost, Cause::NodeDown])
+        };
+    Some(
+        finding.check(
+            "Check that the other nodes and the witness run, and that UDP and TCP 3343 pass.",
+        ),
+    )
+}

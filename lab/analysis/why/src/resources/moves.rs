@@ -1,0 +1,147 @@
+//! Explains moves: those that were requested, and those that failed.
+
+use audit::Fault;
+use logs::{Fact, Kind, Level, Recurrence};
+
+use super::Burst;
+use crate::finding::{Finding, values};
+use crate::objects::{is_online, objects, stem};
+use crate::{Cause, Certainty, Class};
+
+/// How long the outcome of a move is searched for, in seconds, and in how many rows.
+const MOVE_TAKES: i64 = 600;
+const SEARCH_MAX: usize = 2_000;
+
+/// What the rows show of a requested move, from the least to the most.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Progress {
+    Requested,
+    Offline,
+    Completed,
+}
+
+/// Returns `None` if the role has failed or logged an error, which has a finding of its own.
+fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
+    let (role, mut progress, mut has_error) = (
+        request.role.as_deref().map(stem),
+        Progress::Requested,
+        false,
+    );
+    for row in burst
+        .logs
+        .between(request.at, request.at.plus(MOVE_TAKES))
+        .iter()
+        .take(SEARCH_MAX)
+    {
+        let is_own = role.is_none_or(|role| objects(row).any(|it| it == role));
+        let has_failed = matches!(
+            row.kind,
+            Kind::MoveFailed
+                | Kind::OnlineFailed
+                | Kind::ResourceFailed
+                | Kind::RoleFailed
+                | Kind::Deadlock
+        );
+        // An extract seldom says which role a resource belongs to.
+        if has_failed && (is_own || row.role.is_none() && row.kind == Kind::OnlineFailed) {
+            return None;
+        }
+        match (row.kind, row.detail.as_deref().unwrap_or_default()) {
+            _ if !is_own => {}
+            (Kind::RoleState, "Online") | (Kind::ReplicaState, "PRIMARY_NORMAL") => {
+                return Some(Progress::Completed);
+            }
+            (_, state) if is_online(row) || state == "moved" => progress = Progress::Completed,
+            (_, state) if state.contains("Offline") || row.kind == Kind::ReplicaState => {
+                progress = progress.max(Progress::Offline)
+            }
+            (Kind::OtherError, _) => {
+                has_error |= row.recurrence == Recurrence::Rare
+                    && row
+                        .quote
+                        .as_ref()
+                        .is_some_and(|it| it.level != Some(Level::Warning))
+            }
+            _ => {}
+        }
+    }
+    (!has_error || progress == Progress::Completed).then_some(progress)
+}
+
+pub(super) fn requested<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let (facts, progress): (Vec<_>, Vec<_>) = burst
+        .all()
+        .filter_map(|it| Some((it, progress(burst, it)?)))
+        .unzip();
+    let roles = values(facts.iter().copied(), |it| &it.role).unwrap_or_else(|| "A role".to_owned());
+    let (least, most) = (*progress.iter().min()?, *progress.iter().max()?);
+    if most == Progress::Requested {
+        let summary = format!("{roles} was asked to move, and no row shows what came of that.");
+        return Some(
+            Finding::unknown(&facts, Class::None, summary)
+                .check("Add the logs of both nodes for the minutes after it."),
+        );
+    }
+    // No published log shows the rows of other than manual moves.
+    let is_stated = facts
+        .iter()
+        .any(|it| it.kind == Kind::MoveRequested || it.detail.as_deref() == Some("Manual"));
+    let certainty = if is_stated {
+        Certainty::Proven
+    } else {
+        Certainty::Likely
+    };
+    let what = if most == Progress::Completed {
+        "moved"
+    } else {
+        "went offline"
+    };
+    let finding =
+        Finding::new(
+            &facts,
+            (Class::None, Cause::NoFault, certainty),
+            format!("{roles} {what} because a move was requested, which is no fault."),
+        )
+        .detail((least < Progress::Completed).then(|| {
+            "The rows do not show each arrival; the destination's log has that.".to_owned()
+        }))
+        .check(
+            "The cluster log does not say who asked: an administrator, a drain, a failback or an \
+             update.",
+        );
+    Some(
+        finding.played_as(
+            Fault::Move(
+                facts
+                    .iter()
+                    .find_map(|it| it.role.as_deref().map(str::to_owned)),
+            ),
+            None,
+        ),
+    )
+}
+
+pub(super) fn failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+    let name = burst.all().flat_map(objects).next();
+    let (family, what) = match burst
+        .all()
+        .any(|it| it.provider() == logs::Provider::HyperV)
+    {
+        true => (
+            "migration",
+            format!("migration of {}", name.unwrap_or("a virtual machine")),
+        ),
+        false if burst.facts[0].event == Some(1677) => ("move", "drain".to_owned()),
+        false => ("move", format!("move of {}", name.unwrap_or("a role"))),
+    };
+
+    let mut finding = Finding::unknown(
+        &burst.facts,
+        Class::Move,
+        format!("The {what} failed{}.", burst.place()),
+    );
+    finding
+        .checks
+        .extend(logs::advice_for(family).map(|it| format!("Check {}.", it.1)));
+    finding
+}

@@ -1,0 +1,134 @@
+//! Formats the report of `looksalive why` for a terminal: first the answers, then their evidence.
+
+use std::fmt::{self, Display, Formatter};
+
+use crate::{Incident, Milestone, Outage, Replay, Report, Row};
+
+/// The width in columns, unless the format has one, as in `{report:80}`.
+const WIDTH: usize = 100;
+const WIDTH_MIN: usize = 40;
+/// The maximum number of outages in an answer, and of lines in any other list; JSON has all.
+const OUTAGES_MAX: usize = 4;
+const LINES_MAX: usize = 12;
+
+struct Terminal<'f, 'w>(&'f mut Formatter<'w>);
+
+/// Replaces the control characters in text from a log, which a terminal would obey.
+fn plain(text: &str) -> String {
+    text.replace(char::is_control, "?")
+}
+
+impl Terminal<'_, '_> {
+    /// Writes a text that is wrapped beside its label.
+    fn line(&mut self, label: &str, text: &str) -> fmt::Result {
+        let width = self.0.width().unwrap_or(WIDTH).max(WIDTH_MIN);
+        let indent = " ".repeat(label.chars().count().min(width / 2));
+        let options = textwrap::Options::new(width)
+            .subsequent_indent(&indent)
+            .word_separator(textwrap::WordSeparator::AsciiSpace)
+            .word_splitter(textwrap::WordSplitter::NoHyphenation);
+        writeln!(
+            self.0,
+            "{}",
+            textwrap::fill(&plain(&format!("{label}{text}")), options)
+        )
+    }
+
+    /// Writes up to `limit` texts, the first beside the label.
+    fn list(&mut self, label: &str, texts: &[String], limit: usize) -> fmt::Result {
+        let more = (texts.len() > limit)
+            .then(|| format!("and {} more: --format json", texts.len() - limit));
+        for (index, text) in texts.iter().take(limit).chain(&more).enumerate() {
+            self.line(
+                &format!("  {:<8}", if index == 0 { label } else { "" }),
+                text,
+            )?;
+        }
+        Ok(())
+    }
+
+    fn answer(&mut self, incident: &Incident) -> fmt::Result {
+        self.list(
+            "Down",
+            &Vec::from_iter(incident.outages.iter().map(Outage::to_string)),
+            OUTAGES_MAX,
+        )?;
+        self.list("Why", std::slice::from_ref(&incident.summary), 1)?;
+        self.list(
+            "Row",
+            &Vec::from_iter(incident.row.iter().map(Row::quotation)),
+            1,
+        )?;
+        self.list("Next", &incident.checks, LINES_MAX)?;
+        self.list("More", &incident.details, LINES_MAX)
+    }
+
+    fn evidence(&mut self, incident: &Incident) -> fmt::Result {
+        let nodes = incident.timeline.iter().flat_map(|it| &it.node);
+        let width = nodes.map(|it| it.chars().count()).max().unwrap_or(0);
+        for [time, node, text, place] in incident.timeline.iter().map(Row::cells) {
+            let place = place.rsplit(['/', '\\']).next().unwrap_or_default();
+            self.line(
+                &format!("  {time} {node:width$} "),
+                &format!("{text} ({place})"),
+            )?;
+        }
+        if incident.rows_omitted > 0 {
+            writeln!(self.0, "  and {} more rows", incident.rows_omitted)?;
+        }
+        incident
+            .distinct_replays()
+            .iter()
+            .try_for_each(|it| self.replay(it))?;
+        self.list("Assumed", &incident.assumptions, LINES_MAX)
+    }
+
+    fn replay(&mut self, replay: &Replay) -> fmt::Result {
+        writeln!(self.0)?;
+        self.line("  ", &replay.heading())?;
+        let head = ["", "logs", "simulator"].map(str::to_owned);
+        for [what, real, simulated] in [head]
+            .into_iter()
+            .chain(replay.milestones.iter().map(Milestone::cells))
+        {
+            self.line(&format!("    {real:>8} {simulated:>10}  "), &what)?;
+        }
+        replay
+            .differences
+            .iter()
+            .try_for_each(|it| self.line("    Difference: ", it))?;
+        for remedy in &replay.remedies {
+            self.line("    Remedy: ", &remedy.text)?;
+            // A wrapped command could not be pasted.
+            remedy
+                .powershell
+                .lines()
+                .try_for_each(|it| writeln!(self.0, "      {}", plain(it)))?;
+        }
+        Ok(())
+    }
+}
+
+impl Display for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let mut out = Terminal(f);
+        for (number, incident) in (1..).zip(&self.incidents) {
+            out.line(&format!("Incident {number}: "), &incident.heading())?;
+            out.answer(incident)?;
+            writeln!(out.0)?;
+        }
+        if !self.background.is_empty() {
+            writeln!(out.0, "Background: errors that recur")?;
+            out.list("", &self.background_lines(), LINES_MAX)?;
+            writeln!(out.0)?;
+        }
+        let has_evidence = |it: &Incident| it.timeline.len() > 1 || !it.setting.faults.is_empty();
+        for (number, incident) in (1..).zip(&self.incidents).filter(|it| has_evidence(it.1)) {
+            writeln!(out.0, "Timeline of incident {number}")?;
+            out.evidence(incident)?;
+            writeln!(out.0)?;
+        }
+        out.line("", &self.reading())?;
+        self.notes.iter().try_for_each(|it| out.line("Note: ", it))
+    }
+}
