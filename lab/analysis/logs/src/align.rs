@@ -226,6 +226,7 @@ pub(crate) fn align(store: &mut Store, options: Options) -> (Vec<Fact>, bool) {
     }
     let mut facts = Vec::from_iter(rows.into_iter().map(|row| row.fact));
     lend_times(&mut facts);
+    oldest_first(&mut facts);
     facts.sort_by_cached_key(|fact| fact.at);
     (facts, is_utc)
 }
@@ -352,6 +353,18 @@ fn lend_times(facts: &mut [Fact]) {
                 Some(_) => last = fact.at,
                 None => fact.at = last,
             }
+        }
+    }
+}
+
+/// Reverses the files that list events newest first, so that those of one second are in order.
+fn oldest_first(facts: &mut [Fact]) {
+    for file in facts.chunk_by_mut(|a, b| a.file == b.file) {
+        if file.iter().all(|it| it.event.is_some())
+            && file.is_sorted_by(|a, b| a.at >= b.at)
+            && !file.is_sorted_by_key(|it| it.at)
+        {
+            file.reverse();
         }
     }
 }

@@ -111,7 +111,7 @@ pub struct File {
 /// The facts of all input files.
 #[derive(Clone, Debug, Default)]
 pub struct Logs {
-    /// The facts, oldest first. Those of the same time keep the order of the input.
+    /// The facts, oldest first. Those of the same time keep the order of their log.
     pub facts: Vec<Fact>,
     /// The errors that are logged all the time, the most frequent first.
     pub background: Vec<Background>,

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use crate::store::{Input, Store};
-use crate::{Fact, Kind, Name};
+use crate::{Fact, Kind, Name, Provider};
 
 /// The maximum gap between rows about the loss of one node, in milliseconds.
 const SAME_LOSS: i64 = 1_000;
@@ -241,6 +241,7 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
         }
     };
     for fact in facts {
+        expand_service(fact);
         fact.node = writer(fact, &inputs[fact.file]).map(|node| resolved(names, node));
         if fact.kind.is_about_node() {
             for value in [&mut fact.subject, &mut fact.object] {
@@ -258,4 +259,18 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
             .map(|node| names.node(node).to_string());
     }
     names.nodes.values().cloned().collect()
+}
+
+/// Replaces the short name of SQL Server's service, which some events have, by its display name.
+fn expand_service(fact: &mut Fact) {
+    let service = fact
+        .subject
+        .as_deref()
+        .filter(|_| fact.provider() == Provider::ServiceControl);
+    if let Some(instance) = service.and_then(|it| {
+        it.strip_prefix("MSSQL$")
+            .or((it == "MSSQLSERVER").then_some(it))
+    }) {
+        fact.subject = Some(format!("SQL Server ({instance})").into());
+    }
 }

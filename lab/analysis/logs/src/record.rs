@@ -8,11 +8,12 @@ use crate::{Code, Event, Level, Provider, wording};
 /// The events of the channel Diagnostic, each of which is a row of cluster.log.
 const DIAGNOSTIC: RangeInclusive<u16> = 2049..=2052;
 /// Parts of the rows with which ERRORLOG reports trouble without an error number.
-const SQL_TROUBLE: [&str; 7] = [
+const SQL_TROUBLE: [&str; 8] = [
     "non-yielding",
     "taking longer than",
     "paged out",
     "Stack Dump",
+    "STACK DUMP",
     "Could not",
     "Cannot ",
     "system error",
@@ -108,6 +109,8 @@ impl Record {
                 Provider::StorageAdapter
             }
             Provider::Unnamed | Provider::Cut if has("bugcheck") => Provider::BugCheck,
+            // Each vendor's driver has its own name and numbers.
+            Provider::Other if has("link is down") || has("link is disconnected") => Provider::Ndis,
             Provider::Unnamed if has("Faulting application") => Provider::ApplicationError,
             Provider::Cut if id < 7_000 && has("luster") => Provider::Cluster,
             // Many providers use the low numbers.

@@ -45,7 +45,14 @@ impl Incident {
         let roles = outages.filter_map(|it| {
             let x = percent(it.from?);
             let width = (it.to.map_or(100.0, percent) - x).max(0.3);
-            Some((it.role.as_str(), format!(r#"<rect class="bad" x="{x:.1}%" y="4" width="{width:.1}%" height="12">{}</rect>"#, title(&it.to_string()))))
+            let (title, place) = (
+                title(&it.to_string()),
+                format!(r#"x="{x:.1}%" width="{width:.1}%""#),
+            );
+            Some((
+                it.role.as_str(),
+                format!(r#"<rect class="bad" {place} y="4" height="12">{title}</rect>"#),
+            ))
         });
         let lanes: String = nodes.into_iter().chain(roles).map(lane).collect();
         Some(format!(

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::counted;
 use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
 
-use crate::finding::{BURST_GAP, FINDINGS_MAX, Facts, Finding, values};
+use crate::finding::{BURST_GAP, FINDINGS_MAX, Finding, and};
 use crate::objects::{backwards, family, is_online, resource};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
@@ -79,8 +79,14 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding
         .chain(&found)
         .all(|it| it.is_notice || it.class == Class::None)
     {
-        let is_alone = known.is_empty() && found.is_empty();
-        found.extend(without_failure(logs, rest, is_alone));
+        let has_success = logs
+            .facts
+            .iter()
+            .any(|it| it.kind == Kind::NodeJoined || is_online(it));
+        let has_answer = known.iter().chain(&found).any(|it| {
+            !it.is_notice || !has_success || it.rows().any(|it| it.kind == Kind::OtherError)
+        });
+        found.extend(without_failure(logs, rest, has_answer));
     }
     found
 }
@@ -129,8 +135,14 @@ fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
         backwards(logs, first.at, first.at.plus(BURST_GAP))
             .any(|it| is_online(it) && it.subject == first.subject)
     };
-    if !is_of_online || succeeds() {
-        return error(facts);
+    let is_passing = first.kind == Kind::OtherError && succeeds();
+    if !is_of_online || is_passing {
+        let mut finding = error(facts);
+        if is_passing {
+            finding.summary += " It came online all the same.";
+            finding.is_notice = true;
+        }
+        return finding;
     }
     let summary = format!(
         "{} has probably not come online.",
@@ -149,69 +161,77 @@ fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
     .with_reason(logs)
 }
 
+/// Returns a clause for a row of planned work, or of its success.
+fn activity(fact: &Fact) -> Option<String> {
+    let node = fact.node.as_deref().unwrap_or("a node");
+    Some(match fact.kind {
+        Kind::NodeJoined => format!("{} joined", fact.subject.as_deref().unwrap_or(node)),
+        Kind::ShutdownRequested => format!("{node} was told to shut down or restart"),
+        Kind::RoleMoved => format!("{} moved", fact.role.as_ref()?),
+        _ if is_online(fact) => format!(
+            "{} came online",
+            fact.role.as_ref().or(fact.subject.as_ref())?
+        ),
+        _ => return None,
+    })
+}
+
 /// Describes logs in which nothing has failed. `no-fault` takes a row of success, and no
 /// unexplained error of the cluster.
 fn without_failure<'a>(
     logs: &'a Logs,
     mut errors: Vec<&'a Fact>,
-    is_alone: bool,
+    has_answer: bool,
 ) -> Option<Finding<'a>> {
-    let weight = |it: &Fact| (is_foreign(it), it.recurrence != Recurrence::Rare);
-    errors.sort_by_key(|it| (weight(it), !is_severe(it)));
-    let joins = Vec::from_iter(logs.facts.iter().of(&[Kind::NodeJoined]));
-    let online = Vec::from_iter(logs.facts.iter().filter(|it| is_alone && is_online(it)));
-    let has_answer = !(is_alone && joins.is_empty() && online.is_empty());
-    if let Some(first) = errors
-        .first()
-        .map(|it| weight(it))
-        .filter(|it| *it == (false, false) || !has_answer)
-    {
-        errors.retain(|it| weight(it) == first);
-        let count = format!(
-            "No row shows an outage; {} with an error or a warning remained unexplained.",
-            counted(errors.len(), "row")
-        );
-        let mut finding = error(&errors).detail(Some(count));
-        finding.is_notice |= !is_alone && !is_severe(errors[0]);
-        return Some(finding);
-    }
-    let (facts, what) = match (joins.is_empty(), online.is_empty()) {
-        (false, _) => {
-            let nodes = values(joins.iter().copied(), |it| &it.subject)
-                .or_else(|| values(joins.iter().copied(), |it| &it.node));
-            (
-                joins,
-                format!("{} joined", nodes.as_deref().unwrap_or("a node")),
-            )
-        }
-        (_, false) => {
-            let names = values(online.iter().copied(), |it| {
-                if it.role.is_some() {
-                    &it.role
-                } else {
-                    &it.subject
-                }
-            });
-            (
-                online,
-                format!("{} came online", names.as_deref().unwrap_or("A role")),
-            )
-        }
-        _ => {
-            let summary =
-                "These rows show neither a failure nor that anything succeeded.".to_owned();
-            return (is_alone && !logs.is_empty()).then(|| {
-                Finding::unknown(&Vec::from_iter(&logs.facts), Class::None, summary)
-                    .check(MORE_LOGS)
-            });
-        }
+    let is_weighty = |it: &Fact| {
+        !is_foreign(it)
+            && it.recurrence == Recurrence::Rare
+            && (is_severe(it) || it.subject.is_some() && it.provider() == Provider::Cluster)
     };
-    Some(
-        Finding::new(
+    errors.sort_by_key(|it| (!is_weighty(it), is_foreign(it), !is_severe(it)));
+    let is_doubtful = errors.first().is_some_and(|it| is_weighty(it));
+    if has_answer {
+        errors.retain(|it| is_weighty(it) && is_severe(it));
+        return (!errors.is_empty()).then(|| error(&errors).into_notice());
+    }
+    let (facts, clauses): (Vec<_>, Vec<_>) = logs
+        .facts
+        .iter()
+        .filter_map(|it| Some((it, activity(it)?)))
+        .unzip();
+    let done = and(clauses.iter().map(String::as_str));
+    let has_success = facts
+        .iter()
+        .any(|it| it.kind == Kind::NodeJoined || is_online(it));
+    let count = (!errors.is_empty()).then(|| {
+        format!(
+            "Not tied to any failure: {} with an error or a warning.",
+            counted(errors.len(), "row")
+        )
+    });
+    let finding = match done {
+        Some(done) if has_success && !is_doubtful => Finding::new(
             &facts,
             (Class::None, Cause::NoFault, Certainty::Likely),
-            format!("{what}, and these rows show no fault."),
+            format!("{done}, and these rows show no fault."),
         )
         .check(MORE_LOGS),
-    )
+        _ if logs.is_empty() => return None,
+        done => {
+            let mut finding = match errors.is_empty() {
+                true => Finding::unknown(&Vec::from_iter(&logs.facts), Class::None, String::new())
+                    .check(MORE_LOGS),
+                false => error(&errors),
+            };
+            let done = done.map(|it| format!("; {it}")).unwrap_or_default();
+            finding.summary = format!(
+                "No row shows a failure of a node or role{done}. {}",
+                finding.summary
+            )
+            .trim_end()
+            .to_owned();
+            finding
+        }
+    };
+    Some(finding.detail(count))
 }

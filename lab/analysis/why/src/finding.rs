@@ -39,7 +39,7 @@ pub(crate) struct Finding<'a> {
     pub(crate) objects: BTreeSet<&'a str>,
     /// The nodes that were lost, stopped, cut off or without quorum.
     pub(crate) nodes: BTreeSet<&'a str>,
-    /// Whether its rows are known to mean no outage. It then explains nothing.
+    /// Whether its rows are known or shown to mean no outage. It then explains nothing.
     pub(crate) is_notice: bool,
     /// Whether the rows show that the fault was a passing one, and not ended by a restart.
     pub(crate) is_transient: bool,
@@ -98,6 +98,11 @@ impl<'a> Finding<'a> {
 
     pub(crate) fn detail(mut self, detail: Option<String>) -> Self {
         self.details.extend(detail);
+        self
+    }
+
+    pub(crate) fn into_notice(mut self) -> Self {
+        self.is_notice = true;
         self
     }
 

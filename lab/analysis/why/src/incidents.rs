@@ -169,11 +169,12 @@ impl<'a> Chain<'a> {
         let root = &self.root;
         // Findings that only state a failure are left out: the outages and the timeline show them.
         let is_telling = |it: &&Finding<'_>| match it.reason {
+            _ if it.class == Class::Offline => false,
             Some(reason) => !root.rows().any(|it| it.text() == reason.text()),
             None if matches!(it.class, Class::Failure | Class::Resource) => {
                 matches!(root.class, Class::Name | Class::Threshold)
             }
-            None => it.class != Class::Offline,
+            None => true,
         };
         let mut seen = BTreeSet::new();
         let mut telling = self

@@ -123,6 +123,8 @@ impl<'l, 'a> Link<'l, 'a> {
             (C::Network, C::Name | C::Join) => self.by_network(),
             (C::Network, _) => is_of_role && self.by_network(),
             (_, C::Quorum) => self.is_within(WAIT) && self.is_of_quorum(self.origin),
+            (C::None, C::Offline) => self.by_role() || is_local && self.is_part_of_move(),
+            (C::None | C::Offline, C::Error) => self.effect.is_notice && self.by_role(),
             (C::None | C::Offline, effect) => effect == C::Offline && self.by_role(),
             (C::Storage, C::Storage | C::SqlHealth | C::Deadlock) => {
                 self.by_role() || is_local && self.by_storage()
@@ -181,6 +183,14 @@ impl<'l, 'a> Link<'l, 'a> {
                     || is_listener(b, a)
             });
         (is_named || !cause.is_disjoint(effect)) && !self.has_recovered()
+    }
+
+    /// Returns whether a resource of an unknown role is taken offline in order while a role moves.
+    fn is_part_of_move(&self) -> bool {
+        self.row.role.is_none()
+            && self.cause.cause == Cause::NoFault
+            && self.row.at >= self.origin.at.plus(-1)
+            && self.is_within(TAKEOVER)
     }
 
     /// Judges two findings of which one names no object, by their node, moment and type.

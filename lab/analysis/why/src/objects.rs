@@ -1,5 +1,6 @@
 //! Tells which resource, role and node a row (log entry) is about.
 
+use base::restype::{ResourceKind, Runner};
 use logs::{Fact, Kind, Logs, Provider, Time};
 
 /// The maximum number of rows that one search examines.
@@ -50,7 +51,14 @@ pub(crate) fn mentions(fact: &Fact, name: &str) -> bool {
 
 /// Returns the family of a row's event; empty for other rows.
 pub(crate) fn family(fact: &Fact) -> &'static str {
-    fact.entry().map_or("", |it| it.family)
+    fact.entry().map_or(
+        if fact.provider() == Provider::Ndis {
+            "adapter"
+        } else {
+            ""
+        },
+        |it| it.family,
+    )
 }
 
 /// Returns whether one node may have written both rows: a writer is unknown, or one has a name and
@@ -100,17 +108,21 @@ impl Category {
             .or(stated)
             .or(named)
             .unwrap_or_default();
+        let runner = ResourceKind::ALL
+            .iter()
+            .find(|it| text.starts_with(it.label()))
+            .map(|it| it.runner());
         match (family(fact), fact.provider()) {
             (_, Provider::SqlServer) => Self::SqlServer,
             (_, Provider::HyperV) => Self::Guest,
             ("disk" | "volume" | "storage" | "file-system", _) => Self::Disk,
-            ("address", _) => Self::Address,
+            ("address" | "duplicate", _) => Self::Address,
             ("account" | "dns", _) => Self::Name,
-            _ if text.starts_with("Virtual Machine") => Self::Guest,
+            _ if matches!(runner, Some(Runner::Machine { .. })) => Self::Guest,
             _ if text.contains("Disk") || text == "Storage Pool" => Self::Disk,
             _ if text.contains(" Address") => Self::Address,
             _ if text.contains(" Name") => Self::Name,
-            _ if text.starts_with("SQL Server") => Self::SqlServer,
+            _ if matches!(runner, Some(Runner::SqlServer { .. })) => Self::SqlServer,
             _ => Self::Other,
         }
     }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Fact, Kind, Logs, Name, Time};
 
 use crate::finding::Finding;
-use crate::objects::objects;
+use crate::objects::{Category, objects};
 use crate::resources::is_sql_server;
 use crate::{Class, Outage};
 
@@ -33,6 +33,8 @@ fn change(fact: &Fact) -> Option<Change<'_>> {
         (Kind::RoleState, "Online" | "moved") | (Kind::ReplicaState, "PRIMARY_NORMAL") => {
             Change::Up(None)
         }
+        // A replica becomes a secondary only once its group has a primary again.
+        (Kind::ReplicaState, "SECONDARY_NORMAL") => Change::Up(None),
         (Kind::WindowsService, "running") if is_sql => Change::Up(None),
         (Kind::ResourceOnline, _) | (Kind::ResourceState, "Online") => Change::Up(resource),
         (Kind::ResourceState, _) if from == Some("Online") => Change::Down(resource),
@@ -61,6 +63,19 @@ struct Role<'a> {
 }
 
 impl<'a> Role<'a> {
+    fn outage(&self, name: &str) -> Outage {
+        let to = self
+            .back
+            .filter(|back| self.down.is_empty() && back.resolution.is_some())
+            .map(|back| back.at);
+        Outage {
+            role: name.to_owned(),
+            from: self.from,
+            to,
+            seconds: to.zip(self.from).map(|(to, from)| to.since(from)),
+        }
+    }
+
     fn apply(&mut self, change: &Change<'a>, fact: &'a Fact) {
         // A returning node terminates its stale copy of a role that runs elsewhere; that is no
         // outage.
@@ -88,6 +103,27 @@ impl<'a> Role<'a> {
     }
 }
 
+/// Returns whether a role changes with the node or the resource host of `root`.
+fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
+    let is_of_node = matches!(
+        root.class,
+        Class::NodeLost | Class::ServiceEnded | Class::Quorum
+    );
+    match change {
+        Change::Up(_) => true,
+        _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
+        Change::Orphaned => is_of_node,
+        Change::Down(_) => {
+            is_of_node
+                && !fact.kind.is_trouble()
+                && fact
+                    .node
+                    .as_deref()
+                    .is_none_or(|it| root.nodes.contains(it))
+        }
+    }
+}
+
 /// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
 /// [`AFTERMATH`] later. They are those of its `own` resources and roles, and of the nodes that it
 /// took away.
@@ -99,10 +135,7 @@ pub(crate) fn of(
 ) -> Vec<Outage> {
     let mut roles: BTreeMap<&Name, Role<'_>> = BTreeMap::new();
     let mut ended = BTreeSet::new();
-    let is_of_node = matches!(
-        root.class,
-        Class::NodeLost | Class::ServiceEnded | Class::Quorum
-    );
+
     let mut silence = (root.class == Class::NodeLost).then_some(root.start);
     for fact in logs.between(first, Time(i64::MAX)).iter().take(SEARCH_MAX) {
         let (Some(change), Some(name)) =
@@ -120,21 +153,11 @@ pub(crate) fn of(
             );
             continue;
         }
-        let is_own = objects(fact).any(|it| own.contains(it))
-            || match change {
-                Change::Up(_) => true,
-                _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
-                Change::Orphaned => is_of_node,
-                Change::Down(_) => {
-                    is_of_node
-                        && !fact.kind.is_trouble()
-                        && fact
-                            .node
-                            .as_deref()
-                            .is_none_or(|it| root.nodes.contains(it))
-                }
-            };
-        if !is_own || ended.contains(name) {
+        let is_own =
+            objects(fact).any(|it| own.contains(it)) || is_taken_along(root, &change, fact);
+        // A virtual machine runs on during a live migration, whatever the state of its resource.
+        let may_run = root.class == Class::None && Category::of(logs, fact) == Category::Guest;
+        if !is_own || may_run || ended.contains(name) {
             continue;
         }
         if !is_up {
@@ -152,17 +175,8 @@ pub(crate) fn of(
             role.apply(&change, fact);
         }
     }
-    let outage = |(name, role): (&Name, Role<'_>)| {
-        let back = role
-            .back
-            .filter(|back| role.down.is_empty() && back.resolution.is_some());
-        let to = back.map(|back| back.at);
-        Outage {
-            role: name.to_string(),
-            from: role.from,
-            to,
-            seconds: to.zip(role.from).map(|(to, from)| to.since(from)),
-        }
-    };
-    roles.into_iter().map(outage).collect()
+    roles
+        .into_iter()
+        .map(|(name, role)| role.outage(name))
+        .collect()
 }

@@ -5,7 +5,7 @@ use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
 
 use crate::finding::{Finding, span};
 use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
-use crate::resources::is_device_error;
+use crate::resources::{is_device_error, is_witness};
 use crate::{Cause, Certainty, Class, Status};
 
 /// How far back a reason is searched, in seconds. It exceeds the default PendingTimeout.
@@ -139,6 +139,25 @@ pub(crate) fn is_below(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
     }
 }
 
+/// Returns what to do about a resource's first error, by the type of the resource.
+fn next_step(logs: &Logs, error: &Fact) -> String {
+    let family = match Category::of(logs, error) {
+        _ if is_witness(logs, error) => "witness",
+        _ if error.entry().is_some() || error.object.is_some() => "",
+        Category::Disk => "disk",
+        Category::Address => "address",
+        Category::Name => "account",
+        Category::Guest => "guest",
+        Category::SqlServer => "sql",
+        Category::Other => "application",
+    };
+    let check = logs::advice_for(family).map(|it| format!(" For more, check {}.", it.1));
+    format!(
+        "Correct what the first error names, and start the role if it is still down.{}",
+        check.unwrap_or_default()
+    )
+}
+
 impl<'a> Finding<'a> {
     /// Adds the first error of the failed object, and the evidence from below.
     pub(crate) fn with_reason(mut self, logs: &'a Logs) -> Self {
@@ -164,7 +183,19 @@ impl<'a> Finding<'a> {
         let first = errors.first().or(below.first()).copied();
         if matches!(self.cause, Cause::Unknown | Cause::OnlineFailed) || self.class == Class::Join {
             self.state_reason(first);
-            self.quote_further(errors.iter().skip(1), |_| "Further error".to_owned());
+
+            if let Some(first) = first
+                .filter(|_| matches!(self.class, Class::Online | Class::Resource | Class::Failure))
+            {
+                self.checks = vec![next_step(logs, first)];
+            }
+            self.quote_further(
+                errors
+                    .iter()
+                    .skip(1)
+                    .filter(|it| it.event.is_none() || it.event != errors[0].event),
+                |_| "Further error".to_owned(),
+            );
         } else {
             self.quote_further(
                 errors

@@ -18,6 +18,27 @@ fn plain(text: &str) -> String {
     text.replace(char::is_control, "?")
 }
 
+/// Returns the summary without a long quotation of the row that is printed below it.
+fn short_summary(incident: &Incident) -> String {
+    let quoted = incident
+        .summary
+        .split_once('"')
+        .and_then(|it| it.1.rsplit_once('"'));
+    let is_repeated = |text: &&str| {
+        text.len() > 2 * WIDTH
+            && incident
+                .row
+                .as_ref()
+                .is_some_and(|it| it.original.contains(text))
+    };
+    match quoted.map(|it| it.0).filter(is_repeated) {
+        Some(text) => incident
+            .summary
+            .replace(&format!("\"{text}\""), "the row below"),
+        None => incident.summary.clone(),
+    }
+}
+
 impl Terminal<'_, '_> {
     /// Writes a text that is wrapped beside its label.
     fn line(&mut self, label: &str, text: &str) -> fmt::Result {
@@ -53,7 +74,7 @@ impl Terminal<'_, '_> {
             &Vec::from_iter(incident.outages.iter().map(Outage::to_string)),
             OUTAGES_MAX,
         )?;
-        self.list("Why", std::slice::from_ref(&incident.summary), 1)?;
+        self.list("Why", &[short_summary(incident)], 1)?;
         self.list(
             "Row",
             &Vec::from_iter(incident.row.iter().map(Row::quotation)),

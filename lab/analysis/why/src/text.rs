@@ -32,10 +32,12 @@ impl Incident {
                 Class::Join => "failed join",
                 Class::ServiceEnded => "end of the cluster service",
                 Class::Witness => "failed witness",
-                Class::Error => "error without a known outage",
+                Class::Offline => "orderly stop",
+                Class::Error => "no outage found, but errors or warnings",
                 _ => "failed resource",
             }
             .to_owned(),
+            Certainty::Unknown if self.class == Class::None => "no failure found".to_owned(),
             Certainty::Unknown if possible.is_empty() => "cause unknown".to_owned(),
             Certainty::Unknown => format!("cause unknown (possible: {})", possible.join(", ")),
             certainty => format!("{} ({certainty})", self.cause),
@@ -117,7 +119,8 @@ impl Milestone {
 }
 
 impl Replay {
-    /// Returns whether both have the same remedies, differences and milestones, to within a heartbeat.
+    /// Returns whether both have the same remedies, differences and milestones, to within a
+    /// heartbeat.
     fn has_results_of(&self, other: &Self) -> bool {
         let is_same = |(a, b): (&Milestone, &Milestone)| {
             a.what == b.what

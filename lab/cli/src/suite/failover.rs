@@ -215,7 +215,8 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
     }
     let report = why::Report::of(&logs);
     let faults = report.incidents.into_iter().filter(|it| {
-        it.has_reason || !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown)
+        it.has_reason && it.class != why::Class::Offline
+            || !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown)
     });
     faults
         .take(3)

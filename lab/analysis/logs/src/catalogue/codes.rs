@@ -128,6 +128,11 @@ impl Code {
                         || label.starts_with("ERROR_")
                 }
             };
+            let is_outcome = !is_foreign
+                && text
+                    .trim_end_matches('.')
+                    .strip_suffix(word)
+                    .is_some_and(|it| it.ends_with(" with "));
             let follows = |start| text.contains(&format!("{start}{word}"));
             let found = match word.strip_prefix("%%") {
                 Some(digits) => Self::parse(digits).filter(|_| !is_foreign),
@@ -142,7 +147,8 @@ impl Code {
                         .and_then(Self::of)
                 }
                 None => Self::parse(word).filter(|it| {
-                    is_labelled
+                    is_outcome
+                        || is_labelled
                         || it.value >> 31 == 1 && word.len() <= 11 && it.value >> 12 != 0x8_0000
                         || label.starts_with("STATUS_")
                         || text.contains(&format!("({word})' because"))
@@ -244,6 +250,7 @@ mod tests {
             ),
             ("status 0, then winError 1326", "ERROR_LOGON_FAILURE"),
             ("code was '0x70' ('full')", "ERROR_DISK_FULL"),
+            ("Failed to open it with 5.", "ERROR_ACCESS_DENIED"),
             ("HrError(0x80090327)", "SEC_E_CERT_UNKNOWN"),
             ("Close(1226)' because of", "ERROR_GRACEFUL_DISCONNECT"),
             ("after '(c00000b5)'", "STATUS_IO_TIMEOUT"),

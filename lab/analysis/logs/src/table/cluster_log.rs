@@ -105,5 +105,6 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::MoveRequested, SqlGuide, "RcmApi::MoveGroup: ({r},"),
     row(K::RoleMoved, PublishedLog, "move of group {r} from {o} to {s} of type MoveType::{d}"),
     row(K::RoleState, ClusterGuide, "Group move for {r} has completed").detail("moved"),
+    row(K::RoleState, Unverified, "UpdateStateIfChanged: ({r}, {*}--> {d})"),
     row(K::ThresholdReached, SqlGuide, "Not failing over group {r}, failoverCount {d}"),
 ];

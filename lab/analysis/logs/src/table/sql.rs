@@ -35,6 +35,7 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::Routine, SqlGuide, "Lease Thread terminated"),
     row(K::Routine, SqlGuide, "is not healthy with given"),
     // ERRORLOG.
+    row(K::MoveRequested, Unverified, "group '{r}' has changed {*}because of a user initiated"),
     row(K::ReplicaState, SqlGuide, "availability group '{r}' has changed from '{o}' to '{d}'"),
     row(K::LeaseExpired, SqlGuide, "lease between availability group '{s}' {*}has expired"),
     row(K::LeaseExpired, SqlGuide, "Error: 19407,"),

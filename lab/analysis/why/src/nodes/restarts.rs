@@ -75,18 +75,7 @@ pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
             .filter(|it| is_alone || it.node.is_none() || burst.is_by_silent(it)),
     );
     let first = *rows.first()?;
-    // A service that has ended before is the earlier fault, unless its watchdog stopped Windows.
-    let has_ended = |it: &Fact| {
-        matches!(
-            it.kind,
-            Kind::QuorumLost | Kind::ServiceCrashed | Kind::ServiceTerminated | Kind::ServiceHalted
-        ) && !matches!(it.event, Some(4869 | 4870))
-    };
-    if first.node.is_some()
-        && burst
-            .all()
-            .any(|it| it.node == first.node && it.at < first.at && has_ended(it))
-    {
+    if has_ended_before(burst, first) {
         return None;
     }
     let named = values(rows.iter().copied(), |it| &it.node);
@@ -145,6 +134,21 @@ pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
             .check(check)
             .played_as(Fault::PowerOff(nodes), lasting(burst.absence())),
     )
+}
+
+/// A service that has ended before a crash is the earlier fault, unless its watchdog stopped
+/// Windows.
+fn has_ended_before(burst: &Burst<'_>, boot: &Fact) -> bool {
+    let mut ends = burst.all().of(&[
+        Kind::QuorumLost,
+        Kind::ServiceCrashed,
+        Kind::ServiceTerminated,
+        Kind::ServiceHalted,
+    ]);
+    boot.node.is_some()
+        && ends.any(|it| {
+            it.node == boot.node && it.at < boot.at && !matches!(it.event, Some(4869 | 4870))
+        })
 }
 
 fn stop_check(code: u32) -> &'static str {

@@ -78,8 +78,15 @@ pub(crate) fn is_witness(logs: &Logs, fact: &Fact) -> bool {
 
 /// Returns whether a change of state is that of a resource that fails while it is online.
 pub(crate) fn fails_while_online(fact: &Fact) -> bool {
-    let is_failure = matches!(fact.detail.as_deref(), Some("Failed" | "ProcessingFailure"));
-    fact.kind == Kind::ResourceState && fact.object.as_deref() == Some("Online") && is_failure
+    fact.kind == Kind::ResourceState
+        && fact.object.as_deref() == Some("Online")
+        && becomes_failed(fact)
+}
+
+/// Returns whether a resource or role changes to a failed state.
+fn becomes_failed(fact: &Fact) -> bool {
+    matches!(fact.kind, Kind::ResourceState | Kind::RoleState)
+        && matches!(fact.detail.as_deref(), Some("Failed" | "ProcessingFailure"))
 }
 
 fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
@@ -104,6 +111,8 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         Kind::WitnessFailed | Kind::HealthCheckFailed => health(),
         Kind::ResourceState if fails_while_online(fact) => health(),
         Kind::OnlineFailed => Class::Online,
+        _ if becomes_failed(fact) => Class::Failure,
+        Kind::OtherError if is_sql && matches!(fact.event, Some(7000 | 7038)) => Class::Online,
         Kind::MoveFailed => Class::Move,
         Kind::OtherError if is_sql && fact.provider() == Provider::ServiceControl => Class::Failure,
         Kind::JoinRefused | Kind::JoinFailed => Class::Join,

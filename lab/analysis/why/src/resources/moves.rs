@@ -3,7 +3,7 @@
 use audit::Fault;
 use logs::{Fact, Kind, Level, Recurrence};
 
-use super::Burst;
+use super::{Burst, becomes_failed};
 use crate::finding::{Finding, values};
 use crate::objects::{is_online, objects, stem};
 use crate::{Cause, Certainty, Class};
@@ -34,14 +34,15 @@ fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
         .take(SEARCH_MAX)
     {
         let is_own = role.is_none_or(|role| objects(row).any(|it| it == role));
-        let has_failed = matches!(
-            row.kind,
-            Kind::MoveFailed
-                | Kind::OnlineFailed
-                | Kind::ResourceFailed
-                | Kind::RoleFailed
-                | Kind::Deadlock
-        );
+        let has_failed = becomes_failed(row)
+            || matches!(
+                row.kind,
+                Kind::MoveFailed
+                    | Kind::OnlineFailed
+                    | Kind::ResourceFailed
+                    | Kind::RoleFailed
+                    | Kind::Deadlock
+            );
         // An extract seldom says which role a resource belongs to.
         if has_failed && (is_own || row.role.is_none() && row.kind == Kind::OnlineFailed) {
             return None;

@@ -6,6 +6,7 @@ use logs::{Kind, Provider};
 
 use super::{Burst, is_witness};
 use crate::finding::{Facts, Finding, and, values};
+use crate::objects::may_share_node;
 use crate::reasons::words;
 
 use crate::{Cause, Certainty, Class};
@@ -18,7 +19,7 @@ impl Burst<'_> {
     fn resources(&self) -> String {
         let first = self.facts[0];
         let kind = first.quote.as_ref().and_then(|it| it.resource_type());
-        let server = (first.provider() == Provider::SqlServer).then_some("SQL Server");
+        let server = (first.provider() == Provider::SqlServer).then_some("The SQL Server instance");
         self.resource().unwrap_or_else(|| {
             first
                 .role
@@ -198,7 +199,11 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         burst.place(),
         burst.reasons()
     );
-    let flagged = burst.around(120).of(&[Kind::DiskFlagged]).find(|it| it.subject == first.subject).map(|_| {
+    let flagged = burst
+        .around(120)
+        .of(&[Kind::DiskFlagged])
+        .find(|it| it.subject == first.subject);
+    let flagged = flagged.map(|_| {
         "The cluster marked the disk for chkdsk. It does so whenever it cannot read the volume, so \
          that is no proof of corruption."
             .to_owned()
@@ -248,15 +253,49 @@ pub(super) fn offline<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let names = burst
         .all()
         .filter_map(|fact| fact.role.as_deref().or(fact.subject.as_deref()));
-    let names = and(names).unwrap_or_else(|| "A role".to_owned());
-    let summary = format!("{names} went offline, for a reason that the rows do not show.");
-    Finding::unknown(&burst.facts, Class::Offline, summary).check(MORE_LOGS)
+    let (first, place) = (burst.facts[0], burst.place());
+    let names = and(names).unwrap_or_else(|| "The SQL Server instance".to_owned());
+    let own = burst
+        .around(300)
+        .iter()
+        .filter(|it| may_share_node(it, first))
+        .take(HISTORY_MAX);
+    let request = own
+        .clone()
+        .find(|it| it.kind == Kind::ShutdownRequested && it.at <= first.at)
+        .or(burst.all().first_of(Kind::SqlStopping));
+    let secondary = own.of(&[Kind::ReplicaState]).find(|it| {
+        it.at >= first.at
+            && it.role == first.role
+            && it.detail.as_deref() == Some("SECONDARY_NORMAL")
+    });
+    let (summary, check) = match (request, secondary) {
+        (Some(row), _) => (
+            format!("{names} stopped{place} on request: {}.", words(row)),
+            "Event 1074 in the System log says who restarted Windows; the cluster log shows a move.",
+        ),
+        (_, Some(_)) => (
+            format!(
+                "{names} was handed to another replica, and is a secondary{place} now. The rows \
+                 show no failure, as in a planned failover."
+            ),
+            "The cluster log or the new primary's ERRORLOG shows whether it was requested.",
+        ),
+        _ => (
+            format!("{names} went offline, for a reason that the rows do not show."),
+            MORE_LOGS,
+        ),
+    };
+    let mut finding = Finding::unknown(&burst.facts, Class::Offline, summary).check(check);
+    finding.reason = request.or(secondary);
+    finding
 }
 
 pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let failed = burst.all().of(&[
         Kind::ResourceFailed,
         Kind::DatabaseUnavailable,
+        Kind::ResourceState,
         Kind::OtherError,
     ]);
     let names = and(failed.filter_map(|it| it.subject.as_deref().or(it.detail.as_deref())));

@@ -137,6 +137,10 @@ fn no_fault_takes_a_row_of_success() {
     for (next, cause) in [
         ("9 [RCM] Group move for g has completed", C::NoFault),
         ("9 [RCM] Nothing else", C::Unknown),
+        (
+            "9 [RCM] TransitionToState(g) OnlinePending-->ProcessingFailure.",
+            C::Unknown,
+        ),
         ("9 ERR [RES] Queue <g>: It is stuck", C::Unknown),
         ("9 [RHS] Online for resource r failed.", C::OnlineFailed),
     ] {
@@ -146,4 +150,37 @@ fn no_fault_takes_a_row_of_success() {
             "{next}"
         );
     }
+}
+
+#[test]
+fn the_side_effects_of_a_completed_move_are_no_incidents() {
+    let report = report(&[
+        "1 [RCM] rcm::RcmApi::MoveGroup: (g, 2)",
+        "2 [RCM] TransitionToState(mq) Online-->OfflineCallIssued.",
+        "2 [RCM] TransitionToState(Virtual Machine g) Online-->OfflineCallIssued.",
+        "3 ERR [RES] Queue <mq>: A query was cancelled",
+        "8 [RCM] TransitionToState(mq) OnlinePending-->Online.",
+        "9 [RCM] Group move for g has completed",
+    ]);
+    let [incident] = &report.incidents[..] else {
+        panic!("{report}")
+    };
+    assert_eq!(incident.cause, C::NoFault);
+    assert_eq!(
+        Vec::from_iter(incident.outages.iter().map(|it| it.seconds)),
+        [Some(6.0)]
+    );
+}
+
+#[test]
+fn a_primary_that_becomes_a_secondary_has_ended_its_outage() {
+    let row = |at, from, to| {
+        format!("{at} spid1 availability group 'g' has changed from '{from}' to '{to}'")
+    };
+    let report = report(&[
+        &row(1, "PRIMARY_NORMAL", "RESOLVING_NORMAL"),
+        &row(5, "RESOLVING_NORMAL", "SECONDARY_NORMAL"),
+    ]);
+    assert!(report.incidents[0].summary.contains("another replica"));
+    assert_eq!(report.incidents[0].outages[0].seconds, Some(4.0));
 }
