@@ -117,6 +117,7 @@ kinds! {
     SqlNotRunning: trouble, "the SQL Server service is not running[: {s}]";
     SqlComponentError: trouble, "SQL Server reports an error[ in its component {d}]";
     SqlStopping: context, "SQL Server is told to stop";
+    SqlEnded: context, "SQL Server shuts down";
     SqlSeesQuorum: context, "SQL Server finds its node in the cluster again";
     ReplicaState: context, "the replica of {r} goes from {o} to {d}";
     ReplicaTimeout: context node, "the connection to the replica on {s} times out";

@@ -167,6 +167,9 @@ fn activity(fact: &Fact) -> Option<String> {
     Some(match fact.kind {
         Kind::NodeJoined => format!("{} joined", fact.subject.as_deref().unwrap_or(node)),
         Kind::ShutdownRequested => format!("{node} was told to shut down or restart"),
+        Kind::RoleState if fact.detail.as_deref() == Some("Offline") => {
+            format!("{} was taken offline", fact.role.as_ref()?)
+        }
         Kind::RoleMoved => format!("{} moved", fact.role.as_ref()?),
         _ if is_online(fact) => format!(
             "{} came online",
@@ -218,9 +221,17 @@ fn without_failure<'a>(
         .check(MORE_LOGS),
         _ if logs.is_empty() => return None,
         done => {
-            let mut finding = match errors.is_empty() {
-                true => Finding::unknown(&Vec::from_iter(&logs.facts), Class::None, String::new())
-                    .check(MORE_LOGS),
+            let mut finding = match errors.is_empty() || done.is_some() && is_foreign(errors[0]) {
+                true => Finding::unknown(
+                    &if done.is_some() {
+                        facts
+                    } else {
+                        Vec::from_iter(&logs.facts)
+                    },
+                    Class::None,
+                    String::new(),
+                )
+                .check(MORE_LOGS),
                 false => error(&errors),
             };
             let done = done.map(|it| format!("; {it}")).unwrap_or_default();

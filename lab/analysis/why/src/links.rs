@@ -124,6 +124,9 @@ impl<'l, 'a> Link<'l, 'a> {
             (C::Network, _) => is_of_role && self.by_network(),
             (_, C::Quorum) => self.is_within(WAIT) && self.is_of_quorum(self.origin),
             (C::None, C::Offline) => self.by_role() || is_local && self.is_part_of_move(),
+            (C::None, C::None) => {
+                is_local && self.row.kind == Kind::ResourceState && self.is_part_of_move()
+            }
             (C::None | C::Offline, C::Error) => self.effect.is_notice && self.by_role(),
             (C::None | C::Offline, effect) => effect == C::Offline && self.by_role(),
             (C::Storage, C::Storage | C::SqlHealth | C::Deadlock) => {
@@ -135,6 +138,11 @@ impl<'l, 'a> Link<'l, 'a> {
             }
             _ if !is_of_role => false,
             _ if self.by_role() => true,
+            (C::Online | C::Resource | C::Failure | C::SqlHealth | C::Witness | C::Storage, _)
+                if is_local && self.is_reaction() =>
+            {
+                true
+            }
             (C::Storage, _) => is_local && self.by_storage(),
             (C::Deadlock | C::Failure, _) => is_local && self.by_host(),
             // A witness share is opened with the cluster's account.
@@ -191,6 +199,24 @@ impl<'l, 'a> Link<'l, 'a> {
             && self.cause.cause == Cause::NoFault
             && self.row.at >= self.origin.at.plus(-1)
             && self.is_within(TAKEOVER)
+    }
+
+    /// Returns whether the effect is what the cluster does at once about a failed resource whose
+    /// role the rows do not name: it stops the dependants, and moves or fails the role.
+    fn is_reaction(&self) -> bool {
+        let is_derived = self.effect.class == Class::Offline
+            || self.effect.facts.iter().all(|it| {
+                matches!(
+                    it.kind,
+                    Kind::RoleState | Kind::RoleFailed | Kind::RoleMoved | Kind::FailoverStarted
+                )
+            });
+        is_derived
+            && self.origin.event.is_none()
+            && self.origin.role.is_none()
+            && self.origin.file == self.row.file
+            && self.row.event.is_none()
+            && self.is_within(MOMENT)
     }
 
     /// Judges two findings of which one names no object, by their node, moment and type.

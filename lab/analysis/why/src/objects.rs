@@ -15,6 +15,15 @@ pub(crate) fn backwards(
     logs.between(first, last).iter().rev().take(SEARCH_MAX)
 }
 
+/// Returns the rows of a period. Of very many, only the oldest.
+pub(crate) fn forwards(
+    logs: &Logs,
+    first: Time,
+    last: Time,
+) -> impl Iterator<Item = &Fact> + Clone {
+    logs.between(first, last).iter().take(SEARCH_MAX)
+}
+
 /// Returns a name without what Windows adds to it for the resource of a virtual machine, or for the
 /// service of SQL Server's default instance.
 pub(crate) fn stem(name: &str) -> &str {

@@ -279,7 +279,7 @@ impl<'a> Finding<'a> {
 
     /// Names the cause of a failed disk. Proof takes the errors of both the disk and a driver,
     /// because drivers seldom say which disk they mean.
-    fn blame_storage(&mut self, logs: &Logs, errors: &[&Fact], below: &[&Fact]) {
+    fn blame_storage(&mut self, logs: &Logs, errors: &[&'a Fact], below: &[&'a Fact]) {
         let is_open = matches!(self.cause, Cause::Unknown | Cause::DiskReservation)
             && Category::of(logs, self.facts[0]) == Category::Disk;
         let has_driver_error = below
@@ -287,6 +287,14 @@ impl<'a> Finding<'a> {
             .any(|it| family(it) == "storage" && it.kind.is_trouble());
         let has_own_error = errors.iter().any(|it| is_device_error(it));
         if is_open && (has_driver_error || has_own_error) {
+            if self.cause == Cause::DiskReservation {
+                self.summary = format!(
+                    "{} failed, because its node could not reach the storage.",
+                    self.facts[0].subject.as_deref().unwrap_or("A disk")
+                );
+                self.checks.truncate(1);
+                self.state_reason(below.first().or(errors.first()).copied());
+            }
             self.cause = Cause::StorageLost;
             self.certainty = if has_driver_error && has_own_error {
                 Certainty::Proven

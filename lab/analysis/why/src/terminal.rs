@@ -134,7 +134,15 @@ impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut out = Terminal(f);
         for (number, incident) in (1..).zip(&self.incidents) {
-            out.line(&format!("Incident {number}: "), &incident.heading())?;
+            let zone = if self.is_utc && incident.start.is_some() {
+                " (UTC)"
+            } else {
+                ""
+            };
+            out.line(
+                &format!("Incident {number}: "),
+                &(incident.heading() + zone),
+            )?;
             out.answer(incident)?;
             writeln!(out.0)?;
         }

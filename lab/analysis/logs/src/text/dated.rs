@@ -66,7 +66,18 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
             Provider::of(&rest[..end(index)]),
             Provider::of(&rest[..end(index + 1)]),
         ];
-        let known = named.into_iter().find(|it| *it != Provider::Other);
+        // Format-Table may have the level, and then the provider, after the number.
+        let has_level = after
+            .get(index + 1)
+            .is_some_and(|it| Level::of(it.1).is_some());
+        let tail = rest[end(index + usize::from(has_level))..].trim_start_matches(GAPS);
+        let column = Some(tail)
+            .filter(|_| heading == Provider::Unnamed)
+            .and_then(provider_column);
+        let known = column
+            .filter(|_| index == 0)
+            .map(|it| it.0)
+            .or(named.into_iter().find(|it| *it != Provider::Other));
         if level.is_some() || known.is_some() || index == 0 {
             // Words between the level and the number are the name of a provider that is not known
             // here.
@@ -77,7 +88,7 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
             record.event = event_number(after[index].1);
             let mut hosts = after[..index].iter().map(|(_, word)| *word);
             record.computer = hosts.find(|word| is_host(word)).map(str::to_owned);
-            message = &rest[end(index)..];
+            message = column.filter(|_| index == 0).map_or(tail, |it| it.1);
         }
     }
     if let Some((at, process)) = after.first().filter(|_| is_sql) {
@@ -86,6 +97,18 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
     }
     record.extend(message.trim_start_matches(GAPS));
     Some(record)
+}
+
+/// Splits off the name of a provider with which a text begins.
+fn provider_column(text: &str) -> Option<(Provider, &str)> {
+    let (name, rest) = match text.starts_with("Microsoft-Windows") {
+        true => text.split_once(GAPS)?,
+        false => text
+            .split_once("  ")
+            .or(text.split_once('\t'))
+            .filter(|it| it.0.len() < 32 && !it.0.ends_with('.'))?,
+    };
+    Some((Provider::of(name), rest))
 }
 
 fn is_host(word: &str) -> bool {

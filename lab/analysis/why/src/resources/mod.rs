@@ -3,6 +3,7 @@
 
 mod joins;
 mod moves;
+mod offline;
 mod roles;
 mod sql;
 mod storage;
@@ -125,6 +126,7 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         }
         Kind::ReplicaState if from == Some("PRIMARY_NORMAL") => Class::Offline,
         Kind::WindowsService if is_sql && detail == "stopped" => Class::Offline,
+        Kind::SqlEnded if sql::follows_error(logs, fact) => Class::Failure,
         Kind::SqlStopping => Class::Offline,
         Kind::ThresholdReached => Class::Threshold,
         Kind::MoveRequested => Class::None,
@@ -217,7 +219,7 @@ fn explain<'a>(class: Class, burst: &Burst<'a>) -> Option<Finding<'a>> {
         Class::Threshold => return Some(roles::threshold(burst)),
         Class::None => return moves::requested(burst),
         Class::Move => moves::failed(burst),
-        Class::Offline => return Some(roles::offline(burst)),
+        Class::Offline => return Some(offline::explain(burst)),
         _ => match burst.all().first_of(Kind::WindowsServiceCrashed) {
             Some(crash) if crash.at == burst.facts[0].at => sql::crashed(burst),
             _ => roles::failure(burst),

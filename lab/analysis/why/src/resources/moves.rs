@@ -5,12 +5,11 @@ use logs::{Fact, Kind, Level, Recurrence};
 
 use super::{Burst, becomes_failed};
 use crate::finding::{Finding, values};
-use crate::objects::{is_online, objects, stem};
+use crate::objects::{forwards, is_online, objects, stem};
 use crate::{Cause, Certainty, Class};
 
-/// How long the outcome of a move is searched for, in seconds, and in how many rows.
+/// How long the outcome of a move is searched for, in seconds.
 const MOVE_TAKES: i64 = 600;
-const SEARCH_MAX: usize = 2_000;
 
 /// What the rows show of a requested move, from the least to the most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,12 +26,7 @@ fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
         Progress::Requested,
         false,
     );
-    for row in burst
-        .logs
-        .between(request.at, request.at.plus(MOVE_TAKES))
-        .iter()
-        .take(SEARCH_MAX)
-    {
+    for row in forwards(burst.logs, request.at, request.at.plus(MOVE_TAKES)) {
         let is_own = role.is_none_or(|role| objects(row).any(|it| it == role));
         let has_failed = becomes_failed(row)
             || matches!(
@@ -106,10 +100,7 @@ pub(super) fn requested<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         .detail((least < Progress::Completed).then(|| {
             "The rows do not show each arrival; the destination's log has that.".to_owned()
         }))
-        .check(
-            "The cluster log does not say who asked: an administrator, a drain, a failback or an \
-             update.",
-        );
+        .check("Nothing, if that was intended. The cluster log does not say who asked.");
     Some(
         finding.played_as(
             Fault::Move(

@@ -1,12 +1,11 @@
 //! Explains bursts of related rows (log entries) about deadlocks, failed resources, network names,
-//! and roles that go offline.
+//! and failover thresholds.
 
 use audit::{Fault, ResourceFault};
 use logs::{Kind, Provider};
 
 use super::{Burst, is_witness};
 use crate::finding::{Facts, Finding, and, values};
-use crate::objects::may_share_node;
 use crate::reasons::words;
 
 use crate::{Cause, Certainty, Class};
@@ -246,50 +245,8 @@ pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
     )
 }
 
-const MORE_LOGS: &str =
-    "Add the cluster logs of all nodes and SQL Server's ERRORLOG for that time.";
-
-pub(super) fn offline<'a>(burst: &Burst<'a>) -> Finding<'a> {
-    let names = burst
-        .all()
-        .filter_map(|fact| fact.role.as_deref().or(fact.subject.as_deref()));
-    let (first, place) = (burst.facts[0], burst.place());
-    let names = and(names).unwrap_or_else(|| "The SQL Server instance".to_owned());
-    let own = burst
-        .around(300)
-        .iter()
-        .filter(|it| may_share_node(it, first))
-        .take(HISTORY_MAX);
-    let request = own
-        .clone()
-        .find(|it| it.kind == Kind::ShutdownRequested && it.at <= first.at)
-        .or(burst.all().first_of(Kind::SqlStopping));
-    let secondary = own.of(&[Kind::ReplicaState]).find(|it| {
-        it.at >= first.at
-            && it.role == first.role
-            && it.detail.as_deref() == Some("SECONDARY_NORMAL")
-    });
-    let (summary, check) = match (request, secondary) {
-        (Some(row), _) => (
-            format!("{names} stopped{place} on request: {}.", words(row)),
-            "Event 1074 in the System log says who restarted Windows; the cluster log shows a move.",
-        ),
-        (_, Some(_)) => (
-            format!(
-                "{names} was handed to another replica, and is a secondary{place} now. The rows \
-                 show no failure, as in a planned failover."
-            ),
-            "The cluster log or the new primary's ERRORLOG shows whether it was requested.",
-        ),
-        _ => (
-            format!("{names} went offline, for a reason that the rows do not show."),
-            MORE_LOGS,
-        ),
-    };
-    let mut finding = Finding::unknown(&burst.facts, Class::Offline, summary).check(check);
-    finding.reason = request.or(secondary);
-    finding
-}
+pub(super) const MORE_LOGS: &str =
+    "Add the cluster logs of all nodes, and the application's own log, for that time.";
 
 pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let failed = burst.all().of(&[
@@ -305,6 +262,10 @@ pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
         }
         Some(names) => format!("{names} failed{}.", burst.place()),
         None if burst.facts[0].kind == Kind::HostEnded => "A resource host (RHS) ended.".to_owned(),
+        None if burst.facts[0].kind == Kind::SqlEnded => format!(
+            "The SQL Server instance shut down by itself{}.",
+            burst.place()
+        ),
         None => "A resource failed.".to_owned(),
     };
     Finding::unknown(&burst.facts, Class::Failure, summary).check(MORE_LOGS)

@@ -2,11 +2,11 @@
 //! logs.
 
 use audit::{Fault, ResourceFault};
-use logs::Kind;
+use logs::{Fact, Kind, Logs};
 
 use super::Burst;
 use crate::finding::{Facts, Finding, values};
-use crate::objects::may_share_node;
+use crate::objects::{backwards, may_share_node};
 use crate::{Cause, Certainty, Class};
 
 /// From this CPU load on, in percent, a lease may have expired because SQL Server got no CPU time.
@@ -113,4 +113,13 @@ pub(super) fn crashed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         "Read the end of the previous ERRORLOG, and the cluster log: the cluster may have \
             ended it.",
     )
+}
+
+/// Returns whether SQL Server shuts down right after an error, without having been told to.
+pub(super) fn follows_error(logs: &Logs, end: &Fact) -> bool {
+    let before = |seconds: i64| {
+        backwards(logs, end.at.plus(-seconds), end.at).filter(|it| it.file == end.file)
+    };
+    before(300).first_of(Kind::SqlStopping).is_none()
+        && before(5).any(|it| it.kind.is_trouble() || it.kind.is_only_error())
 }

@@ -184,3 +184,28 @@ fn a_primary_that_becomes_a_secondary_has_ended_its_outage() {
     assert!(report.incidents[0].summary.contains("another replica"));
     assert_eq!(report.incidents[0].outages[0].seconds, Some(4.0));
 }
+
+#[test]
+fn a_server_that_shuts_down_after_an_error_has_failed_unless_it_was_told_to() {
+    let rows = [
+        "1 spid1 It is terminating in response to a 'stop' request",
+        "2 spid1 Could not open a file.",
+        "3 spid1 A trace was stopped due to server shutdown.",
+    ];
+    assert!(
+        report(&rows[1..]).incidents[0]
+            .summary
+            .contains("by itself. First error: \"Could not")
+    );
+    assert!(report(&rows).incidents[0].summary.contains("on request"));
+}
+
+#[test]
+fn a_table_may_have_its_provider_after_the_level() {
+    let text = "5/15/2025 3:07:50 AM   23 Error   mpio     No path is left";
+    let report = report_of_files(&[("log".to_owned(), text.into())]);
+    assert!(
+        report.incidents[0].summary.contains("MPIO has lost all"),
+        "{report}"
+    );
+}

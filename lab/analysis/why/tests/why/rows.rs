@@ -71,6 +71,10 @@ pub(super) const CASES: &[(&[&str], C, Certainty)] = &[
     (&["20 n1 FailoverClustering 1127 for cluster node 'n2' on network 'lan' failed", REMOVED],
         C::InterfaceFailed, Likely),
     (&[FAILED], C::Unknown, Unknown),
+    (&["1 n1 FailoverClustering 1637 resource 'r' in clustered role 'g' has transitioned from \
+        state Online to state WaitingToGoOffline.",
+        "9 n2 FailoverClustering 1201 successfully brought the clustered role 'g' online"],
+        C::NoFault, Likely),
     (&[FAILED, "22 n1 FailoverClustering 1254 role 'g' has exceeded its failover threshold"],
         C::FailoverThreshold, Proven),
     (&["20 [RHS] Online for resource r failed.", FAILED], C::OnlineFailed, Proven),
