@@ -108,7 +108,9 @@ impl Record {
         let by_words = || match self.provider {
             Provider::Other => None,
             Provider::ServiceControl => wording::service(&self.text),
-            Provider::HyperV => wording::quoted_after(&self.text, &[""]).or(value(Some(0))),
+            Provider::HyperV => wording::quoted_after(&self.text, &[""])
+                .filter(|it| Some(*it) != wording::quoted_after(&self.text, &["host", "node"]))
+                .or(value(Some(0))),
             _ if let Some(row) = DllRow::parse(&self.text) => row.name,
             _ if own.is_some() => wording::resource(&self.text).or_else(|| {
                 wording::quoted_after(&self.text, &[""]).filter(|_| self.text.is_ascii())
@@ -137,12 +139,15 @@ impl Record {
             Provider::ServiceControl | Provider::ApplicationError if is_cluster_service => {
                 Kind::ServiceCrashed
             }
-            Provider::FileSystem if self.level == Some(Level::Information) || has("is healthy") => {
+            Provider::FileSystem | Provider::HyperV
+                if self.level == Some(Level::Information) || has("is healthy") =>
+            {
                 Kind::Routine
             }
             Provider::HyperV if self.level != Some(Level::Warning) && has("igration") => {
                 Kind::MoveFailed
             }
+            Provider::HyperV if has("has been paused") => Kind::HealthCheckFailed,
             Provider::HyperV if has("failed to start") => Kind::OnlineFailed,
             _ => found.kind,
         }

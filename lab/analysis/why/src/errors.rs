@@ -135,11 +135,11 @@ fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
         backwards(logs, first.at, first.at.plus(BURST_GAP))
             .any(|it| is_online(it) && it.subject == first.subject)
     };
-    let is_passing = first.kind == Kind::OtherError && succeeds();
+    let is_passing = (first.kind == Kind::OtherError || family(first) == "volume") && succeeds();
     if !is_of_online || is_passing {
         let mut finding = error(facts);
         if is_passing {
-            finding.summary += " It came online all the same.";
+            finding.summary += " It was working afterwards.";
             finding.is_notice = true;
         }
         return finding;

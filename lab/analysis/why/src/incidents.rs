@@ -9,7 +9,7 @@ use logs::{Fact, Kind, Logs, Time};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
 use crate::replay::Setting;
-use crate::{Cause, Class, Incident, Outage, Row, outages, timeline};
+use crate::{Cause, Certainty, Class, Incident, Outage, Row, outages, timeline};
 
 /// The length in milliseconds with which an outage without an end is ranked.
 const OPEN_OUTAGE: i64 = 3_600_000;
@@ -129,7 +129,21 @@ pub(crate) fn of<'a>(
                 .zip(it.from)
                 .map_or(OPEN_OUTAGE, |(to, from)| to.0 - from.0)
         };
-        (*harm, Reverse(outages.map(length).sum::<i64>()), it.start)
+        // The System log does not show the roles that went down with a node.
+        let has_unseen = it.class == Class::NodeLost
+            && it.certainty > Certainty::Unknown
+            && it.outages.is_empty()
+            && it.timeline.iter().any(|it| it.fact == Kind::NodeRemoved);
+        (
+            *harm,
+            Reverse(
+                outages
+                    .map(length)
+                    .chain(has_unseen.then_some(OPEN_OUTAGE))
+                    .sum::<i64>(),
+            ),
+            it.start,
+        )
     });
     (all.into_iter().map(|it| it.1).collect(), omitted)
 }

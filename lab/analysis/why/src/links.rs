@@ -5,7 +5,7 @@ use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
 use crate::finding::{Facts, Finding};
 use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
-use crate::reasons::is_below;
+use crate::reasons::{has_lost_owner, is_below};
 use crate::resources::is_witness;
 use crate::{Cause, Class};
 
@@ -306,6 +306,14 @@ impl<'l, 'a> Link<'l, 'a> {
                 .iter()
                 .any(|it| self.cause.nodes.contains(it)),
             Class::Quorum => self.is_within(WAIT),
+            Class::Storage
+                if has_lost_owner(self.row)
+                    && self.cause.is_timed()
+                    && self.effect.is_timed()
+                    && self.row.at.since(self.origin.at).abs() <= TAKEOVER as f64 =>
+            {
+                true
+            }
             _ if self.is_of_quorum(self.row) => self.is_within(MOMENT) || self.by_owner(),
             _ => self.by_owner(),
         }

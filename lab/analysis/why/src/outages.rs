@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Fact, Kind, Logs, Name, Time};
 
 use crate::finding::Finding;
-use crate::objects::{Category, objects};
+use crate::objects::{Category, objects, stem};
 use crate::resources::is_sql_server;
 use crate::{Class, Outage};
 
@@ -170,6 +170,14 @@ pub(crate) fn of(
             role.from = role
                 .from
                 .map(|from| since.map_or(from, |since| from.min(since)));
+        }
+        // The end of a move is also that of the resources whose role the rows do not name.
+        if is_up && root.class == Class::None && fact.kind == Kind::RoleState && root.is_about(fact)
+        {
+            roles
+                .iter_mut()
+                .filter(|(name, it)| !root.objects.contains(stem(name)) && !it.down.is_empty())
+                .for_each(|(_, it)| it.apply(&change, fact));
         }
         if let Some(role) = roles.get_mut(name) {
             role.apply(&change, fact);

@@ -107,22 +107,25 @@ fn device(fact: &Fact) -> Option<&str> {
         .filter(|it| (1..5).contains(&it.len()))
 }
 
+/// Returns whether a row says that a node has lost its connection to a shared volume's owner.
+pub(crate) fn has_lost_owner(fact: &Fact) -> bool {
+    family(fact) == "volume"
+        && fact
+            .code()
+            .and_then(Status::of)
+            .is_some_and(Status::is_of_network)
+}
+
 /// Returns whether a row is an error of something that the object of `failure` depends on.
 pub(crate) fn is_below(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
     let has = |category| Category::of(logs, failure) == category;
-    let is_of_network = || {
-        family(failure) == "volume"
-            && failure
-                .code()
-                .and_then(Status::of)
-                .is_some_and(Status::is_of_network)
-    };
+
     match family(row) {
         "storage" | "file-system" => {
-            (has(Category::Disk) && !is_of_network() || is_device_error(failure))
+            (has(Category::Disk) && !has_lost_owner(failure) || is_device_error(failure))
                 && device(failure).zip(device(row)).is_none_or(|(a, b)| a == b)
         }
-        "adapter" => has(Category::Address) || is_of_network(),
+        "adapter" => has(Category::Address) || has_lost_owner(failure),
         _ if row.provider() == Provider::ApplicationError => resource(row).is_some_and(|program| {
             let program = program.trim_end_matches(".exe");
             resource(failure).is_some_and(|it| it.eq_ignore_ascii_case(program))
@@ -174,8 +177,10 @@ impl<'a> Finding<'a> {
                 .chain(own)
                 .filter(|it| rank(it).is_some()),
         );
-        // The order of addresses is that of `logs.facts`.
-        errors.sort_by_key(|it| (rank(it), std::ptr::from_ref(*it)));
+        // Hyper-V logs a failure several times, and its reason with a code. Addresses are in the
+        // order of `logs.facts`.
+        let is_vague = |it: &Fact| it.provider() == Provider::HyperV && it.code().is_none();
+        errors.sort_by_key(|it| (rank(it), is_vague(it), std::ptr::from_ref(*it)));
         let mut below = Vec::from_iter(
             history(logs, failure).filter(|it| is_below(logs, failure, it) && !errors.contains(it)),
         );

@@ -33,6 +33,9 @@ impl Incident {
                 Class::ServiceEnded => "end of the cluster service",
                 Class::Witness => "failed witness",
                 Class::Offline => "orderly stop",
+                Class::Error if self.row.as_ref().is_some_and(|it| it.fact.is_trouble()) => {
+                    "problem without a failover"
+                }
                 Class::Error => "no outage found, but errors or warnings",
                 _ => "failed resource",
             }

@@ -86,6 +86,9 @@ pub(super) const ADVICE: &[(&str, &str, &str)] = &[
     ("sql",
         "what the text of the error names",
         "SQL Server's ERRORLOG just before that time"),
+    ("sql-log",
+        "missing log backups, a secondary replica that lags, a long transaction, or a full disk",
+        "log_reuse_wait_desc in sys.databases; writes fail until the log has room"),
     ("sql-upgrade",
         "a script of an update that fails, or damaged files of master",
         "the error before it in ERRORLOG; trace flag 902 starts the instance without upgrade \

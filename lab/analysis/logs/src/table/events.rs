@@ -170,6 +170,7 @@ pub(crate) const EVENTS: &[Rule] = &[
     event(5120, K::VolumePaused, "s-d", "Volume '{s}' {*}has entered a paused state"),
     wording(5120, K::VolumePaused, "Volume '{s}' {*}no longer available {*}because of '{d}'")
         .of(Cluster, Unverified),
+    event(5122, K::ResourceOnline, "s", "Volume '{s}' {*}resumed normal operation"),
     event(5157, K::VolumePaused, "s-d", ""),
     event(5142, K::VolumeInaccessible, "s-d", "Volume '{s}' {*}is no longer accessible"),
     wording(1153, K::FailoverStarted, "fail over the clustered role '{r}' from node '{o}'"),

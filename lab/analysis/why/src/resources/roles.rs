@@ -131,10 +131,16 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
             })
             .map(|it| format!("{}.", words(it))),
     )
-    .check(
-        "In Active Directory, check that the account exists and is enabled, and when its \
-            password was set.",
-    )
+    .check(match burst.facts[0].event {
+        Some(1194) => {
+            "Let the cluster's account create computer objects in its unit, or create this one \
+             and give the account full control of it."
+        }
+        _ => {
+            "In Active Directory, check that the account exists and is enabled, and when its \
+            password was set."
+        }
+    })
     .check(
         "Check what the name resolves to on the node, and that the node reaches a domain \
             controller.",

@@ -28,6 +28,9 @@ const REASONS: &[(&[&str], &[C], &[&str])] = &[
     (&["1 [RCM] rcm::RcmApi::MoveGroup: (vm, 2)",
         "4 n1 Hyper-V-High-Availability 21502 Live migration of 'Virtual Machine vm' failed. \
          No room (0x8007000E)."], &[C::Unknown], &["migration of vm", "ERROR_OUTOFMEMORY"]),
+    (&["4 n1 Hyper-V-VMMS 21024 A migration for 'vm' failed.",
+        "4 n1 Hyper-V-VMMS 20306 No connection for a migration with host 'n2' (0x8007274C)."],
+        &[C::Unknown], &["migration of vm", "WSAETIMEDOUT"]),
     (&["1 spid9s Error: 1101, Severity: 17, State: 1.", "1 spid9s No page is free.",
         "2 spid9s Error: 912, Severity: 21, State: 2.", "2 spid9s A script met error 1101."],
         &[C::OnlineFailed], &["SQL Server", "No page is free\"."]),
