@@ -5,6 +5,7 @@
 #
 #   one-node     the checks of the script for real Windows, and its refusal
 #   damaged      reports open with what is broken, and blame only the node that has a defect
+#   down         `why` gathers logs after a loss of quorum
 #   slow         the safe profile passes on a cluster with slow cmdlets; prints its duration
 #
 # Needs what subjects/stand-in.sh says.
@@ -56,6 +57,16 @@ damaged)
     check "doctor names the witness" says 0 '^  the witness is Failed' doctor
     check "a run names the adapter" \
         says 0 '^  the adapter of srv2 on back is Failed' conformance run state-follows
+    ;;
+down)
+    stand_in 2 share 1
+    workstation "$program"
+    "$program" fault '{ witness: share, do: unreachable }' >/dev/null
+    "$program" fault '{ node: srv2, do: power-off }' >/dev/null
+    "$program" expect '{ cluster: not-quorate, within: 3m }' >/dev/null
+    check "from a workstation" prints 0 'srv1 lost quorum' why --cluster srv1 --format json
+    echo srv1 >"$STAND_IN/here"
+    check "on a node" prints 0 'only .* was asked' why --cluster . --format json
     ;;
 slow)
     stand_in 2 share 1

@@ -107,6 +107,7 @@ impl Reader {
 
     /// Notes that a file was not read, and why.
     pub fn skip(&mut self, name: &str, why: &str) {
+        let why = why.trim_end_matches('.');
         self.store
             .notes
             .push(format!("{name} was not read: {why}."));

@@ -83,9 +83,26 @@ impl Record {
                         | Kind::ReservationRefused
                 )
             });
-            found.code = Code::find(&self.text, has_own_numbers).or_else(|| Code::parse(status?));
+            found.code = Code::find(&self.text, has_own_numbers)
+                .or_else(|| self.code_in_values())
+                .or_else(|| Code::parse(status?));
         }
         Some(found)
+    }
+
+    /// Returns the code among an event's values, which its message may lack or label in another
+    /// language.
+    fn code_in_values(&self) -> Option<Code> {
+        self.entry()?
+            .values
+            .iter()
+            .zip(&self.values)
+            .find_map(|(name, value)| match *name {
+                "code" | "error" => Code::parse(value).filter(|it| it.value != 0),
+                "bugcheck" => Code::parse_stop(value.split(' ').next()?),
+                "reason" if self.event != Some(7024) => Code::parse(value.strip_prefix("%%")?),
+                _ => None,
+            })
     }
 
     /// Fills in the resource and the role that no phrase has captured.

@@ -221,7 +221,7 @@ fn without_failure<'a>(
         .check(MORE_LOGS),
         _ if logs.is_empty() => return None,
         done => {
-            let mut finding = match errors.is_empty() || done.is_some() && is_foreign(errors[0]) {
+            let mut finding = match errors.is_empty() || done.is_some() && !is_doubtful {
                 true => Finding::unknown(
                     &if done.is_some() {
                         facts

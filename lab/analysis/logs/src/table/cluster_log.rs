@@ -102,6 +102,7 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::NameHeldElsewhere, ClusterGuide, "hosted by some other system"),
     // Roles.
     row(K::MoveRequested, PublishedLog, "RcmApi::MoveGroup: (Group:{r} Dest"),
+    row(K::MoveRequested, Unverified, "RcmApi::MoveGroup: (Group:{r} Target"),
     row(K::MoveRequested, SqlGuide, "RcmApi::MoveGroup: ({r},"),
     row(K::RoleMoved, PublishedLog, "move of group {r} from {o} to {s} of type MoveType::{d}"),
     row(K::RoleState, ClusterGuide, "Group move for {r} has completed").detail("moved"),

@@ -47,6 +47,8 @@ pub(crate) struct TextReader<'a> {
     /// The provider that Get-WinEvent has printed above its table.
     heading: Provider,
     follows_blank: bool,
+    /// Whether the line begins in the last column of a table, as Format-Table wraps a message.
+    is_indented: bool,
     /// Whether the next XML belongs to the open record, as in an event copied from Event Viewer.
     awaits_xml: bool,
     last_line: u32,
@@ -62,6 +64,7 @@ impl<'a> TextReader<'a> {
             columns: None,
             heading: Provider::Unnamed,
             follows_blank: false,
+            is_indented: false,
             awaits_xml: false,
             last_line: 0,
         }
@@ -71,6 +74,7 @@ impl<'a> TextReader<'a> {
     pub(crate) fn read(&mut self, number: u32, line: &str) {
         let is_new = std::mem::replace(&mut self.last_line, number) != number;
         let line = plain(line);
+        self.is_indented = line.starts_with("                ");
         let rest = self.continue_unparsed(&line, is_new);
         let mut rest = rest.trim_ascii_start().trim_start_matches(['>', ' ', '`']);
         while let Some(start) = xml_start(rest) {
@@ -228,7 +232,7 @@ impl<'a> TextReader<'a> {
             match (self.follows_blank, is_message, is_row) {
                 (false, true, _) | (false, _, true) => true,
                 (true, true, _) => open.record.text.is_empty() || !has_phrase(line),
-                (true, _, true) => self.head_is_whole(),
+                (true, _, true) => self.is_indented || self.head_is_whole(),
                 // Hyper-V gives its reason in a further paragraph, each with the machine's id.
                 (true, ..) => {
                     !open.fields.is_empty()

@@ -74,3 +74,26 @@ fn rows_without_a_date_go_on_after_midnight_and_join_dated_ones() {
     let joined = read(rows.to_owned() + &event("3/25/2024 12:00:02 AM"));
     assert_eq!(times(&joined)[0], "2024-03-24 23:59:58");
 }
+
+#[test]
+fn a_log_is_moved_only_for_the_same_object_and_not_against_the_option() {
+    for (resource, utc_offset, time) in [
+        ("r", None, "03:00"),
+        ("other", None, "14:15"),
+        ("r", Some(0), "14:15"),
+    ] {
+        let text = format!(
+            "<Event><EventID>1069</EventID><TimeCreated SystemTime='2024-03-04T03:00:20Z'/>\
+             <Data>{resource}</Data></Event>
+             0a.0b::2024/03/04-14:15:20.500 ERR [RHS] Online for resource r failed."
+        );
+        let logs = read_with(
+            &[("log", text.as_bytes())],
+            Options {
+                utc_offset,
+                is_day_first: None,
+            },
+        );
+        assert_eq!(times(&logs)[1], format!("2024-03-04 {time}:20"));
+    }
+}

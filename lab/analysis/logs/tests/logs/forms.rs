@@ -197,3 +197,23 @@ fn beyond_the_limit_routine_facts_are_dropped_with_a_note() {
     assert!(logs.facts.len() < FACTS_MAX && logs.notes[0].contains("were dropped"));
     assert_eq!(logs.facts[0].kind, Kind::HealthCheckFailed);
 }
+
+#[test]
+fn an_event_keeps_its_code_in_each_form() {
+    for text in [
+        "Error Event ID 1042\nservice 'a' has ended, error 5",
+        "Event 1042: Service 'a' has ended, error 5",
+        "3/25/2024 2:05:09 PM 1042 Error service 'a' has ended\n\n                  error 5",
+        "<Event><EventID>1042</EventID><Data>a</Data><Data>5</Data></Event>",
+        "<Event><EventID>1042</EventID><Data>a</Data><Data>5</Data><Message>Fel</Message></Event>",
+        "<Event><Provider Name='FailoverClustering'/><EventID>2051</EventID><Level>2</Level>\
+         <Data>[RES] Queue &lt;a&gt;: It ends, status 5</Data></Event>",
+    ] {
+        let fact = read(text).facts.remove(0);
+        assert_eq!(
+            (fact.subject.as_deref(), fact.code().map(|it| it.value)),
+            (Some("a"), Some(5)),
+            "{text}"
+        );
+    }
+}

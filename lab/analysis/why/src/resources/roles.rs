@@ -133,7 +133,7 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
     )
     .check(match burst.facts[0].event {
         Some(1194) => {
-            "Let the cluster's account create computer objects in its unit, or create this one \
+            "Let the cluster's account create computer objects in its OU, or create this one \
              and give the account full control of it."
         }
         _ => {

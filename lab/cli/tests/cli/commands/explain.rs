@@ -43,6 +43,11 @@ const EXPECTED: &[(&str, [&str; 3])] = &[
             "check",
         ],
     ),
+    ("1001", ["internal check", "bug check", "line, module"]),
+    (
+        "0x9e 0x80090327 5893",
+        ["USER_MODE_HEALTH", "SEC_E_CERT", "INSTANCE_ID"],
+    ),
     ("1146", ["(RHS)", "1230", "https://"]),
     ("5120", ["often the network", "c000020c", "event-id-5120"]),
     (

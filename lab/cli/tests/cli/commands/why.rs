@@ -57,14 +57,15 @@ fn a_folder_with_listings_is_replayed_on_that_cluster_and_gives_a_page_and_labs(
         "--report",
         &path("out"),
     ]);
-    let printed = text(&output.stdout);
+    let printed = Vec::from_iter(text(&output.stdout).split_whitespace()).join(" ");
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     assert!(
         printed.contains("listing.txt describes it") && !printed.contains("Without listings"),
         "{printed}"
     );
     assert!(
-        printed.contains("health.xel was not read") && printed.contains("Replay (power-off"),
+        printed.contains("health.xel was not read: it has Extended")
+            && printed.contains("Replay (power-off"),
         "{printed}"
     );
     assert!(
