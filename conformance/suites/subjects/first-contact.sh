@@ -66,7 +66,7 @@ down)
     "$program" expect '{ cluster: not-quorate, within: 3m }' >/dev/null
     check "from a workstation" prints 0 'srv1 lost quorum' why --cluster srv1 --format json
     echo srv1 >"$STAND_IN/here"
-    check "on a node" prints 0 'only .* was asked' why --cluster . --format json
+    check "on a node" prints 0 'logs are those of' why --cluster . --format json
     ;;
 slow)
     stand_in 2 share 1

@@ -123,10 +123,8 @@ impl<'l, 'a> Link<'l, 'a> {
             (C::Network, C::Name | C::Join) => self.by_network(),
             (C::Network, _) => is_of_role && self.by_network(),
             (_, C::Quorum) => self.is_within(WAIT) && self.is_of_quorum(self.origin),
-            (C::None, C::Offline) => self.by_role() || is_local && self.is_part_of_move(),
-            (C::None, C::None) => {
-                is_local && self.row.kind == Kind::ResourceState && self.is_part_of_move()
-            }
+            (C::None, C::Offline) => self.by_role() || self.is_part_of_move(),
+            (C::None, C::None) => self.row.kind == Kind::ResourceState && self.is_part_of_move(),
             (C::None | C::Offline, C::Error) => self.effect.is_notice && self.by_role(),
             (C::None | C::Offline, effect) => effect == C::Offline && self.by_role(),
             (C::Storage, C::Storage | C::SqlHealth | C::Deadlock) => {
@@ -314,7 +312,13 @@ impl<'l, 'a> Link<'l, 'a> {
             {
                 true
             }
-            _ if self.is_of_quorum(self.row) => self.is_within(MOMENT) || self.by_owner(),
+            // The loss of a node makes the others arbitrate for the witness.
+            class
+                if !matches!(class, Class::Deadlock | Class::Name)
+                    && self.is_of_quorum(self.row) =>
+            {
+                self.is_within(MOMENT) || self.by_owner()
+            }
             _ => self.by_owner(),
         }
     }

@@ -96,8 +96,8 @@ fn nodes_of(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Option<
         contact.miss(
             "The cluster's list of nodes".to_owned(),
             &format!(
-                "its service does not answer, so only {} was asked; for other nodes, name one \
-                 with --cluster or all in a subject file",
+                "its service does not answer, so the logs are those of {}; for other nodes, \
+                 name one with --cluster or all in a subject file",
                 import::some_of(&names)
             ),
         );
