@@ -28,6 +28,9 @@ pub(crate) struct Audit {
     #[command(flatten)]
     sources: Sources,
 
+    #[command(flatten)]
+    variables: Variables,
+
     /// 1: single failures and drains; 2: also pairs, together and in sequence
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     depth: u8,
@@ -36,7 +39,7 @@ pub(crate) struct Audit {
     #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = kinds())]
     fail_on: Vec<String>,
 
-    /// Take nothing as usual: play the worst value of every fact that the listings lack
+    /// Assume no defaults: play the worst value of every fact that the listings lack
     #[arg(long)]
     strict: bool,
 
@@ -112,7 +115,21 @@ impl Audit {
     fn subject(&self, contact: &mut Contact) -> anyhow::Result<Result<Subject, Exit>> {
         let lab = match self.sources.files.as_slice() {
             [name] if !name.exists() && name.as_os_str() != "-" => {
-                check::load_with(name, &Variables::default())
+                let lab = check::load_with(name, &self.variables);
+                if lab.is_none() && crate::built_in::file_of(name).is_none() {
+                    output::error(&format!(
+                        "if that is a cluster: looksalive audit --cluster {}",
+                        name.display()
+                    ));
+                }
+                lab
+            }
+            [file] if !self.variables.overrides().is_empty() => {
+                check::load_with(file, &self.variables)
+            }
+            _ if !self.variables.overrides().is_empty() => {
+                output::error("--var needs one lab file");
+                None
             }
             files => match self.sources.inputs(contact)? {
                 Ok(read) if read.files.len() == 1 && !import::is_listing(&read.files[0]) => {

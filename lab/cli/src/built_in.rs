@@ -80,14 +80,19 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
             overrides,
         )),
         (None, Err(error)) if error.kind() == io::ErrorKind::NotFound => {
-            Err(io::Error::new(error.kind(), NOT_FOUND))
+            let names = names();
+            let near = file::nearest(&path.to_string_lossy(), names.iter().map(String::as_str));
+            let hint = near.map_or(LISTS.to_owned(), |it| format!("did you mean `{it}`?"));
+            Err(io::Error::new(
+                error.kind(),
+                format!("no such file, built-in lab or lesson; {hint}"),
+            ))
         }
         (None, outcome) => outcome,
     }
 }
 
-const NOT_FOUND: &str = "no such file, built-in lab or lesson; `looksalive run` lists the labs, \
-                         `looksalive lessons` the lessons";
+const LISTS: &str = "`looksalive run` lists the labs, `looksalive lessons` the lessons";
 
 /// Returns the lab file that a path names, with or without the ending.
 pub(crate) fn file_of(path: &Path) -> Option<PathBuf> {

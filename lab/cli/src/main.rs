@@ -8,6 +8,7 @@ mod check;
 mod cluster_name;
 mod completion;
 mod contact;
+mod examples;
 mod exit;
 mod format;
 mod github;
@@ -35,6 +36,7 @@ mod schema;
 #[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
 mod shard;
 mod shrink;
+mod spellings;
 #[cfg(feature = "suite")]
 mod suite;
 #[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
@@ -130,7 +132,10 @@ fn run() -> Exit {
     if argv.len() == 1 && std::io::stdout().is_terminal() && platform::is_double_click() {
         argv.push("open".into());
     }
-    let matches = help::grouped(Arguments::command()).try_get_matches_from(argv);
+    let matches = spellings::parse(
+        &help::grouped(examples::added_to(Arguments::command())),
+        argv,
+    );
     let arguments = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {
         Ok(arguments) => arguments,
         Err(error) => return usage(error),

@@ -20,7 +20,7 @@ impl Manual {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let because = || format!("cannot write manual pages to {}", self.folder.display());
         fs::create_dir_all(&self.folder).with_context(because)?;
-        let program = crate::Arguments::command();
+        let program = crate::examples::added_to(crate::Arguments::command());
         clap_mangen::generate_to(program, &self.folder).with_context(because)?;
         Ok(Exit::Good)
     }

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-/// Parses a non-zero duration such as `500ms`, `90s`, `3m`, `1h` or `7d`.
+/// Parses a non-zero duration such as `500ms`, `90s`, `3m`, `1h` or `7d`. A bare number is seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     let (number, unit) = text.split_at(digits);
     let millis = match unit {
         "ms" => 1,
-        "s" => 1_000,
+        "" | "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
         "d" => 86_400_000,
@@ -23,6 +23,19 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
         Some(millis) if millis <= 366 * 86_400_000 => Ok(Duration::from_millis(millis)),
         _ => Err("it must not be longer than a year".to_owned()),
     }
+}
+
+/// Parses whole seconds: any number that `T` has, or a duration, which is rounded up.
+#[cfg(feature = "suite")]
+pub(crate) fn seconds<T: std::str::FromStr>(text: &str) -> Result<T, String> {
+    text.parse().or_else(|_| {
+        duration(text)?
+            .as_millis()
+            .div_ceil(1_000)
+            .to_string()
+            .parse()
+            .map_err(|_| "it is too long".to_owned())
+    })
 }
 
 /// Parses a shard such as `2/4`, the second of four.
@@ -57,13 +70,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations_need_a_number_and_a_unit() {
+    fn a_duration_is_a_number_of_seconds_or_has_a_unit() {
+        assert_eq!(duration("90"), duration("90s"));
         assert_eq!(duration("90s"), Ok(Duration::from_secs(90)));
         assert_eq!(duration("250ms"), Ok(Duration::from_millis(250)));
         for bad in [
             "",
             "s",
-            "10",
             "10 s",
             "0s",
             "-1s",

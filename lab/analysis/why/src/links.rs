@@ -49,7 +49,8 @@ pub(crate) fn lead(finding: &Finding<'_>) -> i64 {
         Class::ServiceEnded | Class::Quorum => 14,
         Class::None => 13,
         Class::SqlHealth => 12,
-        Class::Name | Class::Network => 10,
+        Class::Network => 25,
+        Class::Name => 10,
         Class::Witness | Class::Resource => 3,
         Class::Online | Class::Join => 2,
         Class::Failure => 1,
@@ -358,6 +359,11 @@ impl<'l, 'a> Link<'l, 'a> {
                 .iter()
                 .any(|it| it.kind != Kind::HeartbeatsMissed)
             && (self.cause.nodes.is_empty()
+                || self
+                    .cause
+                    .facts
+                    .iter()
+                    .any(|it| matches!(it.kind, Kind::NetworkDown | Kind::NetworkPartitioned))
                 || self.row.node.is_none()
                 || self.is_affected(self.row.node.as_deref()))
     }

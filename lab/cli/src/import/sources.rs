@@ -169,6 +169,9 @@ fn read(path: &Path) -> anyhow::Result<Input> {
     {
         return bundle.listing().with_context(because);
     }
+    if path.as_os_str() == "-" && stdin().is_terminal() {
+        output::error("paste the listings, and end with Ctrl-D; or give files, or --cluster NAME");
+    }
     let (mut bytes, limit) = (Vec::new(), INPUT_BYTES_MAX as u64 + 1);
     let (name, result) = match path.as_os_str() == "-" {
         true => (

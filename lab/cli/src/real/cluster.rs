@@ -29,7 +29,8 @@ pub(crate) struct Cluster {
     format: Format,
     /// Wait at most this long for the end of a move, start, stop, drain, online or offline; exit
     /// with 1 if it fails
-    #[arg(long, global = true, value_name = "SECONDS")]
+    #[arg(long, global = true, value_name = "TIME")]
+    #[arg(value_parser = crate::units::seconds::<u32>)]
     wait: Option<u32>,
     #[command(subcommand)]
     action: Action,
@@ -80,8 +81,44 @@ impl Cluster {
             }
             _ => {}
         }
-        output::print(&self.render(response)?)?;
+        match self.render(response)? {
+            Some(text) => output::print(&text)?,
+            None if self.format == Format::Text => output::error(&self.confirmation()),
+            None => {}
+        }
         Ok(Exit::Good)
+    }
+
+    /// Says what an action without a result has done.
+    fn confirmation(&self) -> String {
+        let what = match &self.action {
+            Action::Move {
+                group,
+                to: Some(to),
+                ..
+            }
+            | Action::Migrate {
+                group,
+                to: Some(to),
+                ..
+            }
+            | Action::Failover { group, to, .. } => format!("the move of {group} to {to}"),
+            Action::Move { group, .. } | Action::Migrate { group, .. } => {
+                format!("the move of {group}")
+            }
+            Action::Drain { node, .. }
+            | Action::Pause {
+                node, drain: true, ..
+            } => format!("the drain of {node}"),
+            Action::Online { what } => format!("the start of {what}"),
+            Action::Offline { what } => format!("the stop of {what}"),
+            Action::Start { nodes, .. } => format!("the start of {}", nodes.join(" ")),
+            _ => return "the cluster has accepted the change".to_owned(),
+        };
+        match self.wait {
+            Some(_) => format!("{what} is complete"),
+            None => format!("{what} has begun; `--wait 1m` would wait for its outcome"),
+        }
     }
 
     /// Writes each node's log into a folder, and prints the paths of the files.
@@ -103,8 +140,8 @@ impl Cluster {
         Ok(Exit::Good)
     }
 
-    fn render(&self, response: Response) -> serde_json::Result<String> {
-        Ok(match (response, self.format, &self.action) {
+    fn render(&self, response: Response) -> serde_json::Result<Option<String>> {
+        Ok(Some(match (response, self.format, &self.action) {
             (Response::Snapshot { snapshot, .. }, _, Action::Snapshot) => output::json(snapshot)?,
             (Response::Status { status }, Format::Json, _) => output::json(status)?,
             (Response::Status { status }, _, Action::Quorum) => show::quorum(&status),
@@ -117,8 +154,8 @@ impl Cluster {
             (Response::Properties { properties }, ..) => properties.iter().map(property).collect(),
             (Response::Value { value }, Format::Json, _) => output::json(value)?,
             (Response::Value { value }, ..) => value + "\n",
-            _ => String::new(),
-        })
+            _ => return Ok(None),
+        }))
     }
 }
 

@@ -36,6 +36,10 @@ impl Down {
         // The lab closes the connection when everything is removed.
         client::ask(&folder, &admin::Request::Down, |_| true)?;
         lab::remove(&folder)?;
+        output::error(&format!(
+            "{} is down, and all that it created is removed",
+            named.as_deref().unwrap_or("the lab")
+        ));
         Ok(Exit::Good)
     }
 }

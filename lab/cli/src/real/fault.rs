@@ -31,9 +31,13 @@ pub(crate) struct Fault {
     /// Control socket of a standalone `target` or `directory`, as given to its `--control`
     #[arg(long, value_name = "PATH")]
     control: Option<PathBuf>,
-    /// The lab, optional if only one is running, and the fault as in a lab file
-    #[arg(value_name = "[LAB] YAML", num_args = 1..=2, required = true)]
+    /// The lab, optional if only one is running, and the fault: `NODE ACTION`, `KIND NAME ACTION`,
+    /// or YAML as in a lab file
+    #[arg(value_name = "[LAB] FAULT", num_args = 1..=4, required = true)]
     words: Vec<String>,
+    /// End a fault that is given in words after this time
+    #[arg(long = "for", value_name = "TIME", value_parser = crate::units::duration)]
+    length: Option<Duration>,
 }
 
 /// End all faults of a running lab, target or directory
@@ -53,27 +57,71 @@ pub(crate) struct Heal {
     node: Option<String>,
 }
 
+/// The keys of a fault's target that may stand before its name.
+const KINDS: [&str; 9] = [
+    "node",
+    "site",
+    "resource",
+    "network",
+    "nic",
+    "lun",
+    "array",
+    "witness",
+    "directory",
+];
+
 impl Fault {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (lab, fault) = match self.words.as_slice() {
-            [lab, fault] => (Some(lab.as_str()), fault),
-            [fault] => (None, fault),
-            _ => bail!("clap lets one or two words through"),
+    /// Returns the lab and the fault as YAML; `None` if the words have no known form.
+    fn parse(&self) -> Option<(Option<&str>, String)> {
+        let words = Vec::from_iter(self.words.iter().map(String::as_str));
+        let is_word = |it: &str| it.chars().all(|it| it.is_ascii_alphabetic() || it == '-');
+        let yaml = |kind: &str, name: &str, action: &str| {
+            let length = self.length.map(|it| format!(", for: {}ms", it.as_millis()));
+            format!(
+                "{{ {kind}: {}, do: {action}{} }}",
+                file::edit::quote(name),
+                length.unwrap_or_default()
+            )
         };
-        let Some(control) = self.control else {
-            return local::send_request(
+        let (lab, fault) = match &words[..] {
+            [lab @ .., kind, name, action] if is_word(action) && KINDS.contains(kind) => {
+                (lab, yaml(kind, name, action))
+            }
+            [lab @ .., name, action] if is_word(action) => (
                 lab,
-                &Request::Fault {
-                    fault: fault.clone(),
-                },
+                yaml(
+                    if name.contains('/') {
+                        "resource"
+                    } else {
+                        "node"
+                    },
+                    name,
+                    action,
+                ),
+            ),
+            [lab @ .., fault] if self.length.is_none() => (lab, (*fault).to_owned()),
+            _ => return None,
+        };
+        (lab.len() <= 1).then(|| (lab.first().copied(), fault))
+    }
+
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let Some((lab, fault)) = self.parse() else {
+            output::error(
+                "write `n1 power-off --for 30s`, or '{ node: n1, do: power-off, for: 30s }'",
             );
+            return Ok(Exit::Usage);
+        };
+        let done = format!("injected {fault}");
+        let Some(control) = &self.control else {
+            return local::send_request(lab, &Request::Fault { fault }, &done);
         };
         if let Some(lab) = lab {
             output::error(&format!("a lab (`{lab}`) cannot be given with --control"));
             return Ok(Exit::Usage);
         }
-        match file::words::words(fault) {
-            Ok(words) => send(&control, &words),
+        match file::words::words(&fault) {
+            Ok(words) => send(control, &words, &done),
             Err(problem) => {
                 output::error(problem.trim_end());
                 Ok(Exit::Usage)
@@ -84,13 +132,23 @@ impl Fault {
 
 impl Heal {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let done = self
+            .node
+            .as_ref()
+            .map_or("ended all faults".to_owned(), |it| {
+                format!("ended the faults of {it}")
+            });
         match self.control {
-            Some(control) => send(&control, &[("heal".to_owned(), vec!["all".to_owned()])]),
+            Some(control) => send(
+                &control,
+                &[("heal".to_owned(), vec!["all".to_owned()])],
+                &done,
+            ),
             None => {
                 let request = self
                     .node
                     .map_or(Request::Heal, |node| Request::HealNode { node });
-                local::send_request(self.lab.as_deref(), &request)
+                local::send_request(self.lab.as_deref(), &request, &done)
             }
         }
     }
@@ -99,7 +157,7 @@ impl Heal {
 /// The timeout for a standalone service's answer.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-fn send(control: &Path, words: &[file::words::Field]) -> anyhow::Result<Exit> {
+fn send(control: &Path, words: &[file::words::Field], done: &str) -> anyhow::Result<Exit> {
     let where_ = || {
         format!(
             "cannot connect to {}: is the target or directory running?",
@@ -120,6 +178,7 @@ fn send(control: &Path, words: &[file::words::Field]) -> anyhow::Result<Exit> {
     let answer: serde_json::Value = serde_json::from_str(&answer)
         .with_context(|| format!("{} is not a looksalive control socket", control.display()))?;
     if answer["ok"] == true {
+        output::error(done);
         return Ok(Exit::Good);
     }
     match answer["error"].as_str() {
@@ -131,5 +190,30 @@ fn send(control: &Path, words: &[file::words::Field]) -> anyhow::Result<Exit> {
             "the service at {} refused without a reason",
             control.display()
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_become_the_fault_of_a_lab_file() {
+        for (words, lab, yaml) in [
+            ("n1|power-off", None, "{ node: n1, do: power-off }"),
+            (
+                "mine|network|lan|down",
+                Some("mine"),
+                "{ network: lan, do: down }",
+            ),
+            ("mine|{ a: b }", Some("mine"), "{ a: b }"),
+        ] {
+            let fault = Fault {
+                control: None,
+                words: words.split('|').map(str::to_owned).collect(),
+                length: None,
+            };
+            assert_eq!(fault.parse(), Some((lab, yaml.to_owned())));
+        }
     }
 }

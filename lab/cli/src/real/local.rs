@@ -174,9 +174,16 @@ pub(crate) fn send(
     Ok(Ok(response))
 }
 
-/// Sends a request like [`send`], and discards the response.
-pub(crate) fn send_request(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
-    Ok(send(name, request)?.err().unwrap_or(Exit::Good))
+/// Sends a request like [`send`], and says `done` instead of the response.
+pub(crate) fn send_request(
+    name: Option<&str>,
+    request: &Request,
+    done: &str,
+) -> anyhow::Result<Exit> {
+    Ok(send(name, request)?
+        .map(|_| output::error(done))
+        .err()
+        .unwrap_or(Exit::Good))
 }
 
 /// Sends a request and returns its first response.

@@ -97,7 +97,8 @@ pub(crate) struct Suite {
     pub(crate) cluster: Option<String>,
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
     /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
-    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
+    #[arg(long = "timeout", alias = "patience", value_name = "TIME")]
+    #[arg(value_parser = crate::units::seconds::<u64>)]
     pub(crate) timeout: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
     /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun

@@ -4,6 +4,7 @@
 //! "The reference" is `conformance/reference.toml`, which has a row for each documented fact of
 //! Windows, in numbered sections.
 
+mod concepts;
 mod events;
 mod meanings;
 mod topics;
@@ -27,7 +28,7 @@ const SHOWN_MAX: usize = 6;
 /// the crate `sim` generates this file.
 const EVENTS_BY_LAB: &str = include_str!("../../../../fixtures/events-by-lab.txt");
 
-/// Explain events, error numbers, properties, or a pasted message
+/// Explain events, error numbers, properties, terms, or a pasted message
 ///
 /// Says what each means, its likely causes, what to check, its source, and what reproduces it.
 /// Exits with 1 if nothing is known of any.
@@ -44,7 +45,7 @@ pub(crate) struct Explain {
 
 #[derive(Debug, Default, Serialize)]
 struct Explanation {
-    /// `event`, `error`, `status`, `stop`, `property`, or `row` for a line of a log.
+    /// `event`, `error`, `status`, `stop`, `property`, `concept`, or `row` for a line of a log.
     kind: &'static str,
     name: String,
     /// The level of an event, or the symbol of an error.
@@ -143,6 +144,7 @@ fn explain(topic: &Topic, reference: &Reference) -> Vec<Explanation> {
             .filter(|_| decimal.is_none())
             .map(of_code),
         property(word, reference),
+        concepts::of(word),
     ];
     let others = id.into_iter().flat_map(|it| Event::numbered(it).skip(1));
     let found = all

@@ -78,7 +78,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let (summary, check) = match (request, secondary) {
         (Some(row), _) => (
             format!("{names} stopped{place} on request: {}.", words(row)),
-            "Event 1074 in the System log says who restarted Windows; the cluster log shows a move.",
+            "Event 1074 in the System log names who restarted Windows; cluster.log shows a move.",
         ),
         (_, Some(_)) => (
             format!(

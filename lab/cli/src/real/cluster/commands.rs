@@ -142,6 +142,14 @@ pub(super) enum Action {
         #[arg(long, requires = "drain", value_name = "NODE")]
         to: Option<String>,
     },
+    /// Pause a node, and move its roles away
+    Drain {
+        /// The node
+        node: String,
+        /// Move them all to this node
+        #[arg(long, value_name = "NODE")]
+        to: Option<String>,
+    },
     /// Resume a paused node
     Resume {
         /// The node

@@ -136,7 +136,8 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             nodes,
             remove,
         },
-        Action::Pause {
+        Action::Drain { node, to }
+        | Action::Pause {
             node,
             drain: true,
             to,

@@ -27,7 +27,8 @@ pub(crate) struct Flags {
     #[arg(long, value_name = "COMMAND", requires = "profile")]
     controller_failover: Option<String>,
     /// The hosts' DiskTimeoutValue, which the pause of that failover must stay below; default: 60
-    #[arg(long, value_name = "SECONDS", requires = "controller_failover")]
+    #[arg(long, value_name = "TIME", requires = "controller_failover")]
+    #[arg(value_parser = crate::units::seconds::<std::num::NonZeroU16>)]
     disk_timeout: Option<std::num::NonZeroU16>,
     /// An iSCSI initiator name that the array admits; give one for each host, at least two
     #[arg(long = "initiator", value_name = "NAME")]
