@@ -1,11 +1,15 @@
 //! Decodes a stream of bytes into lines, in constant memory.
 
 use std::io::{self, Read};
+use std::sync::mpsc::sync_channel;
+use std::thread;
 
 use encoding::Transcoder;
 
 /// Bytes that are read at once.
 const CHUNK: usize = 64 << 10;
+/// The maximum number of chunks between the two threads.
+const QUEUED_MAX: usize = 64;
 /// The maximum length of a line in bytes. A longer line is passed on in pieces; Event Viewer saves
 /// XML as a single line.
 const LINE_MAX: usize = 64 << 10;
@@ -15,36 +19,79 @@ const LINE_MAX: usize = 64 << 10;
 /// # Errors
 /// Reading fails.
 pub fn for_each(input: &mut dyn Read, each: &mut dyn FnMut(u32, &str)) -> io::Result<()> {
-    let (mut chunk, mut text, mut encoding) = (Vec::with_capacity(CHUNK), Vec::new(), None);
-    let (mut number, mut follows_cr) = (1_u32, false);
-    loop {
-        chunk.clear();
-        input.take(CHUNK as u64).read_to_end(&mut chunk)?;
-        let encoding = encoding.get_or_insert_with(|| Transcoder::new(&chunk));
-        encoding.append(&chunk, &mut text);
-        let mut start = 0;
-        for end in memchr::memchr2_iter(b'\n', b'\r', &text) {
-            if !(follows_cr && end == start && text[end] == b'\n') {
-                pass(number, &text[start..end], each);
-                number = number.saturating_add(1);
-            }
-            (start, follows_cr) = (end + 1, text[end] == b'\r');
-        }
-        text.drain(..start);
-        if chunk.is_empty() {
-            pass(number, &text, each);
-            return Ok(());
-        }
-        if text.len() > LINE_MAX {
-            let end = text.iter().rposition(u8::is_ascii);
-            let end = end.map_or(text.len(), |at| at + 1);
-            pass(number, &text[..end], each);
-            text.drain(..end);
-            follows_cr = false;
-        }
-    }
+    let mut lines = Splitter::default();
+    decode(input, |text| lines.push(&text, each))?;
+    lines.pass(&lines.rest, each);
+    Ok(())
 }
 
-fn pass(number: u32, line: &[u8], each: &mut dyn FnMut(u32, &str)) {
-    each(number, &encoding::utf8_or_ansi(line).0);
+/// Like [`for_each`], but calls `each` on a second thread, while this one reads and decodes.
+pub(crate) fn for_each_in_parallel(
+    input: &mut dyn Read,
+    each: &mut (dyn FnMut(u32, &str) + Send),
+) -> io::Result<()> {
+    let (sender, receiver) = sync_channel::<Vec<u8>>(QUEUED_MAX);
+    thread::scope(|scope| {
+        thread::Builder::new().spawn_scoped(scope, || {
+            let mut lines = Splitter::default();
+            receiver
+                .into_iter()
+                .for_each(|text| lines.push(&text, each));
+            lines.pass(&lines.rest, each);
+        })?;
+        // Sending fails only after a panic, which the scope passes on.
+        decode(input, move |text| drop(sender.send(text)))
+    })
+}
+
+/// Calls `each` with every chunk of the input, converted from UTF-16 if it is that.
+fn decode(input: &mut dyn Read, mut each: impl FnMut(Vec<u8>)) -> io::Result<()> {
+    let (mut chunk, mut encoding) = (Vec::with_capacity(CHUNK), None);
+    while input.take(CHUNK as u64).read_to_end(&mut chunk)? > 0 {
+        let mut text = Vec::new();
+        encoding
+            .get_or_insert_with(|| Transcoder::new(&chunk))
+            .append(&chunk, &mut text);
+        each(text);
+        chunk.clear();
+    }
+    Ok(())
+}
+
+#[derive(Default)]
+struct Splitter {
+    /// The beginning of a line whose end has not come yet.
+    rest: Vec<u8>,
+    /// The number of lines that have ended.
+    count: u32,
+    follows_cr: bool,
+}
+
+impl Splitter {
+    fn push(&mut self, chunk: &[u8], each: &mut dyn FnMut(u32, &str)) {
+        self.rest.extend_from_slice(chunk);
+        let (text, mut start) = (&self.rest, 0);
+        for end in memchr::memchr2_iter(b'\n', b'\r', text) {
+            if !(self.follows_cr && end == start && text[end] == b'\n') {
+                self.pass(&text[start..end], each);
+                self.count = self.count.saturating_add(1);
+            }
+            (start, self.follows_cr) = (end + 1, text[end] == b'\r');
+        }
+        self.rest.drain(..start);
+        if self.rest.len() > LINE_MAX {
+            let end = self.rest.iter().rposition(u8::is_ascii);
+            let end = end.map_or(self.rest.len(), |at| at + 1);
+            self.pass(&self.rest[..end], each);
+            self.rest.drain(..end);
+            self.follows_cr = false;
+        }
+    }
+
+    fn pass(&self, line: &[u8], each: &mut dyn FnMut(u32, &str)) {
+        each(
+            self.count.saturating_add(1),
+            &encoding::utf8_or_ansi(line).0,
+        );
+    }
 }

@@ -38,11 +38,14 @@ impl Pattern {
         }
     }
 
-    /// Returns the longest fixed text, which every matching row contains.
+    /// Returns the longest fixed text without digits, which every matching row contains.
     pub(crate) fn key(&self) -> &str {
         let texts = self.rest.iter().map(|(_, text)| text);
-        let longest = texts.chain([&self.first]).max_by_key(|text| text.len());
-        longest.map_or("", String::as_str)
+        let longest = texts
+            .chain([&self.first])
+            .flat_map(|it| it.split(|it: char| it.is_ascii_digit()))
+            .max_by_key(|text| text.len());
+        longest.unwrap_or_default()
     }
 
     /// Returns the values of `row` if it matches. `lower` is the row with ASCII in lower case.

@@ -12,6 +12,8 @@ const ZIP: &[u8] = b"PK\x03\x04";
 const EVTX: &[u8] = b"ElfFile\0";
 /// The maximum total size of [`Logs::others`], in bytes.
 const OTHERS_BYTES_MAX: usize = 32 << 20;
+/// The size from which a text is read on two threads.
+const PARALLEL_BYTES_MIN: usize = 1 << 20;
 /// The number of bytes at the start of a file that [`is_log`] looks at.
 const START: usize = 256 << 10;
 
@@ -92,7 +94,13 @@ impl Reader {
         input.take(room as u64 + 1).read_to_end(&mut start)?;
         let mut text = TextReader::new(&mut self.store);
         let mut whole = start.as_slice().chain(input);
-        lines::for_each(&mut whole, &mut |number, line| text.read(number, line))?;
+        let mut each = |number, line: &str| text.read(number, line);
+        // A browser has no threads.
+        if start.len() > room.min(PARALLEL_BYTES_MIN) && !cfg!(target_family = "wasm") {
+            lines::for_each_in_parallel(&mut whole, &mut each)?;
+        } else {
+            lines::for_each(&mut whole, &mut each)?;
+        }
         text.flush();
         let index = self.store.inputs.len() - 1;
         let file = &self.store.input().file;

@@ -57,7 +57,7 @@ impl Record {
     /// Adds a line to the text, with single spaces between its words.
     pub(crate) fn extend(&mut self, line: &str) {
         let line = &line[..line.floor_char_boundary(TEXT_MAX.saturating_sub(self.text.len()))];
-        if self.text.is_empty() && !line.contains('\t') && !line.contains("  ") {
+        if self.text.is_empty() && !has_gaps(line.as_bytes()) {
             return self.text.push_str(line.trim_ascii());
         }
         for word in line.split_ascii_whitespace() {
@@ -136,6 +136,15 @@ impl Record {
             });
         }
     }
+}
+
+/// Returns whether a line has a tab or two spaces in a row. Every row of a log passes through here,
+/// and without an early exit the loop is vectorised.
+fn has_gaps(line: &[u8]) -> bool {
+    let pairs = line.iter().zip(line.get(1..).unwrap_or_default());
+    pairs.fold(false, |found, (a, b)| {
+        found | (*a == b'\t') | (*a == b' ') & (*b == b' ')
+    })
 }
 
 /// Parses the number of an event. Get-EventLog prints an InstanceID, whose low 16 bits are that

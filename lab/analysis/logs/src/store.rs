@@ -8,6 +8,7 @@ use crate::names::Names;
 use crate::recognition::Statement;
 use crate::record::{Form, Record};
 use crate::stamp::DateForm;
+use crate::table::KeyCache;
 use crate::{Fact, File, Kind, Name, Quote, Recurrence, Source, Time};
 
 /// The maximum number of facts. Beyond it, routine facts are dropped first, oldest first.
@@ -67,6 +68,7 @@ pub(crate) struct Store {
     values: BTreeSet<Name>,
     value_bytes: usize,
     quote_bytes: usize,
+    keys: KeyCache,
     pub(crate) shapes: Shapes,
     pub(crate) ignores_phrases: bool,
 }
@@ -114,7 +116,8 @@ impl Store {
             let (resource, kind) = (self.intern(resource), self.intern(kind));
             self.names.learn_type(resource, kind);
         }
-        let found = record.recognise(!self.ignores_phrases);
+        let found =
+            record.recognise(!self.ignores_phrases && self.keys.may_have_phrase(&record.text));
         let file = &mut self.input().file;
         if found
             .as_ref()

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::counted;
 use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
 
-use crate::finding::{BURST_GAP, FINDINGS_MAX, Finding, and};
+use crate::finding::{BURST_GAP, Finding, and, limit};
 use crate::objects::{backwards, family, is_online, resource};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
@@ -47,9 +47,9 @@ fn topic(fact: &Fact) -> Option<&str> {
     }
 }
 
-/// Returns findings for the errors that are no evidence of the `known` findings. If there is any
-/// row, the two together are not empty.
-pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
+/// Returns findings for the errors that are no evidence of the `known` findings, and how many were
+/// too many. If there is any row, the two together are not empty.
+pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Finding<'a>>, usize) {
     let used = BTreeSet::from_iter(known.iter().flat_map(Finding::rows).map(std::ptr::from_ref));
     let (mut by_topic, mut rest) = (BTreeMap::<_, Vec<&Fact>>::new(), Vec::new());
     for fact in logs
@@ -67,13 +67,9 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding
     let bursts = by_topic
         .values()
         .flat_map(|it| it.chunk_by(|a, b| b.at <= a.at.plus(BURST_GAP)));
-    let mut found = Vec::from_iter(bursts.enumerate().map(|(index, it)| {
-        if index < FINDINGS_MAX {
-            of_object(logs, it)
-        } else {
-            error(it)
-        }
-    }));
+    let mut bursts = Vec::from_iter(bursts);
+    let skipped = limit(&mut bursts, |it| it[0].at);
+    let mut found = Vec::from_iter(bursts.iter().map(|it| of_object(logs, it)));
     if known
         .iter()
         .chain(&found)
@@ -88,7 +84,7 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding
         });
         found.extend(without_failure(logs, rest, has_answer));
     }
-    found
+    (found, skipped)
 }
 
 fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {

@@ -16,8 +16,17 @@ use crate::{Cause, Certainty, Class};
 /// The maximum gap between two rows of one burst, in seconds. It exceeds the 90 s for which a node
 /// that is one vote short waits before it gives up.
 pub(crate) const BURST_GAP: i64 = 100;
-/// The maximum number of bursts about resources that are explained.
-pub(crate) const FINDINGS_MAX: usize = 5_000;
+/// The maximum number of bursts that are explained: of nodes, of resources, and of errors.
+const BURSTS_MAX: usize = 3_000;
+
+/// Drops the bursts beyond the limit, those of the lowest `rank` first. Returns their number.
+pub(crate) fn limit<T, R: Ord>(bursts: &mut Vec<T>, rank: impl Fn(&T) -> R) -> usize {
+    bursts.sort_by_cached_key(rank);
+    bursts
+        .drain(..bursts.len().saturating_sub(BURSTS_MAX))
+        .count()
+}
+
 /// The maximum number of names in one sentence.
 const NAMES_MAX: usize = 6;
 

@@ -4,7 +4,7 @@ use base::restype::{ResourceKind, Runner};
 use logs::{Fact, Kind, Logs, Provider, Time};
 
 /// The maximum number of rows that one search examines.
-const SEARCH_MAX: usize = 2_000;
+pub(crate) const SEARCH_MAX: usize = 2_000;
 
 /// Returns the rows of a period, the newest first. Of very many, only the newest.
 pub(crate) fn backwards(

@@ -218,12 +218,13 @@ impl Report {
     /// Finds the incidents in logs. There is at least one unless nothing was understood.
     #[must_use]
     pub fn of(logs: &Logs) -> Self {
-        let mut findings = nodes::findings(logs);
+        let (mut findings, skipped_nodes) = nodes::findings(logs);
         let (of_resources, skipped) = resources::findings(logs);
         findings.extend(of_resources);
-        findings.extend(errors::findings(logs, &findings));
+        let (of_errors, skipped_errors) = errors::findings(logs, &findings);
+        findings.extend(of_errors);
         let (incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
-        let omitted = omitted + skipped;
+        let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
             format!("{omitted} older incidents are left out; take the logs of a shorter time.")

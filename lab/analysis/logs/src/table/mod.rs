@@ -5,6 +5,7 @@ mod cluster_log;
 mod events;
 mod sql;
 
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
@@ -97,6 +98,40 @@ static PHRASES: LazyLock<Phrases> = LazyLock::new(|| {
         .expect("the table is small");
     Phrases { rules, keys }
 });
+
+/// The maximum number of texts in a [`KeyCache`], and the maximum length of each in bytes.
+const CACHED_MAX: usize = 16_384;
+const CACHED_TEXT_MAX: usize = 256;
+
+/// Remembers which texts have a key. Most rows of a log differ from earlier ones only in their
+/// digits, which no key has, and a lookup is several times faster than a search.
+#[derive(Debug, Default)]
+pub(crate) struct KeyCache {
+    known: HashMap<Vec<u8>, bool>,
+    masked: Vec<u8>,
+}
+
+impl KeyCache {
+    /// Returns `false` only if [`find`] would find nothing in `text`.
+    pub(crate) fn may_have_phrase(&mut self, text: &str) -> bool {
+        if text.len() > CACHED_TEXT_MAX {
+            return true;
+        }
+        self.masked.clear();
+        self.masked.extend(
+            text.bytes()
+                .map(|it| if it.is_ascii_digit() { b'0' } else { it }),
+        );
+        if let Some(known) = self.known.get(&self.masked) {
+            return *known;
+        }
+        let has_key = PHRASES.keys.is_match(text);
+        if self.known.len() < CACHED_MAX {
+            self.known.insert(self.masked.clone(), has_key);
+        }
+        has_key
+    }
+}
 
 /// Returns the first rule in the table that `is_allowed` and whose phrase is in `text`.
 pub(crate) fn find(

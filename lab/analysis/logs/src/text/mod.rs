@@ -308,10 +308,8 @@ impl<'a> TextReader<'a> {
 /// Returns the offset at which an `<Event>` element begins, if only markup stands before it.
 fn xml_start(line: &str) -> Option<usize> {
     // A browser puts a dash before each element that can be folded.
-    let has_markup = line.trim_start_matches(['-', ' ']).starts_with('<');
-    let mut starts = line
-        .match_indices("<Event")
-        .take(if has_markup { 2 } else { 0 });
+    line.trim_start_matches(['-', ' ']).strip_prefix('<')?;
+    let mut starts = line.match_indices("<Event").take(2);
     let is_event = |at: &usize| matches!(line.as_bytes().get(at + 6), Some(b' ' | b'>') | None);
     starts.find(|(at, _)| is_event(at)).map(|(at, _)| at)
 }

@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use audit::Fault;
 use logs::{Fact, Kind, Logs};
 
-use crate::finding::{Facts, Finding, and, values};
+use crate::finding::{Facts, Finding, and, limit, values};
 use crate::{Cause, Certainty, Class};
-use burst::{Burst, subjects};
+use burst::{Burst, ROUTES, subjects};
 
 pub(crate) use burst::heartbeat_threshold;
 
@@ -21,10 +21,14 @@ pub(crate) use burst::heartbeat_threshold;
 const STOP_TAKES: i64 = 30;
 
 /// Returns a finding for each burst of rows about nodes, or two if a requested stop of a node
-/// explains only a part of the burst.
-pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
+/// explains only a part of the burst. Also returns how many bursts were too many.
+pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     let mut findings = Vec::new();
-    for facts in episodes::of(logs) {
+    let mut bursts = episodes::of(logs);
+    let skipped = limit(&mut bursts, |it| {
+        it.iter().any(|it| !ROUTES.contains(&it.kind))
+    });
+    for facts in bursts {
         let (stop, rest) = orderly_stop(logs, facts);
         findings.extend(stop);
         findings.extend(Burst::new(logs, rest).map(|burst| silence::explain(&burst)));
@@ -35,7 +39,7 @@ pub(crate) fn findings(logs: &Logs) -> Vec<Finding<'_>> {
             .nodes
             .extend(without_quorum.filter_map(|it| it.node.as_deref()));
     }
-    findings
+    (findings, skipped)
 }
 
 /// Returns the node that a request to stop is about.

@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
-use crate::finding::{BURST_GAP, FINDINGS_MAX, Facts, Finding};
-use crate::objects::{Category, resource};
+use crate::finding::{BURST_GAP, Facts, Finding, limit};
+use crate::objects::{Category, SEARCH_MAX, resource};
 
 /// Errors of Windows that mean that a device is gone or fails.
 const DEVICE_ERRORS: [u32; 5] = [21, 55, 433, 1117, 1167];
@@ -31,10 +31,13 @@ impl<'a> Burst<'a> {
         self.facts.iter().copied()
     }
 
-    /// Returns the rows of all kinds within `seconds` of the burst's first row.
+    /// Returns the rows of all kinds within `seconds` of the burst's first row; of very many, the
+    /// nearest.
     fn around(&self, seconds: i64) -> &'a [Fact] {
         let first = self.facts[0].at;
-        self.logs.between(first.plus(-seconds), first.plus(seconds))
+        let all = self.logs.between(first.plus(-seconds), first.plus(seconds));
+        let own = all.partition_point(|it| std::ptr::from_ref(it) < self.facts[0]);
+        &all[own.saturating_sub(SEARCH_MAX / 2)..all.len().min(own + SEARCH_MAX / 2)]
     }
 
     /// Returns ` on NODE` for the node of its first row, if that is known.
@@ -186,10 +189,12 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
             }
         }
     }
-    bursts.sort_by_key(|(class, _)| !matches!(class, Class::None | Class::Offline | Class::Name));
-    let skipped = bursts.len().saturating_sub(FINDINGS_MAX);
+    let skipped = limit(&mut bursts, |(class, _)| {
+        !matches!(class, Class::None | Class::Offline | Class::Name)
+    });
+
     let mut found = Vec::from_iter(
-        bursts[skipped..]
+        bursts
             .iter()
             .filter_map(|(class, burst)| explain(*class, burst)),
     );
