@@ -1,7 +1,7 @@
 //! The background clients of a lab, with their outages and the verification of their replies.
 //!
 //! On backends with virtual NICs a client sends real probes. Elsewhere its requests take the
-//! modelled [`path`].
+//! modelled `path`.
 
 mod outages;
 mod outside;
