@@ -22,8 +22,8 @@ use remote::scenario::{Binding, Connection, RealTarget};
 use measure::Run;
 pub use preview::Preview;
 pub use record::{Impact, Record, RecordedStep, Times};
+pub use workstation::abort;
 use workstation::{Client, ThisMachine};
-pub use workstation::{Server, abort};
 
 /// A plan that has been rehearsed, and can be carried out on its cluster.
 #[derive(Debug)]

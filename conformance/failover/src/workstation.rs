@@ -19,7 +19,7 @@ use play::workload::Look;
 use surroundings::net::Station;
 
 use share::ShareFile;
-pub use tcp::Server;
+use tcp::Server;
 
 /// How long after its timeout a command that cannot be killed is given up.
 const GRACE: Duration = Duration::from_secs(30);

@@ -13,21 +13,14 @@ const CONNECT_MAX: Duration = Duration::from_millis(500);
 /// How many results may wait for the player.
 const QUEUED_MAX: usize = 4_096;
 
-/// A TCP server that a client on this machine uses.
 #[derive(Clone, Debug)]
-pub struct Server {
-    /// Its name or address.
-    pub host: String,
-    /// Its port.
-    pub port: u16,
+pub(super) struct Server {
+    pub(super) host: String,
+    pub(super) port: u16,
 }
 
 impl Server {
-    /// Connects, with a second attempt if the first fails.
-    ///
-    /// # Errors
-    /// It does not answer; the text names it and the reason.
-    pub fn check(&self) -> Result<(), String> {
+    pub(super) fn check(&self) -> Result<(), String> {
         self.connect(None)
             .or_else(|_| self.connect(None))
             .map(drop)

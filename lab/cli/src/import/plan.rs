@@ -1,5 +1,8 @@
 //! `looksalive import --test-plan`: writes the failover test of a cluster.
 
+use std::net::{TcpStream, ToSocketAddrs};
+use std::time::Duration;
+
 use clap::{Args, ValueEnum};
 use import::{Model, PlanClient, TestPlan};
 
@@ -84,20 +87,13 @@ impl PlanFlags {
     }
 }
 
-/// Without `suite` no cluster can be named, so no server is near.
-#[cfg(not(feature = "suite"))]
-fn answers(_: &PlanClient) -> bool {
-    false
-}
-
-#[cfg(feature = "suite")]
 fn answers(PlanClient { role, host, port }: &PlanClient) -> bool {
-    let answers = failover::Server {
-        host: host.clone(),
-        port: *port,
-    }
-    .check()
-    .is_ok();
+    let mut addresses = (host.as_str(), *port)
+        .to_socket_addrs()
+        .into_iter()
+        .flatten();
+    let answers =
+        addresses.any(|it| TcpStream::connect_timeout(&it, Duration::from_secs(2)).is_ok());
     if !answers {
         output::error(&format!(
             "{role} gets no client, because {host}:{port} does not answer this machine; add a \
