@@ -37,7 +37,7 @@ mod tests {
             let mut parts = line.split_terminator('\'');
             let words = parts.next().unwrap().split_whitespace().chain(parts);
             let argv = ["looksalive"].into_iter().chain(words).map(Into::into);
-            crate::spellings::parse(&crate::Arguments::command(), argv.collect()).expect(line);
+            crate::spellings::parse(crate::Arguments::command, argv.collect()).expect(line);
         }
     }
 }

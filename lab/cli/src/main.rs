@@ -133,7 +133,7 @@ fn run() -> Exit {
         argv.push("open".into());
     }
     let matches = spellings::parse(
-        &help::grouped(examples::added_to(Arguments::command())),
+        || help::grouped(examples::added_to(Arguments::command())),
         argv,
     );
     let arguments = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {

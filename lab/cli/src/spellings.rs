@@ -10,9 +10,12 @@ const WITH_TARGET: [&str; 4] = ["move", "migrate", "failover", "upgrade"];
 
 /// Parses a command line. Only a flag that the parser does not know is rewritten, so arguments
 /// that a command passes on stay as they are.
-pub(crate) fn parse(program: &Command, mut argv: Vec<OsString>) -> clap::error::Result<ArgMatches> {
+pub(crate) fn parse(
+    program: impl Fn() -> Command,
+    mut argv: Vec<OsString>,
+) -> clap::error::Result<ArgMatches> {
     loop {
-        match program.clone().try_get_matches_from(&argv) {
+        match program().try_get_matches_from(&argv) {
             Err(error) if rewrite(&error, &mut argv).is_some() => {}
             result => return result,
         }
@@ -56,7 +59,7 @@ mod tests {
             .into_iter()
             .chain(line.split(' '))
             .map(Into::into);
-        let matches = super::parse(&Arguments::command(), argv.collect()).unwrap();
+        let matches = super::parse(Arguments::command, argv.collect()).unwrap();
         format!("{:?}", Arguments::from_arg_matches(&matches).unwrap())
     }
 

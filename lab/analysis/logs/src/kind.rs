@@ -131,6 +131,12 @@ kinds! {
 }
 
 impl Kind {
+    /// Returns whether this is a sign of trouble, an error or a warning.
+    #[must_use]
+    pub fn is_problem(self) -> bool {
+        self.is_trouble() || self.is_only_error()
+    }
+
     /// Returns whether this is an error that does not by itself say that a node or role has failed.
     #[must_use]
     pub fn is_only_error(self) -> bool {

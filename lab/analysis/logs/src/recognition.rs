@@ -68,7 +68,7 @@ impl Record {
             values,
             code: None,
         };
-        if kind.is_trouble() || kind.is_only_error() {
+        if kind.is_problem() {
             self.find_objects(&mut found);
             found.kind = self.refined_kind(&found);
             // Event 7024 has a number that only its service knows.

@@ -136,7 +136,7 @@ impl Store {
     }
 
     fn add_statement(&mut self, record: &Record, found: &Statement<'_>) {
-        let is_error = found.kind.is_trouble() || found.kind.is_only_error();
+        let is_error = found.kind.is_problem();
         let counted = is_error.then(|| {
             self.shapes
                 .count(record, found.values[0], found.code.map(|it| it.value))

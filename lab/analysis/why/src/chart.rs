@@ -25,7 +25,7 @@ impl Incident {
         // The last few percent are for outages without an end.
         let percent = |at: Time| 96.0 * at.since(first) / last.since(first).max(1.0);
         let mark = |at, row: &Row| {
-            let class = if row.fact.is_trouble() || row.fact.is_only_error() {
+            let class = if row.fact.is_problem() {
                 "bad"
             } else {
                 "muted"

@@ -40,7 +40,7 @@ pub(crate) fn lead(finding: &Finding<'_>) -> i64 {
         .any(|fact| fact.kind == Kind::HeartbeatsMissed);
     let lead = match finding.class {
         // Events without times have no order. Use a value below the 20 of a paused volume, so that
-        // the paused volume is ranked as the cause of a lost node.
+        // a lost node is not taken for the cause of the pause.
         Class::NodeLost if !finding.is_timed() && is_events_only => 16,
         Class::NodeLost if has_onset || finding.cause == Cause::InterfaceFailed => 25,
         Class::NodeLost => 60,

@@ -21,10 +21,7 @@ const VAGUE_ERRORS: [u32; 3] = [1, 5018, 5038];
 
 /// Returns how directly a row states a reason, the lowest best; `None` if it states none.
 fn rank(fact: &Fact) -> Option<u8> {
-    let quote = fact
-        .quote
-        .as_ref()
-        .filter(|_| fact.kind.is_trouble() || fact.kind.is_only_error())?;
+    let quote = fact.quote.as_ref().filter(|_| fact.kind.is_problem())?;
     let is_verdict = ["[RCM]", "[RHS]", "[API]"]
         .iter()
         .any(|it| quote.text.starts_with(it))

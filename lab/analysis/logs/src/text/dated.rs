@@ -72,10 +72,9 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
             .is_some_and(|it| Level::of(it.1).is_some());
         let tail = rest[end(index + usize::from(has_level))..].trim_start_matches(GAPS);
         let column = Some(tail)
-            .filter(|_| heading == Provider::Unnamed)
+            .filter(|_| index == 0 && heading == Provider::Unnamed)
             .and_then(provider_column);
         let known = column
-            .filter(|_| index == 0)
             .map(|it| it.0)
             .or(named.into_iter().find(|it| *it != Provider::Other));
         if level.is_some() || known.is_some() || index == 0 {
@@ -88,7 +87,7 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
             record.event = event_number(after[index].1);
             let mut hosts = after[..index].iter().map(|(_, word)| *word);
             record.computer = hosts.find(|word| is_host(word)).map(str::to_owned);
-            message = column.filter(|_| index == 0).map_or(tail, |it| it.1);
+            message = column.map_or(tail, |it| it.1);
         }
     }
     if let Some((at, process)) = after.first().filter(|_| is_sql) {

@@ -120,6 +120,5 @@ pub(super) fn follows_error(logs: &Logs, end: &Fact) -> bool {
     let before = |seconds: i64| {
         backwards(logs, end.at.plus(-seconds), end.at).filter(|it| it.file == end.file)
     };
-    before(300).first_of(Kind::SqlStopping).is_none()
-        && before(5).any(|it| it.kind.is_trouble() || it.kind.is_only_error())
+    before(300).first_of(Kind::SqlStopping).is_none() && before(5).any(|it| it.kind.is_problem())
 }
