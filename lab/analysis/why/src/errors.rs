@@ -3,21 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::counted;
-use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
+use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
 use crate::finding::{BURST_GAP, Finding, and, limit};
-use crate::objects::{backwards, family, is_online, resource};
+use crate::objects::{backwards, family, is_online, is_severe, place, resource};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
 
 const MORE_LOGS: &str = "If something did fail, take the logs of all nodes for that time.";
-
-/// Returns whether a row has the level of an error, or none.
-fn is_severe(fact: &Fact) -> bool {
-    fact.quote
-        .as_ref()
-        .is_some_and(|it| it.level.is_none_or(|it| it > Level::Warning))
-}
 
 /// Returns whether an error is of a program that need have nothing to do with the cluster.
 fn is_foreign(fact: &Fact) -> bool {
@@ -96,11 +89,7 @@ fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
         .or(of_dll)
         .map(|it| format!(" about {it}"))
         .unwrap_or_default();
-    let node = first
-        .node
-        .as_ref()
-        .map(|it| format!(" on {it}"))
-        .unwrap_or_default();
+    let node = place(first);
     let is_notice = facts.iter().all(|it| it.kind == Kind::Harmless);
     let what = match is_severe(first) {
         _ if is_notice => "A harmless warning",

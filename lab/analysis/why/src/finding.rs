@@ -16,6 +16,8 @@ use crate::{Cause, Certainty, Class};
 /// The maximum gap between two rows of one burst, in seconds. It exceeds the 90 s for which a node
 /// that is one vote short waits before it gives up.
 pub(crate) const BURST_GAP: i64 = 100;
+/// The longest time for which a node or resource is expected to come back, in seconds.
+pub(crate) const ABSENCE_MAX: i64 = 7_200;
 /// The maximum number of bursts that are explained: of nodes, of resources, and of errors.
 const BURSTS_MAX: usize = 3_000;
 

@@ -3,7 +3,7 @@
 
 use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
-use crate::finding::{Facts, Finding};
+use crate::finding::{ABSENCE_MAX, Facts, Finding};
 use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
 use crate::reasons::{has_lost_owner, is_below};
 use crate::resources::is_witness;
@@ -12,8 +12,6 @@ use crate::{Cause, Class};
 /// The maximum time between a cause's last row and its consequence, in seconds. It covers the 240 s
 /// for which an isolated node keeps its virtual machines.
 const REACH: i64 = 270;
-/// The same for the attempts of a node or resource to come back.
-const ABSENCE_MAX: i64 = 7_200;
 /// The seconds in which the roles of a node that has ended are stopped there, and taken over.
 const TAKEOVER: i64 = 30;
 /// Rows within this many seconds are of one moment.

@@ -1,7 +1,7 @@
 //! Tells which resource, role and node a row (log entry) is about.
 
 use base::restype::{ResourceKind, Runner};
-use logs::{Fact, Kind, Logs, Provider, Time};
+use logs::{Fact, Kind, Level, Logs, Provider, Time};
 
 /// The maximum number of rows that one search examines.
 pub(crate) const SEARCH_MAX: usize = 2_000;
@@ -135,4 +135,24 @@ impl Category {
             _ => Self::Other,
         }
     }
+}
+
+/// Returns whether a row has the level of an error, or none.
+pub(crate) fn is_severe(fact: &Fact) -> bool {
+    fact.quote
+        .as_ref()
+        .is_some_and(|it| it.level.is_none_or(|it| it > Level::Warning))
+}
+
+/// Returns ` on NODE` for the node of a row, if that is known.
+pub(crate) fn place(fact: &Fact) -> String {
+    fact.node
+        .as_ref()
+        .map(|it| format!(" on {it}"))
+        .unwrap_or_default()
+}
+
+/// Returns whether `node` is the name of a node, and not its number or address.
+pub(crate) fn is_node_name(logs: &Logs, node: &str) -> bool {
+    logs.nodes.iter().any(|it| **it == *node)
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use logs::{Fact, Kind, Logs, Time};
 
 use crate::finding::{Facts, and, span, values};
+use crate::objects::is_node_name;
 
 /// The rows with which a node reports that it has lost another.
 pub(super) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::NodeIsolated];
@@ -320,7 +321,7 @@ impl<'a> Burst<'a> {
 /// Returns only one form of the references in `nodes`: names, numbers or addresses, whichever form
 /// is most frequent. The three forms probably refer to the same nodes; names win a tie.
 fn prefer_names<'a>(logs: &Logs, nodes: BTreeSet<&'a str>) -> Vec<&'a str> {
-    let is_name = |node: &&str| logs.nodes.iter().any(|known| **known == **node);
+    let is_name = |node: &&str| is_node_name(logs, node);
     let (names, others): (Vec<&str>, Vec<&str>) = nodes.into_iter().partition(is_name);
     let (numbers, addresses): (Vec<&str>, Vec<&str>) =
         others.into_iter().partition(|it| it.starts_with("node "));

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use logs::{Fact, Kind, Logs, Time};
 
 use super::burst::{Burst, LOSSES, TOGETHER, subjects};
-use crate::finding::BURST_GAP;
+use crate::finding::{ABSENCE_MAX, BURST_GAP};
+use crate::objects::is_node_name;
 
 /// The kinds of rows that make up an episode.
 const KINDS: [Kind; 19] = [
@@ -30,9 +31,7 @@ const KINDS: [Kind; 19] = [
     Kind::ServiceCrashed,
     Kind::UncleanShutdown,
 ];
-/// The longest time for which a lost node is expected to be off or paused, in seconds. Events do
-/// not show that a node has joined again, so they get less for a pause.
-const ABSENCE_MAX: i64 = 7_200;
+/// The longest pause of a node in events, in seconds. They do not show that it has joined again.
 const PAUSE_MAX_IN_EVENTS: i64 = 600;
 /// The maximum number of episodes that a row may belong to.
 const OPEN_MAX: usize = 32;
@@ -128,7 +127,7 @@ impl<'a> Episode<'a> {
     /// Returns whether a row that no episode owns may be about its nodes under another name, or
     /// about one that is lost with them.
     fn admits(&self, logs: &Logs, fact: &Fact) -> bool {
-        let is_name = |node: &str| logs.nodes.iter().any(|it| **it == *node);
+        let is_name = |node: &str| is_node_name(logs, node);
         let is_other = about(fact).any(is_name) && self.nodes.iter().copied().any(is_name);
         let has_own_cause = is_own_end(fact)
             || fact.kind == Kind::StopRequested

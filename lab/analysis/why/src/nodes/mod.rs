@@ -12,6 +12,7 @@ use audit::Fault;
 use logs::{Fact, Kind, Logs};
 
 use crate::finding::{Facts, Finding, and, limit, values};
+use crate::objects::is_node_name;
 use crate::{Cause, Certainty, Class};
 use burst::{Burst, ROUTES, subjects};
 
@@ -69,7 +70,7 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
     }
     let follows = |fact: &Fact, request: &Fact| {
         let node = stopped(request);
-        let is_unnamed = |name: &str| !logs.nodes.iter().any(|known| **known == *name);
+        let is_unnamed = |name: &str| !is_node_name(logs, name);
         let is_soon = fact.at <= request.at.plus(STOP_TAKES);
         let is_about_it =
             |name| Some(name) == node || is_soon && (is_unnamed(name) || node.is_none());

@@ -14,7 +14,7 @@ use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
 use crate::finding::{BURST_GAP, Facts, Finding, limit};
-use crate::objects::{Category, SEARCH_MAX, resource};
+use crate::objects::{Category, SEARCH_MAX, place, resource};
 
 /// Errors of Windows that mean that a device is gone or fails.
 const DEVICE_ERRORS: [u32; 5] = [21, 55, 433, 1117, 1167];
@@ -42,11 +42,7 @@ impl<'a> Burst<'a> {
 
     /// Returns ` on NODE` for the node of its first row, if that is known.
     fn place(&self) -> String {
-        self.facts[0]
-            .node
-            .as_ref()
-            .map(|it| format!(" on {it}"))
-            .unwrap_or_default()
+        place(self.facts[0])
     }
 
     /// Returns the first resource that a row names.
@@ -196,7 +192,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     let mut found = Vec::from_iter(
         bursts
             .iter()
-            .filter_map(|(class, burst)| explain(*class, burst)),
+            .flat_map(|(class, burst)| explain(*class, burst)),
     );
     // A vanished disk is better reported with the resource that has failed for it.
     let used = BTreeSet::from_iter(
@@ -212,7 +208,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     (found, skipped)
 }
 
-fn explain<'a>(class: Class, burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn explain<'a>(class: Class, burst: &Burst<'a>) -> Vec<Finding<'a>> {
     let finding = match class {
         Class::Storage => storage::explain(burst),
         Class::SqlHealth => sql::explain(burst),
@@ -220,15 +216,18 @@ fn explain<'a>(class: Class, burst: &Burst<'a>) -> Option<Finding<'a>> {
         Class::Name => roles::name_account(burst),
         Class::Resource | Class::Witness => roles::health_check(class, burst),
         Class::Online => roles::online_failed(burst),
-        Class::Join => joins::explain(burst)?,
-        Class::Threshold => return Some(roles::threshold(burst)),
+        Class::Join => match joins::explain(burst) {
+            Some(finding) => finding,
+            None => return Vec::new(),
+        },
+        Class::Threshold => return vec![roles::threshold(burst)],
         Class::None => return moves::requested(burst),
         Class::Move => moves::failed(burst),
-        Class::Offline => return Some(offline::explain(burst)),
+        Class::Offline => return vec![offline::explain(burst)],
         _ => match burst.all().first_of(Kind::WindowsServiceCrashed) {
             Some(crash) if crash.at == burst.facts[0].at => sql::crashed(burst),
             _ => roles::failure(burst),
         },
     };
-    Some(finding.with_reason(burst.logs))
+    vec![finding.with_reason(burst.logs)]
 }

@@ -1,11 +1,13 @@
 //! Explains moves: those that were requested, and those that failed.
 
+use std::collections::BTreeMap;
+
 use audit::Fault;
-use logs::{Fact, Kind, Level, Recurrence};
+use logs::{Fact, Kind, Recurrence};
 
 use super::{Burst, becomes_failed};
 use crate::finding::{Finding, values};
-use crate::objects::{forwards, is_online, objects, stem};
+use crate::objects::{SEARCH_MAX, is_online, is_severe, objects, stem};
 use crate::{Cause, Certainty, Class};
 
 /// How long the outcome of a move is searched for, in seconds.
@@ -26,7 +28,8 @@ fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
         Progress::Requested,
         false,
     );
-    for row in forwards(burst.logs, request.at, request.at.plus(MOVE_TAKES)) {
+    let rows = burst.logs.between(request.at, request.at.plus(MOVE_TAKES));
+    for row in rows.iter().take(SEARCH_MAX) {
         let is_own = role.is_none_or(|role| objects(row).any(|it| it == role));
         let has_failed = becomes_failed(row)
             || matches!(
@@ -51,31 +54,52 @@ fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
                 progress = progress.max(Progress::Offline)
             }
             (Kind::OtherError, _) => {
-                has_error |= row.recurrence == Recurrence::Rare
-                    && row
-                        .quote
-                        .as_ref()
-                        .is_some_and(|it| it.level != Some(Level::Warning))
+                has_error |= row.recurrence == Recurrence::Rare && is_severe(row)
             }
             _ => {}
         }
     }
+    if rows.len() > SEARCH_MAX && progress == Progress::Offline {
+        // The failure of the move may be among the rows that were not read.
+        progress = Progress::Requested;
+    }
     (!has_error || progress == Progress::Completed).then_some(progress)
 }
 
-pub(super) fn requested<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
-    let (facts, progress): (Vec<_>, Vec<_>) = burst
-        .all()
-        .filter_map(|it| Some((it, progress(burst, it)?)))
-        .unzip();
+/// Returns one finding for the roles that have arrived, one for those that only went offline, and
+/// one for the rest.
+pub(super) fn requested<'a>(burst: &Burst<'a>) -> Vec<Finding<'a>> {
+    let requests = Vec::from_iter(
+        burst
+            .all()
+            .filter_map(|it| Some((it, progress(burst, it)?))),
+    );
+    // One move has several rows, and the later ones follow some of its steps.
+    let mut of_role = BTreeMap::new();
+    for (request, progress) in &requests {
+        let most = of_role.entry(&request.role).or_insert(*progress);
+        *most = (*most).max(*progress);
+    }
+    let mut by_progress = BTreeMap::<_, Vec<_>>::new();
+    for (request, _) in requests {
+        by_progress
+            .entry(of_role[&request.role])
+            .or_default()
+            .push(request);
+    }
+    by_progress
+        .iter()
+        .map(|(progress, facts)| outcome(facts, *progress))
+        .collect()
+}
+
+fn outcome<'a>(facts: &[&'a Fact], progress: Progress) -> Finding<'a> {
     let roles = values(facts.iter().copied(), |it| &it.role).unwrap_or_else(|| "A role".to_owned());
-    let (least, most) = (*progress.iter().min()?, *progress.iter().max()?);
-    if most == Progress::Requested {
-        let summary = format!("{roles} was asked to move, and no row shows what came of that.");
-        return Some(
-            Finding::unknown(&facts, Class::None, summary)
-                .check("Add the logs of both nodes for the minutes after it."),
-        );
+    if progress == Progress::Requested {
+        let summary =
+            format!("A move of {roles} was requested, and no row shows what came of that.");
+        return Finding::unknown(facts, Class::None, summary)
+            .check("Add the logs of both nodes for the minutes after it.");
     }
     // No published log shows the rows of other than manual moves.
     let is_stated = facts
@@ -86,30 +110,28 @@ pub(super) fn requested<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     } else {
         Certainty::Likely
     };
-    let what = if most == Progress::Completed {
+    let what = if progress == Progress::Completed {
         "moved"
     } else {
         "went offline"
     };
     let finding =
         Finding::new(
-            &facts,
+            facts,
             (Class::None, Cause::NoFault, certainty),
             format!("{roles} {what} because a move was requested, which is no fault."),
         )
-        .detail((least < Progress::Completed).then(|| {
-            "The rows do not show each arrival; the destination's log has that.".to_owned()
+        .detail((progress < Progress::Completed).then(|| {
+            "The rows do not show the arrival; the destination's log has that.".to_owned()
         }))
         .check("Nothing, if that was intended. The cluster log does not say who asked.");
-    Some(
-        finding.played_as(
-            Fault::Move(
-                facts
-                    .iter()
-                    .find_map(|it| it.role.as_deref().map(str::to_owned)),
-            ),
-            None,
+    finding.played_as(
+        Fault::Move(
+            facts
+                .iter()
+                .find_map(|it| it.role.as_deref().map(str::to_owned)),
         ),
+        None,
     )
 }
 

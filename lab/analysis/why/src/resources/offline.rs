@@ -35,9 +35,12 @@ fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<Finding<'a>> {
     };
     let back = forwards(burst.logs, first.at, first.at.plus(RETURN_MAX))
         .find(|it| is_own(it) && is_online(it))?;
-    let mut rows = forwards(burst.logs, first.at.plus(-AROUND), back.at.plus(30));
-    let target = rows
-        .clone()
+    // All rows: only a complete search shows that there was no failure.
+    let mut rows = burst
+        .logs
+        .between(first.at.plus(-AROUND), back.at.plus(30))
+        .iter();
+    let target = forwards(burst.logs, first.at.plus(-AROUND), back.at.plus(30))
         .filter(|it| it.kind == Kind::RoleMoved && is_own(it))
         .last()
         .and_then(|it| it.subject.as_ref());

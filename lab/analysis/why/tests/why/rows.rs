@@ -141,3 +141,39 @@ fn text_from_a_log_stays_text() {
     assert!(!report.html().contains("<b>") && report.html().contains("&#60;b&#62;"));
     assert!(!report.to_string().contains('\u{1b}'));
 }
+
+#[test]
+fn a_move_is_no_fault_only_for_the_role_that_arrived() {
+    let report = report(&[
+        "1 [RCM] rcm::RcmApi::MoveGroup: (A, 2)",
+        "2 [RCM] rcm::RcmApi::MoveGroup: (B, 2)",
+        "9 [RCM] Group move for A has completed",
+    ]);
+    let cause = |words| {
+        report
+            .incidents
+            .iter()
+            .find(|it| it.summary.contains(words))
+            .map(|it| it.cause)
+    };
+    assert_eq!(cause("A moved"), Some(C::NoFault));
+    assert_eq!(cause("move of B"), Some(C::Unknown));
+}
+
+#[test]
+fn a_failure_after_thousands_of_rows_is_not_taken_for_planned_work() {
+    let busy = Vec::from_iter(
+        (0..2_500).map(|it| format!("3 [RCM] TransitionToState(x{it}) Offline-->OnlinePending.")),
+    );
+    for request in [None, Some("1 [RCM] rcm::RcmApi::MoveGroup: (r, 2)")] {
+        let mut rows = Vec::from_iter(request);
+        rows.push("2 [RCM] TransitionToState(r) Online-->OfflinePending.");
+        rows.extend(busy.iter().map(String::as_str));
+        rows.extend([
+            "5 [RCM] TransitionToState(r) OfflinePending-->ProcessingFailure.",
+            "9 [RCM] TransitionToState(r) OnlinePending-->Online.",
+        ]);
+        let incidents = report(&rows).incidents;
+        assert!(!incidents.is_empty() && incidents.iter().all(|it| it.cause != C::NoFault));
+    }
+}

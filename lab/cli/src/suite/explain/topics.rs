@@ -19,8 +19,9 @@ pub(super) enum Topic {
 /// Returns the topics of a text: the events, status codes and log rows in a pasted message, or each
 /// word if there are none.
 pub(super) fn of(text: &str) -> Vec<Topic> {
+    let words = of_words(text);
     // `event 1135 1177` has the form of a heading with its message.
-    let is_list = of_words(text).iter().all(
+    let is_list = words.iter().all(
         |it| matches!(it, Topic::Word(_, word) if word.starts_with(|it: char| it.is_ascii_digit())),
     );
     let mut topics = if is_list {
@@ -29,7 +30,7 @@ pub(super) fn of(text: &str) -> Vec<Topic> {
         of_message(text)
     };
     if topics.is_empty() {
-        topics = of_words(text);
+        topics = words;
     }
     let mut seen = Vec::new();
     topics.retain(|topic| {
