@@ -18,7 +18,9 @@ const FIRST_DAY: [(&str, &[&str]); 2] = [
 const OTHERS: [(&str, &[&str]); 6] = [
     (
         "Running labs",
-        &["up", "ps", "inspect", "events", "logs", "down", "gc"],
+        &[
+            "up", "ps", "inspect", "events", "logs", "capture", "down", "gc",
+        ],
     ),
     (
         "Act on a running lab",

@@ -70,12 +70,13 @@ impl Start<'_> {
         let machine = std::env::var_os(launch::MACHINE).map(|it| Launch::read(it.as_ref()));
         let machine = machine.transpose()?.unwrap_or_default();
         let own_user = Some(self.user).filter(|it| !it.is_empty());
+        let base = match machine.is_directory_of_programs {
+            true => machine.directory.clone(),
+            false => std::env::current_dir()?,
+        };
         let mut launch = Launch {
             argv: self.argv()?,
-            directory: std::env::current_dir()?
-                .join(self.folder)
-                .components()
-                .collect(),
+            directory: base.join(self.folder).components().collect(),
             user: own_user.map(str::to_owned).or(machine.user),
             owner: std::process::id(),
             network: self.namespace.map(Path::to_owned),

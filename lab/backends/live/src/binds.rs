@@ -31,7 +31,8 @@ pub(crate) fn of_lab_file(plan: &Plan, machine: &Machine) -> impl Iterator<Item 
     })
 }
 
-fn absolute(source: &Path, file_directory: Option<&Path>) -> PathBuf {
+/// Resolves a path of the lab file, which may be relative to it or begin with `~`.
+pub(crate) fn absolute(source: &Path, file_directory: Option<&Path>) -> PathBuf {
     let below_home = source.strip_prefix("~").ok().zip(std::env::home_dir());
     let path = match below_home {
         Some((rest, home)) => home.join(rest),

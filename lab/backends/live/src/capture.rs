@@ -5,7 +5,12 @@
 //! where sessions and names are set up, and its end, where a failed run went wrong.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::io::{self, Write};
+use std::os::unix::net::UnixListener;
+use std::path::Path;
 use std::sync::Arc;
+use std::sync::mpsc::{self, SyncSender, TrySendError};
+use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use base::NetworkId;
@@ -37,6 +42,38 @@ struct Recorded {
     tail: VecDeque<Vec<u8>>,
     tail_bytes: usize,
     dropped: u64,
+    /// The readers of a running lab's capture, which keeps no frames itself.
+    readers: Option<Vec<Reader>>,
+}
+
+/// The most frames that wait for a reader. A slow reader loses frames, and never holds up the lab.
+const QUEUE_MAX: usize = 2_048;
+
+#[derive(Debug)]
+struct Reader {
+    queue: SyncSender<Vec<u8>>,
+    /// The frames that it has lost since the last one that it got.
+    dropped: u64,
+}
+
+impl Reader {
+    /// Queues a frame, with a comment on those that were lost; returns false if the reader is gone.
+    fn send(&mut self, interface: usize, frame: &[u8]) -> bool {
+        let comment = (self.dropped > 0).then(|| {
+            option(
+                COMMENT,
+                &format!("{} frames were dropped before this one", self.dropped),
+            )
+        });
+        let sent = self.queue.try_send(packet(
+            interface,
+            SystemTime::now(),
+            frame,
+            &comment.unwrap_or_default(),
+        ));
+        self.dropped = if sent.is_ok() { 0 } else { self.dropped + 1 };
+        !matches!(sent, Err(TrySendError::Disconnected(_)))
+    }
 }
 
 impl Capture {
@@ -47,8 +84,7 @@ impl Capture {
         if recorded.interfaces.is_empty() {
             return None;
         }
-        let mut file = section(recorded.dropped);
-        file.extend(recorded.interfaces.values().flat_map(|it| interface(it)));
+        let mut file = recorded.header();
         file.extend_from_slice(&recorded.head);
         recorded.tail.iter().for_each(|it| file.extend(it));
         Some(file)
@@ -65,16 +101,52 @@ impl Capture {
         self.0.lock().interfaces = interfaces;
     }
 
+    /// Creates a capture that streams the frames of these networks to each client of a socket.
+    pub(crate) fn serve(
+        socket: &Path,
+        interfaces: BTreeMap<NetworkId, String>,
+    ) -> io::Result<Self> {
+        let listener = UnixListener::bind(socket)?;
+        let recorded = Arc::new(Mutex::new(Recorded {
+            interfaces,
+            readers: Some(Vec::new()),
+            ..Recorded::default()
+        }));
+        let capture = Self(Arc::clone(&recorded));
+        thread::spawn(move || {
+            for mut client in listener.incoming().filter_map(control::accepted) {
+                let ((queue, blocks), mut recorded) =
+                    (mpsc::sync_channel(QUEUE_MAX), recorded.lock());
+                recorded
+                    .readers
+                    .get_or_insert_default()
+                    .push(Reader { queue, dropped: 0 });
+                let mut blocks = std::iter::once(recorded.header()).chain(blocks);
+                thread::spawn(move || blocks.try_for_each(|it| client.write_all(&it)));
+            }
+        });
+        Ok(capture)
+    }
+
     /// Records a frame that is sent now.
     pub(crate) fn record(&self, network: NetworkId, frame: &[u8]) {
         let mut recorded = self.0.lock();
         if let Some(interface) = recorded.interfaces.keys().position(|it| *it == network) {
-            recorded.push(packet(interface, SystemTime::now(), frame));
+            match &mut recorded.readers {
+                Some(readers) => readers.retain_mut(|it| it.send(interface, frame)),
+                None => recorded.push(packet(interface, SystemTime::now(), frame, &[])),
+            }
         }
     }
 }
 
 impl Recorded {
+    fn header(&self) -> Vec<u8> {
+        let mut bytes = section(self.dropped);
+        bytes.extend(self.interfaces.values().flat_map(|it| interface(it)));
+        bytes
+    }
+
     fn push(&mut self, block: Vec<u8>) {
         if self.tail.is_empty() && self.head.len() + block.len() <= HEAD_BYTES_MAX {
             return self.head.extend_from_slice(&block);
@@ -100,14 +172,19 @@ fn interface(name: &str) -> Vec<u8> {
     block(INTERFACE, &[ETHERNET, 0], &option(INTERFACE_NAME, name))
 }
 
-fn packet(interface: usize, at: SystemTime, frame: &[u8]) -> Vec<u8> {
+fn packet(interface: usize, at: SystemTime, frame: &[u8], options: &[u8]) -> Vec<u8> {
     let micros = at
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default()
         .as_micros();
     let (high, low) = (word(micros >> 32), word(micros & u128::from(u32::MAX)));
     let length = word(frame.len());
-    block(PACKET, &[word(interface), high, low, length, length], frame)
+    let padding = &[0; 3][..frame.len().next_multiple_of(4) - frame.len()];
+    block(
+        PACKET,
+        &[word(interface), high, low, length, length],
+        &[frame, padding, options].concat(),
+    )
 }
 
 /// Encodes one option, followed by the end-of-options marker.

@@ -157,6 +157,25 @@ impl LabFolder {
         self.path.join("directory")
     }
 
+    /// Returns the keytab with the keys of the domain's users.
+    pub(crate) fn keytab(&self) -> PathBuf {
+        self.path.join("directory.keytab")
+    }
+
+    /// Returns the file that exists while a machine's health check succeeds.
+    pub(crate) fn health_file(&self, machine: &str) -> PathBuf {
+        self.sockets().join(format!("healthy-{machine}"))
+    }
+
+    /// Returns the socket from which the frames of the virtual NICs can be read as pcapng.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::socket`].
+    pub fn capture_socket(&self) -> Result<PathBuf, LabError> {
+        self.socket("capture.sock")
+    }
+
     /// Returns the log file of a part of the lab, such as a node or a target. A node's log has its
     /// cluster events and its programs' output.
     #[must_use]

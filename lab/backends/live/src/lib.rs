@@ -8,6 +8,7 @@
 //! lab, and [`serve`], its daemon.
 
 mod binds;
+mod boot;
 mod capacity;
 mod capture;
 mod cgroup;
@@ -16,6 +17,7 @@ pub mod client;
 pub mod cluster_exe;
 mod daemon;
 pub mod docker;
+mod env_files;
 mod error;
 mod external;
 mod folder;
@@ -48,7 +50,7 @@ pub use folder::{LabFolder, root};
 pub use gate::take_all_down;
 pub use live::{Backend, Live, LiveOptions};
 pub use nic_start::{NicStart, UnknownMachine, every_machine};
-pub use part_logs::copy_log;
+pub use part_logs::{copy_log, follow_log};
 pub use remove::{Collected, Removed, collect, remove};
 pub use start::{NodeStart, UnknownNode};
 pub use uid::{NoUid, Uid};

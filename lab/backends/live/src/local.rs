@@ -10,6 +10,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use file::model::Boot;
 use rhs::launch::Launch;
 use rhs::launch::mounts::View;
 use rhs::launch::overlay::Overlays;
@@ -19,7 +20,7 @@ use crate::binds::Bind;
 use crate::holder::Holder;
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Activity, Machine, Machines, Part, Reach};
-use crate::ports::Published;
+
 use crate::programs::Programs;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, cgroup, mounts, shared_memory};
@@ -54,19 +55,15 @@ impl Local {
             ..wanted.launch.clone()
         };
         wanted.install(lab, &launch)?;
-        let ports = wanted.software.ports.iter();
-        // On a machine without its own network, a program already listens on this computer, so only
-        // a port that is published under another number needs a relay.
-        let ports = ports.filter(|it| self.has_adapters || it.host.port() != it.machine);
-        let ports = ports.map(|it| Published::of_network(*it, launch.network.clone()));
         Ok(Box::new(Processes {
             name: wanted.name.clone(),
             program: self.program.clone(),
-            _ports: ports.collect::<Result<_, _>>()?,
+
             programs: Programs {
                 mark: lab.mark(&wanted.name),
                 cgroup: launch.cgroup,
                 part: None,
+                has_boot: wanted.software.boot != Boot::default(),
             },
             _holder: holder,
         }))
@@ -131,7 +128,7 @@ impl Machines for Local {
     fn make(
         &mut self,
         folder: &LabFolder,
-        wanted: &[Wanted],
+        wanted: &mut [Wanted],
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
         if self.has_adapters {
@@ -196,7 +193,7 @@ struct Processes {
     name: String,
     program: PathBuf,
     programs: Programs,
-    _ports: Vec<Published>,
+
     _holder: Option<Holder>,
 }
 
@@ -204,6 +201,7 @@ impl Machine for Processes {
     fn power_on(&mut self) {}
 
     fn power_off(&mut self) {
+        self.programs.of_boot().iter_mut().for_each(Programs::kill);
         self.kill();
     }
 
@@ -245,6 +243,6 @@ impl Machine for Processes {
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        self.kill();
+        self.power_off();
     }
 }

@@ -143,7 +143,8 @@ pub(crate) trait Machines: Debug + Send {
     /// Returns the backend's name.
     fn backend(&self) -> &'static str;
 
-    /// Creates the machines of a lab in the order of `wanted`, and powers them on.
+    /// Creates the machines of a lab in the order of `wanted`, and powers them on. The commands in
+    /// `wanted` are completed with those of the images.
     ///
     /// # Errors
     /// A machine cannot be created. Those that were created are recorded in `ledger`, the lab's
@@ -151,7 +152,7 @@ pub(crate) trait Machines: Debug + Send {
     fn make(
         &mut self,
         folder: &LabFolder,
-        wanted: &[Wanted],
+        wanted: &mut [Wanted],
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError>;
 

@@ -3,19 +3,26 @@
 //! These processes and their children write to their logs directly, so they cannot be throttled.
 //! When a log exceeds the limit, its tail is copied to `NAME.log.1`, and the log is truncated.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-use play::report::Millis;
+use play::report::{Millis, ProgramFailure};
 
 /// The size above which a log is rotated.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The interval at which the sizes of logs are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// The interval at which a followed log is read.
+const FOLLOW_EVERY: Duration = Duration::from_millis(200);
+/// The number of lines of a log that a message quotes.
+const TAIL_LINES: usize = 10;
 
 /// A guard that rotates the logs in a folder until the guard is dropped.
 #[derive(Debug)]
@@ -89,6 +96,59 @@ pub fn copy_log(log: &Path, to: &mut impl Write) -> io::Result<()> {
     }
     io::copy(&mut newest, to)?;
     to.flush()
+}
+
+/// Streams what a log has from byte `from` on, and what is added to it, until the log is deleted.
+///
+/// # Errors
+///
+/// The log cannot be read, or `to` cannot be written.
+pub fn follow_log(log: &Path, mut from: u64, to: &mut impl Write) -> io::Result<()> {
+    if from == 0
+        && let Ok(mut before) = File::open(older(log))
+    {
+        io::copy(&mut before, to)?;
+    }
+    let mut file = File::options()
+        .read(true)
+        .append(true)
+        .create(true)
+        .open(log)?;
+    loop {
+        let metadata = file.metadata()?;
+        // A log that has shrunk was rotated.
+        from = file.seek(SeekFrom::Start(if metadata.len() < from {
+            0
+        } else {
+            from
+        }))?;
+        from += io::copy(&mut file, to)?;
+        to.flush()?;
+        if metadata.nlink() == 0 {
+            return Ok(());
+        }
+        thread::sleep(FOLLOW_EVERY);
+    }
+}
+
+/// Returns the last different lines that programs have printed to a log. A health check repeats its
+/// lines, which must not displace those of the server.
+pub(crate) fn output_tail(log: &Path) -> Vec<String> {
+    let (mut bytes, mut seen) = (Vec::new(), BTreeSet::new());
+    let _absent = copy_log(log, &mut bytes);
+    let text = String::from_utf8_lossy(&bytes);
+    let lines = text
+        .lines()
+        .rev()
+        .filter(|it| !is_event(it) && seen.insert(it.replace(char::is_numeric, "")));
+    let last = Vec::from_iter(lines.take(TAIL_LINES));
+    ProgramFailure::lines_of(&Vec::from_iter(last.into_iter().rev()).join("\n"))
+}
+
+/// Returns whether a line is the lab's own, which begins with a right-aligned time.
+fn is_event(line: &str) -> bool {
+    let time = line.split_at_checked(12).map(|(time, _)| time.trim_start());
+    time.is_some_and(|it| it.parse::<f64>().is_ok())
 }
 
 /// Returns the last non-blank line after byte `from` of a log, from its last few kilobytes.

@@ -4,7 +4,7 @@
 //! uninterruptible sleep. The service is therefore the last to stop, and the first to continue or
 //! to be killed.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::time::{Duration, Instant};
 
@@ -27,9 +27,22 @@ pub(crate) struct Programs {
     pub(crate) cgroup: Option<PathBuf>,
     /// The machine's part, its main process: a cluster service or an iSCSI target.
     pub(crate) part: Option<Child>,
+    /// Whether the machine may have commands of its own; see [`Self::of_boot`].
+    pub(crate) has_boot: bool,
 }
 
 impl Programs {
+    /// Returns the processes of a member's `cmd` and `exec`. They have a mark and a cgroup of their
+    /// own, because they outlive the cluster service.
+    pub(crate) fn of_boot(&self) -> Option<Self> {
+        self.has_boot.then(|| Self {
+            mark: boot_mark(&self.mark),
+            cgroup: self.cgroup.as_deref().map(boot_cgroup),
+            part: None,
+            has_boot: false,
+        })
+    }
+
     /// Sends a signal to the part alone.
     pub(crate) fn signal_part(&self, signal: Signal) {
         family::signal(&self.part_pid(), signal);
@@ -59,6 +72,7 @@ impl Programs {
     /// Suspends all processes except the supervisor processes of commands, which must still notice
     /// the end of the lab.
     pub(crate) fn pause(&self) {
+        self.of_boot().iter().for_each(Self::pause);
         let until = Instant::now() + STOP_MAX;
         loop {
             let mut running = self.others(&Processes::read());
@@ -80,6 +94,7 @@ impl Programs {
         family::signal(programs.iter().rev(), Signal::CONT);
         // Also resume the supervisors: `pause` may have stopped one that was still starting.
         family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
+        self.of_boot().iter().for_each(Self::resume);
     }
 
     /// Returns the state of the processes. A process in uninterruptible sleep counts as paused,
@@ -113,6 +128,14 @@ impl Programs {
         others.retain(|it| Some(*it) != self.part_pid());
         others
     }
+}
+
+pub(crate) fn boot_mark(of_machine: &str) -> String {
+    format!("{of_machine}/boot")
+}
+
+pub(crate) fn boot_cgroup(of_machine: &Path) -> PathBuf {
+    format!("{}.boot", of_machine.display()).into()
 }
 
 /// Returns whether every thread of a process is in one of these states of proc(5).

@@ -19,11 +19,20 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
     let mut missing = BTreeSet::new();
     for machine in every_machine(plan) {
         missing.extend(of_binds(plan, machine, backend));
-        missing.extend(users(plan, machine).filter_map(|it| of_user(it, machine, backend).err()));
+        missing.extend(
+            users(plan, machine).filter_map(|it| of_user(it, plan, machine, backend).err()),
+        );
         missing.extend(of_clients(plan, machine, backend));
+        missing.extend(crate::env_files::environment(plan, machine).err());
         let ports = machine.software.ports.iter();
         missing.extend(ports.filter_map(|it| ports::listen(*it).err()));
     }
+    missing.extend(
+        plan.programs
+            .role_ports
+            .iter()
+            .filter_map(|it| ports::listen(it.1).err()),
+    );
     let has_binds = every_machine(plan).any(|it| !it.software.binds.is_empty());
     if has_binds && backend == Backend::Local {
         let fix = "run the lab as root or on backend `docker`";
@@ -49,15 +58,23 @@ pub fn find_program(program: &str) -> Option<std::path::PathBuf> {
     folders.map(|it| it.join(program)).find(|it| it.is_file())
 }
 
+/// Checks that the containers of a lab can have virtual NICs.
+///
+/// # Errors
+///
+/// The reason why they cannot, with advice.
+pub fn container_nics(plan: &Plan) -> Result<(), String> {
+    match plan.controllers.len() {
+        0 | 1 => docker::check_adapters(),
+        _ => Err("they work with one domain controller only; name one in `controllers`".to_owned()),
+    }
+}
+
 /// Returns why virtual NICs are not available for the feature `needed_by`, if they are not.
 fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
     let possible = match backend {
         Backend::Local => nic::is_possible(),
-        Backend::Docker => other_users(backend).map_err(|_| {
-            "an engine that runs as root gives capabilities to root's containers only; run the \
-             lab as root, or on a rootless engine"
-                .to_owned()
-        }),
+        Backend::Docker => docker::check_adapters(),
     };
     let lacks =
         |why| format!("{needed_by} is not available here: it needs virtual NICs, and {why}");
@@ -157,8 +174,11 @@ fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<I
 fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
     let (software, name) = (&machine.software, &machine.name);
     let has_image = backend == Backend::Docker && software.image.is_some();
-    let is_known =
-        !has_image && software.binds.is_empty() && !software.environment.contains_key("PATH");
+    let is_known = !has_image
+        && software.binds.is_empty()
+        && software.boot.exec.is_empty()
+        && software.environment_files.is_empty()
+        && !software.environment.contains_key("PATH");
     let clients = plan.programs.clients.iter().filter(move |it| it.0 == *name);
     clients.filter_map(move |(_, program)| {
         if is_relative_path(program) {
@@ -187,10 +207,13 @@ fn users<'a>(plan: &'a Plan, machine: &'a Machine) -> impl Iterator<Item = &'a S
     machine.software.user.iter().chain(of_resources)
 }
 
-fn of_user(name: &str, machine: &Machine, backend: Backend) -> Result<(), String> {
+fn of_user(name: &str, plan: &Plan, machine: &Machine, backend: Backend) -> Result<(), String> {
     let software = &machine.software;
     let covers_users = |it: &file::model::Bind| Path::new("/etc/passwd").starts_with(&it.target);
     let has_image = backend == Backend::Docker && software.image.is_some();
+    if has_image && plan.programs.has_whole_machines && mounts::disks(plan).next().is_none() {
+        return Ok(());
+    }
     if !has_image && !software.binds.iter().any(covers_users) {
         let user = User::find(name).map_err(|why| format!("`user`: {why} on this computer"))?;
         if user.is_caller() {

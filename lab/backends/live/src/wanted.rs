@@ -31,6 +31,8 @@ pub(crate) struct Wanted {
     /// Whether the lab file names a user for the machine, or for a resource that the machine may
     /// run.
     pub(crate) has_users: bool,
+    /// Whether it is a member of the cluster from the start.
+    pub(crate) is_in_cluster: bool,
     /// The settings for starting commands on it, before the backend adds its own. No commands run
     /// on a storage array.
     pub(crate) launch: Launch,
@@ -40,12 +42,16 @@ impl Wanted {
     /// Describes the cluster's members in the order of their numbers, then the arrays, then all
     /// other machines. With containers, the other machines are left out if the lab has no virtual
     /// NICs and they are all domain controllers without software settings.
-    pub(crate) fn all(plan: &Plan, folder: &LabFolder, options: &LiveOptions) -> Vec<Self> {
+    pub(crate) fn all(
+        plan: &Plan,
+        folder: &LabFolder,
+        options: &LiveOptions,
+    ) -> Result<Vec<Self>, LabError> {
         let of = |id, machine| Self::of(id, machine, plan, folder, options);
         let members = plan.members.iter();
         let members = members.map(|it| of(MachineId::Node(it.id), &it.machine));
         let arrays = plan.arrays.iter().enumerate();
-        let arrays = arrays.map(|(place, array)| Self::array(place, &array.name, folder));
+        let arrays = arrays.map(|(place, array)| Ok(Self::array(place, &array.name, folder)));
         let has_software = plan
             .others
             .iter()
@@ -89,10 +95,11 @@ impl Wanted {
         plan: &Plan,
         folder: &LabFolder,
         options: &LiveOptions,
-    ) -> Self {
+    ) -> Result<Self, LabError> {
         let runs_resources = matches!(id, MachineId::Node(_));
         let software = machine.software.clone();
-        Self {
+        Ok(Self {
+            is_in_cluster: machine.kind == Some(NodeKind::Member),
             id,
             name: machine.name.clone(),
             folder: folder.node(&machine.name),
@@ -100,9 +107,9 @@ impl Wanted {
             binds: binds::of(plan, machine, folder),
             has_users: software.user.is_some()
                 || (runs_resources && !plan.programs.users.is_empty()),
-            launch: launch(machine, plan, folder, options),
+            launch: launch(machine, plan, folder, options)?,
             software,
-        }
+        })
     }
 
     fn array(place: usize, name: &str, folder: &LabFolder) -> Self {
@@ -114,18 +121,25 @@ impl Wanted {
             software: Software::default(),
             binds: Vec::new(),
             has_users: false,
+            is_in_cluster: false,
             launch: Launch::default(),
         }
     }
 }
 
-fn launch(machine: &plan::Machine, plan: &Plan, lab: &LabFolder, options: &LiveOptions) -> Launch {
+fn launch(
+    machine: &plan::Machine,
+    plan: &Plan,
+    lab: &LabFolder,
+    options: &LiveOptions,
+) -> Result<Launch, LabError> {
     let (directory, beside) = (lab.node(&machine.name), &plan.programs.lab_directory);
-    let mut environment = machine.software.environment.clone();
+    let mut environment =
+        crate::env_files::environment(plan, machine).map_err(LabError::Missing)?;
     let path = |it: &PathBuf| (base::LAB_DIRECTORY.to_owned(), it.display().to_string());
     environment.extend(beside.as_ref().map(path));
     let own = [directory.clone(), options.program.clone()];
-    Launch {
+    Ok(Launch {
         reachable: own.into_iter().chain(beside.clone()).collect(),
         directory,
         environment,
@@ -136,5 +150,5 @@ fn launch(machine: &plan::Machine, plan: &Plan, lab: &LabFolder, options: &LiveO
         user: machine.software.user.clone(),
         owner: std::process::id(),
         ..Launch::default()
-    }
+    })
 }

@@ -1,6 +1,6 @@
 //! `looksalive events`, `logs` and `exec`: a lab's timeline and logs, and commands on its nodes.
 
-use std::io::Write;
+use std::io::{IsTerminal, Write};
 use std::os::unix::process::CommandExt;
 
 use admin::{Event, Request, Response};
@@ -29,15 +29,18 @@ pub(crate) struct Events {
 /// Print a node's log and the output of its programs
 #[derive(Debug, Args)]
 pub(crate) struct Logs {
-    /// The lab and the node; the lab is optional if only one is running
+    /// The lab, and the node or `owner-of(ROLE)`; the lab is optional if only one is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     argv: Vec<String>,
+    /// Keep printing new lines
+    #[arg(long, short)]
+    follow: bool,
 }
 
 /// Run a command on a node, in its directory
 #[derive(Debug, Args)]
 pub(crate) struct Exec {
-    /// The lab and the node; the lab is optional if only one is running
+    /// The lab, and the node or `owner-of(ROLE)`; the lab is optional if only one is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     argv: Vec<String>,
     /// The command
@@ -89,7 +92,13 @@ impl Logs {
             Err(exit) => return Ok(exit),
         };
         let log = folder.log(&node);
-        match lab::copy_log(&log, &mut std::io::stdout().lock()) {
+        let to = &mut std::io::stdout().lock();
+        let copied = if self.follow {
+            lab::follow_log(&log, 0, to)
+        } else {
+            lab::copy_log(&log, to)
+        };
+        match copied {
             // A machine that has run nothing has no log yet.
             Err(_) if !log.exists() => Ok(Exit::Good),
             Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
@@ -124,10 +133,38 @@ impl Exec {
         if launch.container.is_none() {
             cluster_exe::provide(&mut launch, &ours, &folder, &node)?;
             launch.check(&ours)?;
+        } else if std::io::stdin().is_terminal()
+            && std::io::stdout().is_terminal()
+            && is_foreground()
+        {
+            launch.has_terminal = true;
+            // Images seldom describe the caller's terminal; container engines set the same.
+            launch
+                .environment
+                .entry("TERM".to_owned())
+                .or_insert("xterm".to_owned());
         }
         // Replace this process, so that a signal to it reaches the command.
         Err(launch.command(&ours).exec()).context("cannot run the command")
     }
+}
+
+/// Returns whether this process may read its terminal, which would stop a background job.
+fn is_foreground() -> bool {
+    rustix::termios::tcgetpgrp(std::io::stdin()) == Ok(rustix::process::getpgrp())
+}
+
+fn owner_of(role: &str, folder: &lab::LabFolder) -> anyhow::Result<String> {
+    let found = local::status(folder)?
+        .groups
+        .into_iter()
+        .find(|it| it.name.eq_ignore_ascii_case(role));
+    let found = found.with_context(|| {
+        format!("the lab has no role `{role}`; `looksalive inspect` shows its roles")
+    })?;
+    found
+        .owner
+        .with_context(|| format!("{role} has no owner now"))
 }
 
 /// Finds the lab and the node that the arguments name.
@@ -138,6 +175,14 @@ fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
         _ => return Err(Exit::Usage),
     };
     let folder = local::find(name)?;
+    if let Some(role) = node
+        .strip_prefix("owner-of(")
+        .and_then(|it| it.strip_suffix(')'))
+    {
+        let owner =
+            owner_of(role.trim(), &folder).inspect_err(|why| output::error(&why.to_string()));
+        return owner.map(|it| (folder, it)).map_err(|_| Exit::Usage);
+    }
     // Accept only a plain name, not a path that leads elsewhere.
     let named = folder.node(node);
     if named.file_name() == Some(node.as_ref()) && named.is_dir() {

@@ -35,14 +35,23 @@ pub(crate) fn build(
     speed: u32,
     capture: Option<Capture>,
 ) -> anyhow::Result<Live> {
+    let plan = Plan::new(lab)?;
+    let has_default_nics = || {
+        let warn = |why: &String| output::error(&format!("containers get no virtual NICs: {why}"));
+        backend == Backend::Docker
+            && lab.has_whole_machines
+            && lab::requirements::container_nics(&plan)
+                .inspect_err(warn)
+                .is_ok()
+    };
     let options = LiveOptions {
-        expose_tun: expose == Some(Expose::Tun) || lab.needs_nics().is_some(),
+        expose_tun: expose == Some(Expose::Tun) || lab.needs_nics().is_some() || has_default_nics(),
         capture,
         speed,
         ..options(seed, backend)?
     };
     super::dlls::prepare(lab, backend, options.progress)?;
-    Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
+    Ok(Live::build(plan, &lab.text, options)?)
 }
 
 /// Builds a lab like [`build`], without progress messages.

@@ -27,9 +27,24 @@ pub(crate) struct Machine {
     /// The socket at which it accepts commands
     #[arg(long, value_name = "PATH")]
     commands: Option<PathBuf>,
+    /// The socket at which it hands out sockets of its network
+    #[arg(long, value_name = "PATH")]
+    network: Option<PathBuf>,
+    /// The log to copy to standard output
+    #[arg(long, value_name = "PATH")]
+    log: Option<PathBuf>,
+    /// The user to become
+    #[arg(long, value_name = "UID:GID", value_parser = user)]
+    user: Option<(u32, u32)>,
     /// Arguments of looksalive for a helper process that runs beside the node or target
     #[arg(last = true)]
     beside: Vec<String>,
+}
+
+fn user(text: &str) -> Result<(u32, u32), String> {
+    text.split_once(':')
+        .and_then(|(user, group)| user.parse().ok().zip(group.parse().ok()))
+        .ok_or_else(|| "write UID:GID".to_owned())
 }
 
 fn offer(text: &str) -> Result<(PathBuf, SocketAddr), String> {
@@ -52,6 +67,9 @@ impl Machine {
             offers: self.offers,
             reaches: self.reaches,
             commands: self.commands,
+            network: self.network,
+            log: self.log,
+            user: self.user,
             beside: self.beside,
         };
         run_machine(options).context("the machine cannot run")?;

@@ -4,6 +4,7 @@
 //! `missing::real` replaces this module on other systems, and if the feature `real` is off.
 
 mod bench;
+mod capture;
 mod cluster;
 pub(crate) mod cluster_exe;
 pub(crate) mod conformance;
@@ -20,6 +21,7 @@ mod job;
 pub(crate) mod live;
 mod local;
 mod machine;
+mod machine_table;
 mod nic;
 mod node;
 mod parity;
@@ -61,6 +63,7 @@ pub(crate) enum Command {
     Events(events::Events),
     Logs(events::Logs),
     Exec(events::Exec),
+    Capture(capture::Capture),
     Cluster(cluster::Cluster),
     Pwsh(pwsh::Pwsh),
     Fault(fault::Fault),
@@ -90,6 +93,7 @@ impl Command {
             Self::Events(command) => command.run(),
             Self::Logs(command) => command.run(),
             Self::Exec(command) => command.run(),
+            Self::Capture(command) => command.run(),
             Self::Cluster(command) => command.run(),
             Self::Pwsh(command) => command.run(),
             Self::Fault(command) => command.run(),

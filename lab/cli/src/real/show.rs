@@ -13,7 +13,7 @@ use serde_json::json;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::local;
+use crate::real::{local, machine_table};
 
 /// List running labs, and leftovers of killed ones
 #[derive(Debug, Args)]
@@ -145,15 +145,16 @@ fn inspected(folder: &lab::LabFolder) -> anyhow::Result<Inspected> {
     Ok(Inspected { status, chap })
 }
 
-/// Formats the line that `up` prints when the lab has quorum.
+/// Formats what `up` prints when the lab has quorum.
 pub(crate) fn up(
-    Status {
+    status @ Status {
         lab, uid, nodes, ..
     }: &Status,
     took: Duration,
 ) -> String {
     let (nodes, seconds) = (nodes.len(), took.as_secs_f64());
-    format!("{lab} is up: {nodes} nodes, quorate after {seconds:.2} s ({uid})\n")
+    format!("{lab} is up: {nodes} nodes, quorate after {seconds:.2} s ({uid})\n\n")
+        + &machine_table::render(status)
 }
 
 fn inspected_text(Inspected { status, chap }: &Inspected) -> String {
@@ -167,7 +168,11 @@ fn inspected_text(Inspected { status, chap }: &Inspected) -> String {
     } = status;
     let mut out =
         format!("{lab} {uid}\nbackend {backend}, release {generation}, folder {folder}\n");
-    out += &format!("\n{}\ndisks\n", cluster(status));
+    out += &format!(
+        "\n{}\n{}\ndisks\n",
+        machine_table::render(status),
+        cluster(status)
+    );
     out.extend(status.disks.iter().map(disk));
     if let Some(Chap { user, secret }) = chap {
         let _ = writeln!(out, "  CHAP user {user}, secret {secret}");

@@ -12,10 +12,16 @@ pub(crate) struct Supervise {
     /// Hold the mounts of a machine instead
     #[arg(long)]
     hold: bool,
+    /// Only test whether this file exists, as the health check of a container
+    #[arg(long, value_name = "PATH")]
+    exists: Option<std::path::PathBuf>,
 }
 
 impl Supervise {
     pub(crate) fn run(self) -> Exit {
+        if let Some(path) = self.exists {
+            return Exit::Of((!path.exists()).into());
+        }
         if !self.hold {
             return Exit::Of(launch::supervise());
         }

@@ -40,6 +40,38 @@ api! {
         pub disks: Vec<DiskStatus>,
         /// The active faults, as the timeline has them.
         pub faults: Vec<String>,
+        /// All machines, also those outside the cluster.
+        #[serde(default)]
+        pub machines: Vec<MachineStatus>,
+        /// The ports that are published on this computer.
+        #[serde(default)]
+        pub ports: Vec<PortStatus>,
+    }
+
+    /// A machine of the lab.
+    pub struct MachineStatus {
+        /// Its name.
+        pub name: String,
+        /// Whether it runs.
+        pub state: MachineState,
+        /// Its address on each of its networks.
+        pub addresses: Vec<String>,
+        /// `starting`, `healthy`, `unhealthy` or `exited`; absent if it has no commands of its own.
+        pub health: Option<String>,
+    }
+
+    /// A published port.
+    pub struct PortStatus {
+        /// The role that it follows; absent for the port of a machine.
+        pub role: Option<String>,
+        /// The machine that it leads to now.
+        pub machine: Option<String>,
+        /// `ADDRESS:PORT` on this computer.
+        pub host: String,
+        /// The port on the machine.
+        pub port: u16,
+        /// `tcp` or `udp`.
+        pub protocol: String,
     }
 
     /// The count of votes.
@@ -129,6 +161,9 @@ api! {
         pub owner: Option<String>,
         /// Its resources.
         pub resources: Vec<ResourceStatus>,
+        /// The addresses of its IP Address resources.
+        #[serde(default)]
+        pub addresses: Vec<String>,
     }
 
     /// A resource.

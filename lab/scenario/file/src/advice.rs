@@ -102,7 +102,7 @@ impl Checked {
 }
 
 /// Returns the keys for the user's own software that the lab sets and the backend ignores.
-fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 9] {
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 16] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
@@ -110,15 +110,46 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 9] {
     let has_env = node(|it| !it.environment.is_empty()) || resource(Hosted::ENVIRONMENT);
     let has_user = node(|it| it.user.is_some()) || resource(Hosted::USER);
     let mut resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
+    let has_ports =
+        node(|it| !it.ports.is_empty()) || lab.cluster.groups.iter().any(|it| !it.ports.is_empty());
     let has_mount = resources.any(|it| it.mount.is_some());
     let keys = [
-        ("image", no_containers && node(|it| it.image.is_some())),
+        (
+            if node(|it| it.build.is_some()) {
+                "build"
+            } else {
+                "image"
+            },
+            no_containers && node(|it| it.image.is_some()),
+        ),
         (
             "cap-add",
             no_containers && node(|it| !it.capabilities.is_empty()),
         ),
         ("binds", no_programs && node(|it| !it.binds.is_empty())),
-        ("ports", no_programs && node(|it| !it.ports.is_empty())),
+        ("ports", no_programs && has_ports),
+        (
+            "sysctls",
+            no_containers && node(|it| !it.sysctls.is_empty()),
+        ),
+        (
+            "shm-size",
+            no_containers && node(|it| it.shared_memory.is_some()),
+        ),
+        (
+            "env-files",
+            no_programs && node(|it| !it.environment_files.is_empty()),
+        ),
+        (
+            "entrypoint",
+            no_programs && node(|it| it.boot.entrypoint.is_some()),
+        ),
+        ("cmd", no_programs && node(|it| it.boot.cmd.is_some())),
+        ("exec", no_programs && node(|it| !it.boot.exec.is_empty())),
+        (
+            "healthcheck",
+            no_programs && node(|it| it.boot.healthcheck.is_some()),
+        ),
         ("mount", no_programs && has_mount),
         ("env", no_programs && has_env),
         ("user", no_programs && has_user),

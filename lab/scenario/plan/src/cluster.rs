@@ -185,6 +185,7 @@ fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, Plan
         name_servers: controllers(lab, names, &node.name_servers)?,
         services: node.services.iter().cloned().collect(),
         software: node.software.clone(),
+        needs: node.needs.clone(),
     })
 }
 

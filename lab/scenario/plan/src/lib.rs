@@ -72,6 +72,8 @@ pub struct Machine {
     pub services: BTreeMap<String, String>,
     /// The environment that its programs run in.
     pub software: file::model::Software,
+    /// The machines that have to be healthy before it starts.
+    pub needs: Vec<String>,
 }
 
 impl Machine {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use base::restype::Hosted;
 use base::{LAB_DIRECTORY, ResourceId};
-use file::model::{CrashStates, DrillStep, Lab, WorkingDirectory};
+use file::model::{Boot, CrashStates, DrillStep, Lab, Port, WorkingDirectory};
 use top::rcm::model::ResourceSettings;
 
 use crate::Plan;
@@ -38,6 +38,10 @@ pub struct Programs {
     /// Whether file systems are mounted so that a power loss really loses the data that a program
     /// has not synced.
     pub exposes_missing_syncs: bool,
+    /// Whether containers run their image's command, and programs start in its WORKDIR.
+    pub has_whole_machines: bool,
+    /// The published ports of roles, with the names of the roles.
+    pub role_ports: Vec<(String, Port)>,
 }
 
 impl Programs {
@@ -52,7 +56,15 @@ impl Programs {
         let has_relative = has_relative || lab.client_lines().any(|it| has_script(it.1));
         let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
         let has_dll = lab.dlls().next().is_some();
-        let is_needed = has_relative || has_dll || has_image || lab.text.contains(LAB_DIRECTORY);
+        let has_commands = lab
+            .nodes
+            .iter()
+            .any(|it| it.software.boot != Boot::default());
+        let is_needed = has_commands
+            || has_relative
+            || has_dll
+            || has_image
+            || lab.text.contains(LAB_DIRECTORY);
         Self {
             start_at_node,
             have_workload: lab.workloads.iter().any(|it| it.commands.is_some()),
@@ -70,6 +82,13 @@ impl Programs {
                 )
             }),
             exposes_missing_syncs: lab.checks_durability,
+            has_whole_machines: lab.has_whole_machines,
+            role_ports: lab
+                .cluster
+                .groups
+                .iter()
+                .flat_map(|role| role.ports.iter().map(|it| (role.name.clone(), *it)))
+                .collect(),
         }
     }
 }

@@ -9,6 +9,9 @@ pub trait Applications {
     /// Returns the failures of the resources' programs, oldest first.
     fn failures(&self) -> Vec<ProgramFailure>;
 
+    /// Returns whether a machine still waits for the first success of its health check.
+    fn is_booting(&self) -> bool;
+
     /// Returns the output of the programs on each machine, with the machine's name.
     fn logs(&self) -> Vec<(String, Vec<u8>)>;
 

@@ -18,11 +18,17 @@ use super::{LAUNCH, Launch, User, context, mounts};
 /// Replaces this process with the command, which dies with `parent`. Only a dry run returns `Ok`.
 pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
     enter_machine(launch)?;
+    if launch.has_terminal {
+        rustix::process::setsid()?;
+        rustix::process::ioctl_tiocsctty(io::stdin())?;
+    }
     let user = launch.user.as_deref().map(User::find).transpose()?;
     let other = user.filter(|it| !it.is_caller());
     if let Some(user) = &other {
         mounts::make_reachable(&launch.reachable, user)?;
         user.switch_to()?;
+        // The kernel drops them by itself only if the caller was root.
+        rustix::thread::clear_ambient_capability_set()?;
     }
     let program = find_program(launch)?;
     env::set_current_dir(&launch.directory).map_err(no_directory(launch))?;

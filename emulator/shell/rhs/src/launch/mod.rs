@@ -13,6 +13,7 @@ pub mod names;
 pub mod overlay;
 pub mod remote;
 mod supervisor;
+mod terminal;
 mod user;
 
 use std::collections::BTreeMap;
@@ -70,6 +71,12 @@ pub struct Launch {
     pub container: Option<PathBuf>,
     /// Everything is prepared, but the command is not started.
     pub is_dry_run: bool,
+    /// The programs of resources start in `directory` too, and not in that of their resource host.
+    #[serde(default)]
+    pub is_directory_of_programs: bool,
+    /// The command gets a terminal of its own in its container.
+    #[serde(default)]
+    pub has_terminal: bool,
 }
 
 impl Launch {

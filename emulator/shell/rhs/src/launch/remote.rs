@@ -4,9 +4,12 @@
 //! The caller sends one byte with its three standard streams, then the [`Launch`] as a line of
 //! JSON. The container answers with one byte when it has the request, and later with a byte that is
 //! the exit code. Closing the connection kills the command.
+//! For a command with a terminal, its master follows the first answer. Each further byte of the
+//! caller is the number of a signal for the command.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
 use std::net::Shutdown;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -14,12 +17,16 @@ use std::process::Child;
 use std::thread;
 use std::time::Duration;
 
+use nix::sys::signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGWINCH, SigSet};
+use nix::sys::signalfd::{SfdFlags, SignalFd};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use rustix::stdio::{stderr, stdin, stdout};
 
-use super::supervisor::KILLED;
+use super::supervisor::{KILLED, wait_for};
+use super::terminal::{self, Relay};
 use super::{Launch, exit_code};
 use crate::descriptors;
+use crate::family::{self, Processes};
 
 /// How long a container may take to accept a command.
 const ACCEPT_MAX: Duration = Duration::from_secs(10);
@@ -38,10 +45,38 @@ pub(super) fn request(socket: &Path, launch: &Launch) -> io::Result<u8> {
     let paused = |_| io::Error::other("the machine does not answer; is it paused?");
     stream.read_exact(&mut answer).map_err(paused)?;
     stream.set_read_timeout(None)?;
+    let master = match launch.has_terminal {
+        true => descriptors::receive(&stream)?,
+        false => None,
+    };
+    attend(&stream, master.map(|[it]| it))?;
     // Without an answer the machine has lost its power.
     Ok(stream
         .read_exact(&mut answer)
         .map_or(KILLED, |()| answer[0]))
+}
+
+/// Forwards signals, and relays the terminal if there is one, until the exit code can be read.
+fn attend(mut stream: &UnixStream, master: Option<OwnedFd>) -> io::Result<()> {
+    let handled = SigSet::from_iter([SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGWINCH]);
+    handled.thread_block()?;
+    let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_NONBLOCK)?;
+    let mut relay = master.map(Relay::start).transpose()?;
+    loop {
+        let mut watched = vec![stream.as_fd(), signals.as_fd()];
+        watched.extend(relay.as_ref().map(AsFd::as_fd));
+        match wait_for(&watched, None)[..] {
+            [_, _, true] => drop(relay.take_if(|it| !it.show_output())),
+            [true, ..] => return Ok(()),
+            _ => {}
+        }
+        while let Ok(Some(signal)) = signals.read_signal() {
+            match signal.ssi_signo == SIGWINCH as u32 {
+                true => relay.iter().for_each(Relay::resize),
+                false => stream.write_all(&signal.ssi_signo.to_le_bytes()[..1])?,
+            }
+        }
+    }
 }
 
 /// Runs the command of one connection in this container; `ours` is the program `looksalive`.
@@ -61,19 +96,50 @@ pub fn serve(mut stream: UnixStream, ours: &Path) -> io::Result<()> {
     // Fails if the caller gave up while the machine was paused.
     stream.write_all(&[0])?;
     let mut command = launch.command(ours);
-    command.stdin(input).stdout(output).stderr(errors);
-    let child = command.process_group(0).spawn()?;
+    // Closing the master would hang the terminal up, so it stays open as long as the command runs.
+    let _master = if launch.has_terminal {
+        let (master, slave) = terminal::open(input)?;
+        descriptors::send(&stream, &[master.as_fd()])?;
+        let errors = if errors.is_terminal() {
+            slave.try_clone()?
+        } else {
+            errors
+        };
+        command
+            .stdin(slave.try_clone()?)
+            .stdout(slave)
+            .stderr(errors);
+        Some(master)
+    } else {
+        command.stdin(input).stdout(output).stderr(errors);
+        None
+    };
+    let mark = family::command_mark();
+    let child = command
+        .env(family::PROGRAM, &mark)
+        .process_group(0)
+        .spawn()?;
     drop(command);
-    let code = wait(child, &stream);
+    let code = wait(child, &mark, &stream);
     stream.write_all(&[code])
 }
 
 /// Waits for a command, and kills it if the caller disconnects.
-fn wait(mut child: Child, mut caller: &UnixStream) -> u8 {
+fn wait(mut child: Child, mark: &str, mut caller: &UnixStream) -> u8 {
     let (pid, stream) = (Pid::from_child(&child), caller);
     thread::scope(|scope| {
         scope.spawn(move || {
-            let _closed = caller.read(&mut [0]);
+            let mut number = [0];
+            while caller.read_exact(&mut number).is_ok() {
+                // The signals of a terminal go to all processes of its job.
+                let _ended = match Signal::from_named_raw(number[0].into()) {
+                    Some(signal @ (Signal::INT | Signal::QUIT)) => {
+                        family::signal(&Processes::read().programs(family::PROGRAM, mark), signal);
+                        continue;
+                    }
+                    signal => signal.map(|it| kill_process(pid, it)),
+                };
+            }
             let _ended = kill_process(pid, Signal::KILL);
         });
         // Do not reap yet, so that the PID is not reused while the other thread may signal it.

@@ -164,7 +164,10 @@ impl Supervisor {
 }
 
 /// Waits until any descriptor is readable or closed, and returns which ones are.
-fn wait_for(watched: &[std::os::fd::BorrowedFd<'_>], timeout: Option<&Timespec>) -> Vec<bool> {
+pub(super) fn wait_for(
+    watched: &[std::os::fd::BorrowedFd<'_>],
+    timeout: Option<&Timespec>,
+) -> Vec<bool> {
     let polled = watched.iter().map(|it| PollFd::new(it, PollFlags::IN));
     let mut polled: Vec<_> = polled.collect();
     let _interrupted = poll(&mut polled, timeout);

@@ -15,8 +15,6 @@ use crate::Live;
 
 /// How long a lab must stay ready, in real time.
 const STEADY: Duration = Duration::from_secs(1);
-/// The number of lines of a node's log that a failure message quotes.
-const LOG_LINES: usize = 10;
 
 /// The timeouts and options of a lab's start.
 #[derive(Clone, Copy, Debug)]
@@ -52,7 +50,10 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
     let mut ready_since = None;
     move |session| {
         let (lab, seen) = (session.world(), session.observe());
-        if !late_nodes(session, &seen).is_empty() || !late_groups(session, &seen).is_empty() {
+        if !lab.unhealthy_machines().is_empty()
+            || !late_nodes(session, &seen).is_empty()
+            || !late_groups(session, &seen).is_empty()
+        {
             ready_since = None;
             return false;
         }
@@ -78,7 +79,11 @@ pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
         exited.push(format!("the program of {} has exited", resource.name));
     }
     let groups = groups.into_iter().flat_map(|it| describe(lab, &seen, it));
-    nodes.chain(exited).chain(groups).collect()
+    nodes
+        .chain(exited)
+        .chain(lab.unhealthy_machines())
+        .chain(groups)
+        .collect()
 }
 
 /// Returns the program resources that are online but have no process on this computer.
@@ -140,17 +145,6 @@ fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Optio
 /// Returns the last lines that a node's programs have printed. A failure message must quote them,
 /// because the node's log is deleted with the lab.
 fn log_tail(lab: &Live, node: &str) -> Vec<String> {
-    let mut log = Vec::new();
-    let _absent = crate::copy_log(&lab.folder().log(node), &mut log);
-    let log = String::from_utf8_lossy(&log);
-    // The lab's own lines begin with a right-aligned time.
-    let output = log.lines().rev().filter(|it| !is_event(it)).take(LOG_LINES);
-    let mut lines: Vec<String> = output.map(|it| format!("  {node}: {it}")).collect();
-    lines.reverse();
-    lines
-}
-
-fn is_event(line: &str) -> bool {
-    let time = line.split_at_checked(12).map(|(time, _)| time.trim_start());
-    time.is_some_and(|it| it.parse::<f64>().is_ok())
+    let lines = crate::part_logs::output_tail(&lab.folder().log(node));
+    lines.iter().map(|it| format!("  {node}: {it}")).collect()
 }

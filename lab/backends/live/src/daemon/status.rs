@@ -1,15 +1,16 @@
 //! The [`Status`] of a running lab, which `looksalive ps` and `looksalive inspect` show.
 
 use admin::status::{
-    self, AdapterStatus, DiskStatus, GroupStatus, NodeStatus, ResourceStatus, Voters, Votes,
-    WitnessStatus,
+    self, AdapterStatus, DiskStatus, GroupStatus, MachineStatus, NodeStatus, ResourceStatus,
+    Voters, Votes, WitnessStatus,
 };
-use admin::{GroupState, NodeState, Status};
+use admin::{GroupState, MachineState, NodeState, Status};
 use base::{NodeId, NodeSet, NodeStanding, ResourceState};
 use middle::settings::{Settings, votes};
 use play::description::machine_state;
 use play::observation::{NodeSeen, Observation};
 use play::{Backend, Session};
+use surroundings::net::{Rule, Station};
 
 use crate::Live;
 use crate::regroup::is_regrouping;
@@ -43,7 +44,30 @@ pub(super) fn of(session: &Session<Live>) -> Status {
         groups: groups(live, &seen),
         disks: disks(live, &seen),
         faults: faults(live),
+        machines: machines(live),
+        ports: live.port_status(),
     }
+}
+
+fn machines(live: &Live) -> Vec<MachineStatus> {
+    let status = |(station, machine): (usize, &plan::Machine)| MachineStatus {
+        name: machine.name.clone(),
+        state: match live.plan.members.get(station) {
+            Some(member) if member.spare.is_none() || !live.machines[station].powered => {
+                machine_state(live.run_state(member.id))
+            }
+            _ if live.networks.has(Rule::Off(Station::at(station))) => MachineState::Off,
+            _ if live.networks.has(Rule::Paused(Station::at(station))) => MachineState::Frozen,
+            _ => MachineState::Running,
+        },
+        addresses: machine.adapters.iter().map(|it| it.1.to_string()).collect(),
+        health: live
+            .boot_stages()
+            .find(|it| it.0 == station)
+            .and_then(|it| it.2.label())
+            .map(str::to_owned),
+    };
+    live.plan.machines().enumerate().map(status).collect()
 }
 
 fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
@@ -148,6 +172,11 @@ fn groups(live: &Live, seen: &Observation) -> Vec<GroupStatus> {
             state: group.state.map(|it| GroupState::from_label(it.label())),
             owner: seen.owner(*id).map(|node| names.of_node(node)),
             resources: resources.collect(),
+            addresses: live
+                .addresses_of_role(*id)
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
         }
     };
     seen.groups.iter().map(group).collect()

@@ -36,6 +36,12 @@ pub struct MachineOptions {
     pub reaches: Vec<(SocketAddr, PathBuf)>,
     /// The socket at which the agent accepts command lines to run on this machine.
     pub commands: Option<PathBuf>,
+    /// The socket at which the agent hands out sockets of the machine's network.
+    pub network: Option<PathBuf>,
+    /// The machine's log, which the agent copies to its output for `docker logs`.
+    pub log: Option<PathBuf>,
+    /// The user and group that the agent becomes, keeping its capabilities.
+    pub user: Option<(u32, u32)>,
     /// The arguments with which this executable is started as a helper process that provides the
     /// machine's network adapters. The helper runs beside the part from the start and prints a line
     /// when it is ready. The machine ends when the helper does. Empty for no helper.
@@ -47,7 +53,16 @@ pub struct MachineOptions {
 /// # Errors
 /// The lab cannot be reached, or a socket or the helper process cannot be set up.
 pub fn run_machine(options: MachineOptions) -> io::Result<()> {
+    options.user.map_or(Ok(()), super::users::switch_to)?;
     family::adopt();
+    if let Some(log) = options.log.clone() {
+        let from = log.metadata()?.len();
+        thread::spawn(move || crate::follow_log(&log, from, &mut io::stdout()));
+    }
+    options
+        .network
+        .as_deref()
+        .map_or(Ok(()), crate::ports::serve_sockets)?;
     for (socket, port) in &options.offers {
         relay::offer(socket, *port)?;
     }
@@ -72,6 +87,7 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
             mark: std::env::var(family::NODE).map_err(io::Error::other)?,
             cgroup: None,
             part: None,
+            has_boot: true,
         },
     };
     let mut answers = lab.try_clone()?;
@@ -200,6 +216,7 @@ impl Agent {
     }
 
     fn die(mut self) {
+        self.programs.of_boot().iter_mut().for_each(Programs::kill);
         self.kill();
         if let Ok(lab) = std::env::var(family::LAB) {
             family::kill(family::LAB, &lab);

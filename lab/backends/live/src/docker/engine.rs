@@ -225,6 +225,10 @@ impl Engine {
         listing::get(&self.socket, &path, CALL_MAX).map_err(|why| self.error(what, why))
     }
 
+    pub(super) fn socket(&self) -> &Path {
+        &self.socket
+    }
+
     /// Returns the underlying client and its runtime, for streaming calls.
     pub(crate) fn client(&self) -> (&Docker, &tokio::runtime::Runtime) {
         (&self.docker, &self.runtime)

@@ -8,6 +8,8 @@
 //! lab can be found.
 
 mod agent;
+mod build;
+mod commands;
 mod container;
 mod context;
 mod engine;
@@ -22,6 +24,7 @@ pub(crate) mod relay;
 mod saved;
 mod spec;
 mod sweep;
+mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -36,7 +39,7 @@ use plan::Plan;
 
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Machine, MachineEvent, MachineEvents, MachineId, Machines, Reach};
-use crate::ports::Published;
+
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, Uid, every_machine};
 pub use agent::{MachineOptions, run_machine};
@@ -63,6 +66,23 @@ const TUN: &str = "/dev/net/tun";
 /// The port of the first storage array's iSCSI target; later arrays count up from it. It is the
 /// same on the array's machine and on each node's machine, where a relay listens at it.
 const PORTAL: u16 = 3_260;
+
+/// The address at which a container reaches a KDC on this computer, and the socket of that relay.
+pub(crate) const KDC: &str = "127.0.0.88:88";
+pub(crate) const KDC_SOCKET: &str = "kdc";
+
+/// Checks that containers can have virtual NICs; the error has the fix.
+pub(crate) fn check_adapters() -> Result<(), String> {
+    Path::new(TUN)
+        .exists()
+        .then_some(())
+        .ok_or_else(|| format!("there is no {TUN}; fix it with: modprobe tun"))
+}
+
+/// Returns the socket at which a container hands out sockets of its network.
+pub(crate) fn network_socket(lab: &LabFolder, station: usize) -> Result<PathBuf, LabError> {
+    lab.part_socket(&format!("network-{station}"))
+}
 
 /// Checks that a container engine answers on this computer.
 ///
@@ -91,7 +111,9 @@ pub fn processors() -> u32 {
 /// answers.
 #[must_use]
 pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
-    let names = every_machine(plan).filter_map(|it| it.software.image.as_deref());
+    let names = every_machine(plan)
+        .filter(|it| it.software.build.is_none())
+        .filter_map(|it| it.software.image.as_deref());
     let mut names: BTreeSet<&str> = names.collect();
     let engine = names.first().and_then(|_| Engine::connect().ok());
     names.retain(|name| engine.iter().any(|it| matches!(it.image(name), Ok(None))));
@@ -124,6 +146,14 @@ pub(crate) struct DockerOptions {
     pub(crate) adapters: bool,
     /// The directory of the lab file, if machines have to see it.
     pub(crate) lab_directory: Option<PathBuf>,
+    /// The base of relative paths in the lab file.
+    pub(crate) file_directory: Option<PathBuf>,
+    /// Whether the command, WORKDIR and USER of images apply as in `docker run`.
+    pub(crate) has_whole_machines: bool,
+    /// Whether members mount disks.
+    pub(crate) has_mounts: bool,
+    /// Whether machines reach the KDC at [`KDC`].
+    pub(crate) relays_kdc: bool,
     /// Receives progress messages about slow steps.
     pub(crate) progress: fn(&str),
 }
@@ -137,7 +167,6 @@ pub(crate) struct Docker {
     sockets: PathBuf,
     /// The address at which this computer reaches each array, by the array's index.
     portals: BTreeMap<usize, SocketAddr>,
-    ports: Vec<Published>,
 }
 
 impl Docker {
@@ -155,7 +184,6 @@ impl Docker {
             events,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
-            ports: Vec::new(),
         })
     }
 
@@ -215,57 +243,89 @@ impl Docker {
         Ok(())
     }
 
+    /// Builds each different `build` once, and gives its machines the image.
+    fn build_images(&self, lab: &LabFolder, wanted: &mut [Wanted]) -> Result<(), LabError> {
+        let mut built = BTreeMap::new();
+        for software in wanted.iter_mut().map(|it| &mut it.software) {
+            let Some(source) = software.image.clone().zip(software.build.clone()) else {
+                continue;
+            };
+            if !built.contains_key(&source) {
+                let name = build::build(
+                    &self.engine,
+                    lab.uid(),
+                    &source.0,
+                    &source.1,
+                    self.docker_options.file_directory.as_deref(),
+                )?;
+                built.insert(source.clone(), name);
+            }
+            software.image = built.get(&source).cloned();
+        }
+        Ok(())
+    }
+
     /// Returns the settings of the users' images by name, pulling those that are missing.
-    fn user_images<'a>(
+    fn user_images(
         &self,
         lab: &LabFolder,
-        wanted: &'a [Wanted],
-    ) -> Result<BTreeMap<&'a str, ImageConfig>, LabError> {
+        wanted: &mut [Wanted],
+    ) -> Result<BTreeMap<String, ImageConfig>, LabError> {
+        self.build_images(lab, wanted)?;
         let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
         let names: BTreeSet<&str> = names.collect();
         if !names.is_empty() {
             let prepared = inject::prepare(&self.docker_options.program, &lab.injected());
             prepared.map_err(LabError::path("copy", &self.docker_options.program))?;
         }
-        let find = |name| {
+        let find = |name: &str| {
             Ok((
-                name,
+                name.to_owned(),
                 pull::find(&self.engine, name, self.docker_options.progress)?,
             ))
         };
         names.into_iter().map(find).collect()
     }
 
-    /// Creates the files that the containers mount and publishes their ports; returns each
+    /// Creates the files that the containers mount; returns each
     /// container's name and configuration.
     fn prepare(
-        &mut self,
+        &self,
         lab: &LabFolder,
-        wanted: &[Wanted],
+        wanted: &mut [Wanted],
         ledger: &mut Ledger,
     ) -> Result<Vec<(String, ContainerCreateBody)>, LabError> {
         let nature = self.engine.nature()?;
-        self.check_adapters(&user(&nature))?;
+        if self.docker_options.adapters {
+            check_adapters().map_err(LabError::NoAdapters)?;
+        }
+        let accounts = lab.path().join(spec::ACCOUNTS);
+        users::write_accounts(&accounts).map_err(LabError::path("write to", &accounts))?;
         let configs = self.user_images(lab, wanted)?;
         let needs_ours = wanted.iter().any(|it| it.software.image.is_none());
         let ours = needs_ours.then(|| self.image(ledger)).transpose()?;
         let mut bodies = Vec::new();
         for wanted in wanted {
             let image = wanted.software.image.as_deref();
+            let (config, boot) = (
+                image.and_then(|it| configs.get(it)),
+                &mut wanted.software.boot,
+            );
+            let runs_image = self.docker_options.has_whole_machines && !wanted.is_in_cluster;
+            if let Some(config) = config.filter(|_| runs_image || !boot.command().is_empty()) {
+                commands::complete(boot, config);
+            }
             let spec = Spec {
                 lab,
                 wanted,
                 docker_options: &self.docker_options,
                 nature: &nature,
                 image: image.or(ours.as_deref()).unwrap_or_default(),
-                config: image.and_then(|it| configs.get(it)),
+                config,
             };
             wanted.install(lab, &spec.launch()?)?;
             create_log(&lab.log(&wanted.name))?;
-            for (place, port) in wanted.software.ports.iter().enumerate() {
-                let published = Published::of_container(*port, spec.port_socket(place)?);
-                self.ports.push(published?);
-            }
+
             bodies.push((container_name(lab.uid(), &wanted.name), spec.body()?));
         }
         Ok(bodies)
@@ -309,23 +369,6 @@ impl Docker {
             first.or_else(|why| answers.find(Result::is_ok).unwrap_or(Err(why)))
         })
     }
-
-    /// Checks that containers can have virtual adapters, if the lab needs them.
-    fn check_adapters(&self, user: &str) -> Result<(), LabError> {
-        if !self.docker_options.adapters {
-            return Ok(());
-        }
-        if !Path::new(TUN).exists() {
-            let why = format!("there is no {TUN}; fix it with: modprobe tun");
-            return Err(LabError::NoAdapters(why));
-        }
-        if user != ROOT {
-            let why = "an engine that runs as root gives capabilities to root's containers only; \
-                run the lab as root, or on a rootless engine";
-            return Err(LabError::NoAdapters(why.to_owned()));
-        }
-        Ok(())
-    }
 }
 
 /// Returns the user that containers run as, so that their files belong to the lab's user.
@@ -350,7 +393,7 @@ impl Machines for Docker {
     fn make(
         &mut self,
         folder: &LabFolder,
-        wanted: &[Wanted],
+        wanted: &mut [Wanted],
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
         self.sockets = folder.sockets();

@@ -8,7 +8,7 @@ use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
-use std::thread;
+use std::thread::{self, JoinHandle};
 
 /// Relays connections from a new Unix socket to `port`, in the background.
 ///
@@ -21,7 +21,7 @@ pub(crate) fn offer(socket: &Path, port: SocketAddr) -> io::Result<()> {
 }
 
 /// Listens at a Unix socket, replacing any socket file left from before the machine lost power.
-pub(super) fn listen(socket: &Path) -> io::Result<UnixListener> {
+pub(crate) fn listen(socket: &Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(socket);
     UnixListener::bind(socket)
 }
@@ -92,16 +92,17 @@ fn spawn_relay<A: Stream, B: Stream>(
 }
 
 /// Relays both directions, each in a thread that ends on its own.
-pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
+pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<[JoinHandle<()>; 2]> {
     near.disable_nagle()?;
     far.disable_nagle()?;
-    one_way(near.duplicate()?, far.duplicate()?);
-    one_way(far.duplicate()?, near.duplicate()?);
-    Ok(())
+    Ok([
+        one_way(near.duplicate()?, far.duplicate()?)?,
+        one_way(far.duplicate()?, near.duplicate()?)?,
+    ])
 }
 
-fn one_way<A: Stream, B: Stream>(mut from: A, mut to: B) {
-    thread::spawn(move || {
+fn one_way<A: Stream, B: Stream>(mut from: A, mut to: B) -> io::Result<JoinHandle<()>> {
+    thread::Builder::new().spawn(move || {
         let carried = io::copy(&mut from, &mut to);
         // An error on one side shuts down both directions of both sides.
         let how = if carried.is_ok() {
@@ -113,7 +114,7 @@ fn one_way<A: Stream, B: Stream>(mut from: A, mut to: B) {
         if carried.is_err() {
             let _ended = from.end(Shutdown::Both);
         }
-    });
+    })
 }
 
 #[cfg(test)]

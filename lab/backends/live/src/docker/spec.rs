@@ -24,7 +24,7 @@ use crate::binds::Bind;
 use crate::live::nics;
 use crate::machine::MachineId;
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, ports};
+use crate::{LabError, LabFolder};
 
 /// The directories with this computer's programs and libraries. They are mounted read-only into
 /// containers of the default image.
@@ -37,9 +37,8 @@ pub(super) const PROGRAMS: [&str; 7] = [
     "/lib64",
     "/etc/alternatives",
 ];
-/// This computer's account files, mounted into containers of the default image if programs run as
-/// another user.
-const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
+/// The name of the default image's `/etc/passwd` in the lab's folder.
+pub(super) const ACCOUNTS: &str = "passwd";
 /// The path at which a container sees the lab file's directory if it has the user's image or runs
 /// programs as other users. At its original path that directory might hide files of the image, or
 /// make a parent of the node's folder inaccessible.
@@ -67,7 +66,11 @@ impl Spec<'_> {
         let program = self.config.map_or(image::PROGRAM, |_| inject::PROGRAM);
         Ok(ContainerCreateBody {
             hostname: Some(self.wanted.name.clone()),
-            user: Some(user(self.nature)),
+            user: Some(if self.switches_user() {
+                ROOT.to_owned()
+            } else {
+                user(self.nature)
+            }),
             env: Some(self.environment()),
             entrypoint: Some(vec![program.to_owned()]),
             cmd: Some(self.command()?),
@@ -75,14 +78,51 @@ impl Spec<'_> {
             working_dir: Some("/".to_owned()),
             labels: Some(self.labels()),
             network_disabled: Some(true),
-            // Disable the image's health check: it tests the image's entry point, which never runs.
-            healthcheck: self.config.map(|_| HealthConfig {
-                test: Some(vec!["NONE".to_owned()]),
-                ..HealthConfig::default()
-            }),
+            healthcheck: Some(self.health(program)),
             host_config: Some(self.host_config()),
             ..ContainerCreateBody::default()
         })
+    }
+
+    /// Returns whether the agent starts as root to get capabilities, and then becomes the lab's
+    /// user.
+    fn switches_user(&self) -> bool {
+        user(self.nature) != ROOT
+            && (self.docker_options.adapters || self.docker_options.has_whole_machines)
+    }
+
+    /// Returns the engine's health check. The lab runs the user's, and this one shows its result in
+    /// `docker ps`.
+    fn health(&self, program: &str) -> HealthConfig {
+        let Some(check) = self
+            .wanted
+            .software
+            .boot
+            .healthcheck
+            .as_ref()
+            .filter(|it| !it.argv.is_empty())
+        else {
+            return HealthConfig {
+                test: Some(vec!["NONE".to_owned()]),
+                ..HealthConfig::default()
+            };
+        };
+        let file = self
+            .lab
+            .health_file(&self.wanted.name)
+            .display()
+            .to_string();
+        HealthConfig {
+            test: Some(
+                ["CMD", program, "supervise", "--exists", &file]
+                    .map(str::to_owned)
+                    .into(),
+            ),
+            interval: check.interval.as_nanos().try_into().ok(),
+            start_period: check.start_period.as_nanos().try_into().ok(),
+            retries: Some(check.retries.into()),
+            ..HealthConfig::default()
+        }
     }
 
     /// Returns the settings with which commands are started in the container.
@@ -97,12 +137,26 @@ impl Spec<'_> {
         let Some(config) = self.config else {
             return Ok(launch);
         };
-        let may_switch = user(self.nature) == ROOT;
+        let (options, is_root) = (self.docker_options, user(self.nature) == ROOT);
+        // A disk that an ordinary user has mounted is closed to all other users.
+        let has_mounts = options.has_mounts && self.wanted.is_in_cluster;
+        let is_foreign = !is_root && options.has_whole_machines && !has_mounts;
         let of_image = config
             .user
             .clone()
-            .filter(|it| may_switch && !it.is_empty());
-        launch.user = launch.user.or(of_image);
+            .filter(|it| (is_root || is_foreign) && !it.is_empty());
+        launch.user = launch
+            .user
+            .or(of_image)
+            .or(is_foreign.then(|| "0".to_owned()));
+        // The lab's user could not remove what other users leave in the node's directory.
+        let workdir = config
+            .working_dir
+            .as_deref()
+            .filter(|it| options.has_whole_machines && !it.is_empty());
+        if let Some(directory) = workdir.or(is_foreign.then_some("/")) {
+            (launch.directory, launch.is_directory_of_programs) = (directory.into(), true);
+        }
         for (name, value) in self.preloads() {
             launch
                 .environment
@@ -110,11 +164,6 @@ impl Spec<'_> {
                 .or_insert(value.to_owned());
         }
         Ok(launch)
-    }
-
-    /// Returns the socket at which the container offers the published port with this index.
-    pub(super) fn port_socket(&self, place: usize) -> Result<PathBuf, LabError> {
-        Ok(self.socket(&format!("port{place}"))?.unwrap_or_default())
     }
 
     fn socket(&self, what: &str) -> Result<Option<PathBuf>, LabError> {
@@ -160,9 +209,22 @@ impl Spec<'_> {
             }
             MachineId::Node(_) | MachineId::Other(_) => {}
         }
-        for (place, port) in wanted.software.ports.iter().enumerate() {
-            let socket = path(self.port_socket(place)?);
-            add("--offer", format!("{socket}={}", ports::inside(*port)));
+        add("--log", path(lab.log(&wanted.name)));
+        if let Some(station) = wanted.station() {
+            add("--network", path(super::network_socket(lab, station)?));
+        }
+        if self.docker_options.relays_kdc {
+            add(
+                "--reach",
+                format!(
+                    "{}={}",
+                    super::KDC,
+                    path(lab.part_socket(super::KDC_SOCKET)?)
+                ),
+            );
+        }
+        if self.switches_user() {
+            add("--user", user(self.nature));
         }
         if let Some(socket) = self.socket("exec")? {
             add("--commands", path(socket));
@@ -194,12 +256,21 @@ impl Spec<'_> {
         let is_confined = self.is_plain();
         let mut options = vec!["label=disable".to_owned()];
         options.extend(is_confined.then(|| "no-new-privileges".to_owned()));
+        let mut needed = vec!["NET_ADMIN"];
+        needed.extend(self.docker_options.adapters.then_some("NET_RAW"));
+        needed.extend(["SETUID", "SETGID"].iter().filter(|_| self.switches_user()));
+        let mut sysctls = self
+            .docker_options
+            .adapters
+            .then(sysctls)
+            .unwrap_or_default();
+        sysctls.extend(self.wanted.software.sysctls.clone());
         let added = self.wanted.software.capabilities.iter().cloned();
         HostConfig {
             network_mode: Some("none".to_owned()),
             mounts: Some(self.mounts()),
             cap_drop: is_confined.then(|| vec!["ALL".to_owned()]),
-            cap_add: Some(["NET_ADMIN".to_owned()].into_iter().chain(added).collect()),
+            cap_add: Some(needed.into_iter().map(str::to_owned).chain(added).collect()),
             devices: Path::new(TUN).exists().then(|| vec![tun()]),
             privileged: Some(false),
             security_opt: Some(options),
@@ -208,7 +279,12 @@ impl Spec<'_> {
             // Opt out of user remapping, or the container's files would not belong to the lab's
             // user.
             userns_mode: self.nature.is_remapped.then(|| "host".to_owned()),
-            sysctls: self.docker_options.adapters.then(sysctls),
+            sysctls: Some(sysctls),
+            shm_size: self
+                .wanted
+                .software
+                .shared_memory
+                .and_then(|it| it.try_into().ok()),
             ..HostConfig::default()
         }
     }
@@ -222,6 +298,7 @@ impl Spec<'_> {
             lab.lab_file(),
             lab.launch_file(&wanted.name),
             lab.chap_file(),
+            lab.keytab(),
         ];
         let mut own: Vec<Bind> = written.iter().map(|it| bind(it, it, false)).collect();
         own.extend(
@@ -245,12 +322,12 @@ impl Spec<'_> {
     fn programs(&self) -> Vec<Bind> {
         let mut binds = vec![bind(&self.lab.injected(), inject::DIRECTORY, true)];
         if self.config.is_none() {
-            let users = USERS.iter().filter(|_| self.wanted.has_users);
-            let shared = PROGRAMS.iter().chain(users).map(Path::new);
+            let shared = PROGRAMS.iter().chain(&["/etc/group"]).map(Path::new);
             binds = shared
                 .filter(|it| it.exists())
                 .map(|it| bind(it, it, true))
                 .collect();
+            binds.push(bind(&self.lab.path().join(ACCOUNTS), "/etc/passwd", true));
         }
         binds.extend(self.docker_options.lab_directory.as_deref().and_then(|it| {
             if !self.is_plain() {

@@ -71,6 +71,10 @@ impl Applications for Live {
         self.failures.iter().map(row).collect()
     }
 
+    fn is_booting(&self) -> bool {
+        self.boot_stages().any(|it| it.2.is_pending())
+    }
+
     fn logs(&self) -> Vec<(String, Vec<u8>)> {
         let log = |name: &String| {
             let mut bytes = Vec::new();

@@ -196,6 +196,13 @@ fn listener() -> directoryd::Listener {
 
 fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabError> {
     let state = folder.directory();
+    let mut users = directory.users.clone();
+    if !users
+        .keys()
+        .any(|it| it.eq_ignore_ascii_case(ADMINISTRATOR))
+    {
+        users.insert(ADMINISTRATOR.to_owned(), password()?);
+    }
     let updates = surroundings::names::updates_of(directory);
     Ok(Options {
         listen: LISTEN,
@@ -206,12 +213,12 @@ fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabErro
         updates,
         zones: Vec::new(),
         keys: Vec::new(),
-        users: vec![UserOption {
-            name: ADMINISTRATOR.to_owned(),
-            password: password()?,
-        }],
+        users: users
+            .into_iter()
+            .map(|(name, password)| UserOption { name, password })
+            .collect(),
         policy: surroundings::names::policy_of(directory),
-        export_keytab: Some(folder.path().join("directory.keytab")),
+        export_keytab: Some(folder.keytab()),
         krb5_conf: None,
         control: None,
         state,
@@ -266,6 +273,13 @@ impl Live {
             Some(directory) => {
                 let of = (&self.state.plan, directory);
                 let running = start(of, &self.folder, place.as_ref(), progress)?;
+                if resolver::relays_kdc(&self.state.plan, &self.options) {
+                    self.resolver.relayed_kdc = running
+                        .addresses()
+                        .iter()
+                        .find(|it| it.0 == "kerberos")
+                        .map(|it| it.1);
+                }
                 self.controller = place.map(|it| Controller {
                     running: running.clone(),
                     station: it.station,

@@ -75,8 +75,8 @@ pub(crate) enum Input {
     EngineError(String, String),
     /// A background client has made a probe.
     Looked { name: String, look: Look },
-    /// The service that mounts clustered disks has a line for the lab's log.
-    MountEvent(String),
+    /// A thread of the lab has a line for the lab's log.
+    Note(String),
     /// A shell command has ended, at this time.
     CommandEnded(CommandId, Timestamp, Box<Finished>),
     /// An incarnation of an iSCSI target's process has begun to listen.

@@ -32,6 +32,7 @@ impl Live {
             MachineCommand::PowerOn => {
                 server.power_on();
                 self.power_nic_on(node.index());
+                self.boot(node.index(), false);
             }
             MachineCommand::StartService => {
                 if let Err(error) = self.launch(node) {
@@ -82,6 +83,7 @@ impl Live {
     }
 
     fn take_power(&mut self, node: NodeId) {
+        self.boots.running.remove(&node.index());
         let server = &mut self.servers[node.index()];
         server.power_off();
         crate::shared_memory::clear(&self.folder, &server.name);

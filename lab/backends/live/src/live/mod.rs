@@ -8,7 +8,9 @@
 mod administered;
 mod applications;
 pub(crate) mod asking;
+mod assembly;
 mod backend;
+mod booting;
 mod catch_up;
 mod checkers;
 mod commands;
@@ -28,6 +30,7 @@ mod outside;
 mod packets;
 mod portals;
 mod processes;
+mod publishing;
 mod receive;
 mod registration;
 mod reservations;
@@ -43,9 +46,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::time::Duration;
 
-use base::{DiskId, NodeId, RequestId, Rng, Timestamp};
+use assembly::{connect, machines, mount_log, state};
+use base::{DiskId, NodeId, RequestId, Timestamp};
 use checkers::Checks;
 use fabric::Fabric;
 use faults::LunFaults;
@@ -54,22 +57,17 @@ use input::{ConnectionId, Input};
 use nics::Nic;
 use plan::Plan;
 use play::LabState;
-use play::backend::BackendInfo;
-use play::log::Log;
 use runtime::Clock;
 use server::Server;
 use setup::{begin, make_folder};
-use surroundings::net::Networks;
-use surroundings::tap::Tap;
 use targets::Target;
 
 use crate::daemon::{self, Call};
-use crate::docker::{self, Docker};
 use crate::gate::{self, Gate};
 use crate::ledger::{Ledger, LedgerEntry};
-use crate::local::Local;
-use crate::machine::{Machine, MachineEvent, MachineEvents, Machines};
+use crate::machine::{Machine, Machines};
 use crate::part_logs::Cutter;
+use crate::ports::Published;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, external, requirements};
 
@@ -171,6 +169,8 @@ pub struct Live {
     /// The lock file, held as long as this process runs the lab.
     _lock: fs::File,
     commands: commands::Commands,
+    boots: booting::Boots,
+    ports: Vec<(publishing::Publisher, Published)>,
     /// The failures of the resources' programs, oldest first.
     failures: Vec<applications::Reported>,
     /// The service that mounts the file systems of clustered disks; absent if no disk is mounted.
@@ -226,8 +226,8 @@ impl Live {
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
         let mounts = crate::mounts::start(&plan, &folder, &mut ledger, clock, mount_log(&sender))?;
         let mut machines = machines(&options, &plan, &sender)?;
-        let wanted = Wanted::all(&plan, &folder, &options);
-        let mut made = machines.make(&folder, &wanted, &mut ledger)?;
+        let mut wanted = Wanted::all(&plan, &folder, &options)?;
+        let mut made = machines.make(&folder, &mut wanted, &mut ledger)?;
         let mut arrays = made.split_off(plan.members.len().min(made.len()));
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
         let servers = plan.members.iter().zip(made);
@@ -262,17 +262,19 @@ impl Live {
             _lock: lock,
             commands: commands::Commands::default(),
             failures: Vec::new(),
+            boots: booting::Boots::default(),
+            ports: Vec::new(),
             mounts,
             is_kept: false,
             _span: span,
         };
-        lab.start_parts(arrays.into_iter().zip(external).collect())
+        lab.start_parts(arrays.into_iter().zip(external).collect(), &wanted)
             .map(|()| lab)
     }
 
     /// Starts the NICs, the Active Directory, the targets (on the machines in `arrays`) and the
     /// nodes.
-    fn start_parts(&mut self, arrays: Vec<ArrayParts>) -> Result<(), LabError> {
+    fn start_parts(&mut self, arrays: Vec<ArrayParts>, wanted: &[Wanted]) -> Result<(), LabError> {
         self.start_nics()?;
         self.start_directory()?;
         self.start_targets(arrays)?;
@@ -288,6 +290,8 @@ impl Live {
             // array lacks.
             self.state.checkers.keep(|name| name != "reservation");
         }
+        self.publish_ports()?;
+        self.boot_all(wanted)?;
         self.start_all()
     }
 
@@ -308,6 +312,7 @@ impl Live {
     /// When its socket cannot be made.
     pub fn listen(&mut self) -> Result<(), LabError> {
         self.is_kept = true;
+        self.serve_captures()?;
         self.listen_at("lab.sock")
     }
 
@@ -353,6 +358,8 @@ impl Live {
 
     /// Ends everything but the nodes, and removes what the lab has created.
     fn take_down(&mut self) -> Result<(), LabError> {
+        self.boots.running.clear();
+        self.ports.clear();
         self.targets.clear();
         self.watchers.clear();
         self.others.clear();
@@ -386,80 +393,4 @@ impl Drop for Live {
         gate::forget(&self.folder);
         self.until_gone = None;
     }
-}
-
-/// Returns the backend-independent state of a lab that has started nothing yet.
-fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) -> LabState {
-    let info = BackendInfo {
-        name: options.backend.label(),
-        is_simulated: false,
-        has_virtual_nics: options.expose_tun,
-        lateness: Duration::from_millis(50) * clock.speed(),
-    };
-    // The state of the Active Directory starts empty, and is set up later.
-    let mut state = LabState::new(info, plan, networks, Default::default(), Log::new(true));
-    state.tap = options.record_frames.then(Tap::default);
-    checkers::select_checkers(&mut state.checkers);
-    state
-}
-
-/// Creates what machines need when they start: the fabric (the software switch), the socket for
-/// resource hosts, and the files of their resolvers.
-fn connect(
-    plan: &Plan,
-    folder: &LabFolder,
-    options: &LiveOptions,
-    clock: Clock,
-    inbox: &Sender<Input>,
-) -> Result<(Networks, Fabric), LabError> {
-    if options.expose_tun {
-        resolver::create(plan, folder, options.backend)?;
-    }
-    // The network model adds no delay to the real delay of the sockets and the scheduler.
-    let networks = Networks::planned(plan, Duration::ZERO, Rng::new(options.seed, 1));
-    let socket = folder.part_socket("fabric")?;
-    let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());
-    let fabric = fabric.map_err(LabError::path("listen at", &socket))?;
-    let socket = folder.part_socket("outside")?;
-    outside::listen(&socket, clock, inbox.clone()).map_err(LabError::path("listen at", &socket))?;
-    Ok((networks, fabric))
-}
-
-/// Returns a callback that puts the mount service's messages into the lab's log.
-fn mount_log(inbox: &Sender<Input>) -> impl Fn(String) + Send + Sync + 'static {
-    let inbox = inbox.clone();
-    move |text| drop(inbox.send(Input::MountEvent(text)))
-}
-
-fn machines(
-    options: &LiveOptions,
-    plan: &Plan,
-    inbox: &Sender<Input>,
-) -> Result<Box<dyn Machines>, LabError> {
-    let program = options.program.clone();
-    if options.backend == Backend::Local {
-        return Ok(Box::new(Local {
-            program,
-            has_adapters: options.expose_tun,
-            has_own_directories: plan.programs.start_at_node,
-            has_data: crate::local::has_data(plan),
-        }));
-    }
-    let sender = inbox.clone();
-    let events = MachineEvents::new(move |event| {
-        let _closing = sender.send(match event {
-            MachineEvent::Power(machine, on) => Input::Power(machine, on),
-            MachineEvent::EngineError(machine, why) => Input::EngineError(machine, why),
-        });
-    });
-    let docker_options = docker::DockerOptions {
-        program,
-        arrays: plan.arrays.len(),
-        users: plan.programs.users.clone(),
-        external: plan.arrays.iter().map(|it| it.external.is_some()).collect(),
-        adapters: options.expose_tun,
-        lab_directory: plan.programs.lab_directory.clone(),
-        progress: options.progress,
-    };
-    Ok(Box::new(Docker::new(docker_options, events)?))
 }

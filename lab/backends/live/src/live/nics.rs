@@ -26,7 +26,7 @@ use super::input::Input;
 use super::time::Later;
 use crate::ledger::LedgerEntry;
 use crate::machine::array_machine;
-use crate::{LabError, LabFolder, every_machine, part_logs};
+use crate::{Capture, LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to create its adapters.
 const START_MAX: Duration = Duration::from_secs(60);
@@ -286,6 +286,18 @@ impl Live {
         self.start_agents(0)
     }
 
+    /// Lets `looksalive capture` read the frames of the virtual NICs, if there are any.
+    pub(super) fn serve_captures(&self) -> Result<(), LabError> {
+        if !self.options.expose_tun {
+            return Ok(());
+        }
+        let socket = self.folder.capture_socket()?;
+        let capture = Capture::serve(&socket, crate::nic_start::adapter_names(&self.state.plan));
+        self.fabric
+            .record(capture.map_err(LabError::path("listen at", &socket))?);
+        Ok(())
+    }
+
     /// Gives every storage array its adapters, once its iSCSI target listens. Containers have
     /// theirs already.
     pub(super) fn start_portals(&mut self) -> Result<(), LabError> {
@@ -343,6 +355,10 @@ impl Live {
     /// Handles a non-member's container being stopped or started from outside the lab.
     pub(super) fn other_has_power(&mut self, station: usize, on: bool) {
         let name = self.station_name(station).unwrap_or_default().to_owned();
+        match on {
+            true => self.boot(station, false),
+            false => drop(self.boots.running.remove(&station)),
+        }
         match on.then(|| self.find_network(station)) {
             None => {
                 self.network_lost(station);

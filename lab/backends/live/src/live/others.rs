@@ -13,7 +13,7 @@ impl Live {
         let before = self.state.networks.clone();
         change(&mut self.state.networks);
         self.fabric.set(self.state.networks.clone());
-        let mut errors = Vec::new();
+        let (mut errors, mut powered) = (Vec::new(), Vec::new());
         for (station, machine) in (self.servers.len()..)
             .map(Station::at)
             .zip(&mut self.others)
@@ -23,6 +23,9 @@ impl Live {
             if let Some(paused) = changed(Rule::Paused(station)) {
                 errors.extend(machine.set_frozen(paused).err());
             }
+            if changed(Rule::Off(station)) == Some(false) {
+                powered.push(usize::from(station.0));
+            }
             // Kill only the machine's processes and keep its network namespace, because the lab's
             // Active Directory may have its listening sockets there.
             if changed(Rule::Off(station)) == Some(true) {
@@ -30,9 +33,11 @@ impl Live {
                 if self.state.networks.has(Rule::Paused(station)) {
                     errors.extend(machine.set_frozen(false).err());
                 }
+                self.boots.running.remove(&station.0.into());
                 machine.kill();
             }
         }
+        powered.into_iter().for_each(|it| self.boot(it, false));
         errors.iter().for_each(|it| self.report_error(it));
     }
 }

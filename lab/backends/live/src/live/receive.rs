@@ -59,7 +59,7 @@ impl Live {
             Input::NicError(station, text) => self.report_error_on(&self.log_name(station), &text),
             Input::EngineError(machine, text) => self.report_error_on(&machine, &text),
             Input::Looked { name, look } => self.looked(&name, look),
-            Input::MountEvent(text) => self.note_step(&text),
+            Input::Note(text) => self.note_step(&text),
             Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
             Input::TargetReady { place, incarnation } => self.target_ready(place, incarnation),
             Input::TargetEnded { place, incarnation } => self.target_ended(place, incarnation),

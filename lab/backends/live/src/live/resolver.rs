@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write as _};
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -18,9 +18,9 @@ use middle::settings::NetworkRole;
 use plan::{Machine, Plan};
 use top::rcm::ResourceParameters;
 
-use super::{Backend, Live};
+use super::{Backend, Live, LiveOptions};
 use crate::binds::Bind;
-use crate::{LabError, LabFolder, every_machine};
+use crate::{LabError, LabFolder, docker, every_machine};
 
 const HOSTS: &str = "hosts";
 const RESOLVER: &str = "resolv.conf";
@@ -32,8 +32,20 @@ const KERBEROS: &str = "krb5.conf";
 pub(super) struct Resolver {
     /// The lab's name server, if machines can send packets to it.
     pub(super) server: Option<IpAddr>,
+    /// The KDC's address on this computer, if containers reach it through a relay.
+    pub(super) relayed_kdc: Option<SocketAddr>,
     /// Without a name server, the addresses that each network name has registered last.
     names: BTreeMap<String, Vec<String>>,
+}
+
+/// Returns whether containers need a relay to the KDC, which cannot be in their networks: it has no
+/// machine, or the lab's user may not enter that.
+pub(super) fn relays_kdc(plan: &Plan, options: &LiveOptions) -> bool {
+    let directory = plan
+        .directory
+        .as_ref()
+        .filter(|it| it.has_accounts && options.has_own_networks());
+    directory.is_some_and(|it| it.controllers.is_empty() || !crate::mounts::is_root())
 }
 
 fn etc(folder: &LabFolder, machine: &str) -> PathBuf {
@@ -43,6 +55,9 @@ fn etc(folder: &LabFolder, machine: &str) -> PathBuf {
 /// Creates the empty files of all machines, which are filled once the directory runs.
 pub(super) fn create(plan: &Plan, folder: &LabFolder, backend: Backend) -> Result<(), LabError> {
     let has_realm = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
+    if has_realm {
+        File::create(folder.keytab()).map_err(LabError::path("write to", &folder.keytab()))?;
+    }
     let names = [HOSTS, RESOLVER].into_iter();
     // A container's image has its own `nsswitch.conf`.
     let names = names.chain((backend == Backend::Local).then_some(SWITCH));
@@ -94,7 +109,12 @@ impl Live {
         if !self.options.expose_tun {
             return Ok(());
         }
-        let realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
+        let mut realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
+        if let Some(kdc) = self.resolver.relayed_kdc {
+            let socket = self.folder.part_socket(docker::KDC_SOCKET)?;
+            docker::relay::offer(&socket, kdc).map_err(LabError::path("listen at", &socket))?;
+            realm = realm.map(|it| it.replace(&kdc.to_string(), docker::KDC));
+        }
         for machine in every_machine(&self.state.plan) {
             self.write_etc(machine, RESOLVER, &self.resolver_configuration())?;
             self.write_etc(machine, SWITCH, &self.switch())?;

@@ -70,6 +70,7 @@ impl Live {
             self.check_history(heard_until);
             self.do_due();
             play::update_products(self);
+            self.update_ports();
             if self.state.changes != before {
                 return Stop::Changed;
             }

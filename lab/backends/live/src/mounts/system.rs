@@ -50,8 +50,8 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
         device(LOOP_CONTROL, "loop")?;
         return installed("mount", "mount");
     }
-    if backend == Backend::Docker {
-        return Err("only root can mount a disk into containers; use sudo, or `local`".to_owned());
+    if backend == Backend::Docker && crate::docker::is_rootless() {
+        return Err("a rootless engine cannot mount a disk; use sudo, or `local`".to_owned());
     }
     installed("fusermount3", "fuse3")?;
     installed("fuse2fs", "fuse2fs")?;

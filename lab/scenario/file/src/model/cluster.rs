@@ -231,6 +231,8 @@ pub struct Group {
     pub cold_start: ColdStart,
     /// An administrator cannot move it (`LockedFromMoving`).
     pub locked: bool,
+    /// Its ports that are published on the host.
+    pub ports: Vec<super::Port>,
     /// The limit on its failovers.
     pub failover: FailoverPolicy,
     /// Its failback policy; the default is never.

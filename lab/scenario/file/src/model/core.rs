@@ -75,6 +75,7 @@ impl Lab {
             after: Vec::new(),
             cold_start: ColdStart::default(),
             locked: false,
+            ports: Vec::new(),
             failover: FailoverPolicy::default(),
             failback: Failback::Never,
             resources: disks.collect(),

@@ -1,6 +1,7 @@
 //! The lab's directory services (Active Directory, DNS and NetBIOS), which network names register
 //! with.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DnsFault, Generation};
@@ -34,6 +35,8 @@ pub struct Directory {
     pub rc4: bool,
     /// Clients of LDAP have to sign or seal.
     pub ldap_signing: bool,
+    /// The passwords of the declared users, by name.
+    pub users: BTreeMap<String, String>,
     /// The policy for dynamic updates of names.
     pub updates: Updates,
     /// The way in which NetBIOS names are registered, in the Windows releases that have them.
@@ -82,6 +85,7 @@ impl Directory {
     #[must_use]
     pub fn of_domain(domain: &str) -> Self {
         Self {
+            users: BTreeMap::new(),
             domain: domain.to_owned(),
             has_accounts: true,
             controllers: Vec::new(),

@@ -70,7 +70,7 @@ pub use scenario::{Answer, Means, Question, Start, Step, StepKind};
 pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};
-pub use software::{Bind, Port, Software};
+pub use software::{Bind, Boot, Build, Healthcheck, Port, Software};
 pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
@@ -154,6 +154,9 @@ pub struct Lab {
     pub has_whole_client_path: bool,
     /// From `lab: 5`: a node that was evicted while it was down must be cleared before it is added.
     pub needs_clearing: bool,
+    /// From `lab: 5`: containers have virtual NICs, their image's command and its WORKDIR, and a node's
+    /// own disk loses what was not synced.
+    pub has_whole_machines: bool,
     /// The state of the cluster at the first step.
     pub start: Start,
     /// The start times that the simulator assumes.

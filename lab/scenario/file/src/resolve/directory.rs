@@ -79,6 +79,7 @@ pub(crate) fn resolve(
         }),
         clock_skew_max: time.and_then(|it| it.max_skew.as_ref()).map(|it| it.value),
         prestaged: Vec::new(),
+        users: super::software::texts(spec.ad.as_ref().and_then(|it| it.users.as_ref())),
         port_base: port_base(spec, decoder),
     })
 }

@@ -60,6 +60,13 @@ pub(crate) fn created_by_step(
     decoder: &mut Decoder<'_>,
 ) -> Group {
     let made = group(entry, lab, &mut Users::default(), decoder);
+    if let Some(ports) = &entry.value.ports {
+        decoder.sink.error(
+            Rule::NoEffect,
+            ports.span,
+            "only a role in `cluster.roles` can publish ports",
+        );
+    }
     for resource in &made.resources {
         resource::check_made_later(resource, entry.span, decoder);
     }
@@ -176,6 +183,9 @@ fn group(
                 .map(|within| within.value.0),
         },
         failback: failback(spec, &owners, decoder),
+        ports: super::software::items(&spec.ports)
+            .map(|it| it.value)
+            .collect(),
         resources: resource::resources(entry, lab, &owners, users, decoder),
         owners,
     }

@@ -147,7 +147,7 @@ pub(crate) fn nodes(
         .map(|entry| places.node(entry, book, decoder))
         .collect();
     machine_kinds::check_order(file, &nodes, decoder);
-    software::check_ports(&nodes, decoder);
+
     nodes
 }
 

@@ -148,6 +148,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         awaits_timed_faults: defaults.checks_when_settled,
         has_whole_client_path: defaults.has_whole_client_path,
         needs_clearing: defaults.needs_clearing,
+        has_whole_machines: defaults.has_whole_machines,
         start: file.start.as_ref().map_or(defaults.start, |it| it.value),
         times: times::assumed(file, decoder),
         report: report(file),
@@ -162,6 +163,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     cluster::resolve(file, &mut lab, &mut scope, decoder);
     undeclared(file, &mut lab, &mut scope, decoder);
     pools::check(file, &lab, decoder);
+    software::check_ports(&lab, decoder);
     products::check_volumes(file, &lab, decoder);
     replicas::check(file, &lab, decoder);
     controllers::finish(file, &mut lab, decoder);

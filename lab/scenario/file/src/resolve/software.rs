@@ -2,12 +2,11 @@
 //! program.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 
 use base::restype::Hosted;
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Bind, Node, Software};
+use crate::model::{Bind, Boot, Build, Healthcheck, Lab, Port, Software};
 use crate::rule::Rule;
 use crate::syntax::{AnyScalar, At, Decoder, NodeSpec, OneOrMany, Pairs, ResourceSpec};
 
@@ -17,7 +16,21 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
     let mut software = Software::default();
     for layer in layers.iter().rev() {
         let image = layer.image.as_ref().map(|it| it.value.0.clone());
-        software.image = image.or(software.image);
+        // A build must not overwrite the image that another layer names.
+        if image.is_some() || layer.build.is_some() {
+            software.image = image.or(Some(Build::REPOSITORY.to_owned()));
+            software.build = build(layer);
+        }
+        add_boot(&mut software.boot, layer, decoder);
+        software
+            .environment_files
+            .extend(items(&layer.env_files).map(|it| (&it.value.0).into()));
+        software.sysctls.extend(texts(layer.sysctls.as_ref()));
+        software.shared_memory = layer
+            .shm_size
+            .as_ref()
+            .map(|it| it.value.0)
+            .or(software.shared_memory);
         let user = layer.user.as_ref().map(|it| it.value.0.clone());
         software.user = user.or(software.user);
         add_binds(&mut software.binds, layer, decoder);
@@ -34,18 +47,93 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
     software
 }
 
+fn build(layer: &NodeSpec) -> Option<Build> {
+    let spec = &layer.build.as_ref()?.0;
+    Some(Build {
+        context: spec.context.as_ref().map_or(".", |it| &it.value.0).into(),
+        dockerfile: spec.dockerfile.as_ref().map(|it| (&it.value.0).into()),
+        target: spec.target.as_ref().map(|it| it.value.0.clone()),
+        arguments: texts(spec.args.as_ref()),
+    })
+}
+
+fn add_boot(boot: &mut Boot, layer: &NodeSpec, decoder: &mut Decoder<'_>) {
+    for (resolved, given) in [
+        (&mut boot.entrypoint, &layer.entrypoint),
+        (&mut boot.cmd, &layer.cmd),
+    ] {
+        match given.as_ref().map(|it| it.items.as_slice()) {
+            None => {}
+            Some([line]) => *resolved = Some(words(line, decoder)),
+            Some(list) => *resolved = Some(list.iter().map(|it| it.value.0.clone()).collect()),
+        }
+    }
+    boot.exec
+        .extend(items(&layer.exec).map(|it| words(it, decoder)));
+    if let Some(spec) = &layer.healthcheck {
+        let test = Vec::from_iter(items(&spec.test).map(|it| it.value.0.clone()));
+        let times = [&spec.interval, &spec.timeout, &spec.start_period]
+            .map(|it| it.as_ref().map(|it| it.value.0));
+        boot.healthcheck = Some(Healthcheck::new(
+            &test,
+            times,
+            spec.retries.as_ref().map(|it| it.value.0),
+        ));
+    }
+}
+
+fn words(line: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Vec<String> {
+    let Some(words) = shlex::split(&line.value.0) else {
+        decoder.sink.error(
+            Rule::BadValue,
+            line.span,
+            "this command line has an unclosed quote",
+        );
+        return Vec::new();
+    };
+    if let Some(word) = words
+        .iter()
+        .find(|it| ["&&", "||", "|", ">", ">>", "&"].contains(&it.as_str()))
+    {
+        let message = format!("no shell runs this command, so `{word}` is only an argument");
+        decoder.sink.report(
+            Diagnostic::warning(Rule::BadValue, line.span, message).hint("write `sh -c '...'`"),
+        );
+    }
+    words
+}
+
+pub(super) fn texts(pairs: Option<&Pairs<At<AnyScalar>>>) -> BTreeMap<String, String> {
+    pairs
+        .iter()
+        .flat_map(|it| &it.entries)
+        .map(|it| (it.name.clone(), it.value.value.0.clone()))
+        .collect()
+}
+
 /// Reports host ports that are published twice.
-pub(super) fn check_ports(nodes: &[Node], decoder: &mut Decoder<'_>) {
-    let mut taken: Vec<(SocketAddr, &str)> = Vec::new();
-    for node in nodes {
-        for host in node.software.ports.iter().map(|it| it.host) {
-            let Some((_, first)) = taken.iter().find(|it| overlap(it.0, host)) else {
-                taken.push((host, &node.name));
+pub(super) fn check_ports(lab: &Lab, decoder: &mut Decoder<'_>) {
+    let nodes = lab
+        .nodes
+        .iter()
+        .map(|it| (&it.name, it.position, &it.software.ports));
+    let roles = lab
+        .cluster
+        .groups
+        .iter()
+        .map(|it| (&it.name, it.position, &it.ports));
+    let mut taken: Vec<(&Port, &str)> = Vec::new();
+    for (name, position, ports) in nodes.chain(roles) {
+        for port in ports.iter().filter(|it| it.host.port() != 0) {
+            let Some((_, first)) = taken.iter().find(|it| overlap(it.0, port)) else {
+                taken.push((port, name));
                 continue;
             };
-            let (port, second) = (host.port(), &node.name);
-            let message = format!("port {port} is published by `{first}` and by `{second}`");
-            let span = decoder.source.line_from(node.position);
+            let message = format!(
+                "port {} is published by `{first}` and by `{name}`",
+                port.host.port()
+            );
+            let span = decoder.source.line_from(position);
             let problem = Diagnostic::error(Rule::DuplicateAddress, span, message);
             let hint = "give each node a port of its own on this computer";
             decoder.sink.report(problem.hint(hint));
@@ -79,9 +167,11 @@ pub(super) fn of_resource(
     hosted
 }
 
-fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
+fn overlap(one: &Port, other: &Port) -> bool {
+    let is_same_protocol = one.is_udp == other.is_udp;
+    let (one, other) = (one.host, other.host);
     let is_any = one.ip().is_unspecified() || other.ip().is_unspecified();
-    one.port() == other.port() && (is_any || one.ip() == other.ip())
+    is_same_protocol && one.port() == other.port() && (is_any || one.ip() == other.ip())
 }
 
 /// Adds a layer's binds; each replaces an inherited bind with the same target.
@@ -115,6 +205,6 @@ fn variables(
     variables
 }
 
-fn items<T>(list: &Option<OneOrMany<T>>) -> impl Iterator<Item = &T> {
+pub(super) fn items<T>(list: &Option<OneOrMany<T>>) -> impl Iterator<Item = &T> {
     list.iter().flat_map(|it| &it.items)
 }

@@ -39,6 +39,7 @@ pub(super) struct Defaults {
     pub(super) checks_when_settled: bool,
     pub(super) has_whole_client_path: bool,
     pub(super) needs_clearing: bool,
+    pub(super) has_whole_machines: bool,
     pub(super) start: Start,
     pub(super) times: AssumedTimes,
     /// If set, Windows releases after the one in this field use its default `SameSubnetThreshold`
@@ -64,6 +65,7 @@ const VERSION_1: Defaults = Defaults {
     checks_when_settled: false,
     has_whole_client_path: false,
     needs_clearing: false,
+    has_whole_machines: false,
     start: Start::Cold,
     times: AssumedTimes::only_boot(Duration::from_secs(20)),
     threshold_until: Some(Generation::V2016),
@@ -100,6 +102,7 @@ const VERSION_5: Defaults = Defaults {
     checks_when_settled: true,
     has_whole_client_path: true,
     needs_clearing: true,
+    has_whole_machines: true,
     start: Start::Settled,
     times: AssumedTimes::TYPICAL,
     ..VERSION_4

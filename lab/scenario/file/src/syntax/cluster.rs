@@ -286,6 +286,9 @@ record! {
         optional priority: At<Priority>,
         /// Its possible and preferred owners.
         optional owners: OwnersSpec,
+        /// Ports that are published on this computer and lead to the role's current owner, as
+        /// `[[ADDRESS:]HOST-PORT:]PORT[/udp]`.
+        optional ports: OneOrMany<At<crate::model::Port>>,
         /// Its anti-affinity classes: roles that share one avoid each other's nodes. Windows:
         /// AntiAffinityClassNames.
         optional anti_affinity: OneOrMany<At<Text>>,

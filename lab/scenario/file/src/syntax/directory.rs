@@ -74,6 +74,8 @@ record! {
         /// Whether clients of LDAP have to sign or seal; default false. Windows: the policy "LDAP
         /// server signing requirements".
         optional ldap_signing: At<bool>,
+        /// The users of the domain, each as `NAME: PASSWORD`. Administrator exists anyway.
+        optional users: super::Pairs<At<super::AnyScalar>>,
     }
     later { "replication" }
 }

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use base::Generation;
 
+use super::container::{BuildOrContext, HealthcheckSpec, ShmSize};
 use super::drift::Drift;
 use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{AnyScalar, Name, ObjectName, RackName};
 use super::quantity::ByteSize;
 use super::software::{Capability, ImageName, UserName};
-use super::{At, ImpairmentSpec, OneOrMany, Pairs, SelectorSpec, ServicesSpec};
+use super::{At, ImpairmentSpec, OneOrMany, Pairs, SelectorSpec, ServicesSpec, Text};
 use crate::model::{Bind, HealthProbe, NetworkRole, NodeKind, Port, Subnet};
 
 record! {
@@ -112,11 +113,28 @@ record! {
         /// The user that runs its programs, as `USER[:GROUP]`; default the user of its image or of
         /// the lab.
         optional user: At<UserName>,
-        /// TCP ports that are published on this computer, as `[ADDRESS:]HOST-PORT:PORT`; the
-        /// address is loopback by default.
+        /// Ports that are published on this computer, as `[[ADDRESS:]HOST-PORT:]PORT[/udp]`; by
+        /// default at a free port of loopback.
         optional ports: OneOrMany<At<Port>>,
         /// More capabilities for its container, on backend `docker`. Added to those of the profile.
         optional cap_add: OneOrMany<At<Capability>>,
+        /// The directory that its image is built from, on backend `docker`.
+        optional build: BuildOrContext,
+        /// The program that it starts whenever it gets power; replaces the image's ENTRYPOINT.
+        optional entrypoint: OneOrMany<At<AnyScalar>>,
+        /// The command that it starts whenever it gets power, or the arguments of the entry point;
+        /// replaces the image's CMD.
+        optional cmd: OneOrMany<At<AnyScalar>>,
+        /// Commands that it runs after each start. Added to those of the profile.
+        optional exec: OneOrMany<At<AnyScalar>>,
+        /// The check that `needs`, `up --wait` and the first step wait for; replaces the image's.
+        optional healthcheck: HealthcheckSpec,
+        /// Files with `NAME=VALUE` lines; `env` overrides them. Added to those of the profile.
+        optional env_files: OneOrMany<At<Text>>,
+        /// Kernel settings of its container, on backend `docker`. Added to those of the profile.
+        optional sysctls: Pairs<At<AnyScalar>>,
+        /// The size of /dev/shm in its container, on backend `docker`.
+        optional shm_size: At<ShmSize>,
         /// Machines that run before this one starts with the lab.
         optional needs: OneOrMany<NeedSpec>,
         /// For a member: the health check that machines which need it wait for.

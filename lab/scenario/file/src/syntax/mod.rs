@@ -7,6 +7,7 @@
 mod address;
 mod ask;
 mod cluster;
+mod container;
 pub(crate) mod decode;
 mod deferred;
 mod directory;

@@ -61,28 +61,38 @@ fn bind(text: &str) -> Result<Bind, Problem> {
     })
 }
 
-text_form!(
-    Port,
-    "Port",
-    "a published port as `[ADDRESS:]HOST-PORT:PORT`",
-    r"^(.+:)?[0-9]+:[0-9]+(/tcp)?$",
-    port
-);
+impl Plain for Port {
+    fn what() -> String {
+        "a published port as `[[ADDRESS:]HOST-PORT:]PORT[/udp]`".to_owned()
+    }
+    fn schema_id() -> Cow<'static, str> {
+        "Port".into()
+    }
+    fn schema() -> Json {
+        json!({ "type": ["string", "integer"], "pattern": r"^((.+:)?[0-9]*:)?[0-9]+(/tcp|/udp)?$" })
+    }
+    fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
+        port(scalar.text)
+    }
+}
 
 fn port(text: &str) -> Result<Port, Problem> {
-    if text.ends_with("/udp") || text.ends_with("/sctp") {
-        let message = "only TCP ports can be published";
+    let (mapping, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+    if !matches!(protocol, "tcp" | "udp") {
+        let message = "only TCP and UDP ports can be published";
         return Err(Problem::new(Rule::NotSupported, message));
     }
-    let number = |it: &str| it.parse().ok().map(NonZeroU16::get);
+    let (host, machine) = mapping.rsplit_once(':').unwrap_or(("0", mapping));
     let read = || {
-        let (host, machine) = text.strip_suffix("/tcp").unwrap_or(text).rsplit_once(':')?;
-        let host = match number(host) {
-            Some(port) => SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
-            None => host.parse().ok().filter(|it: &SocketAddr| it.port() != 0)?,
-        };
-        let machine = number(machine)?;
-        Some(Port { host, machine })
+        Some(Port {
+            host: match host.parse::<u16>() {
+                Ok(port) => SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
+                Err(_) if host.ends_with(':') => format!("{host}0").parse().ok()?,
+                Err(_) => host.parse().ok()?,
+            },
+            machine: machine.parse().ok().map(NonZeroU16::get)?,
+            is_udp: protocol == "udp",
+        })
     };
     let hint = "write `15432:5432`, or `0.0.0.0:15432:5432` to listen beyond loopback";
     read().ok_or_else(|| invalid(text, "port mapping", hint))

@@ -26,14 +26,25 @@ impl Starting {
         if self.next_check.is_some_and(|it| it > now) {
             return false;
         }
-        self.next_check = player.target.unsettled_until(Rest::Settled).or_else(|| {
-            let until = *self.settled_at.get_or_insert(now) + FIRST_ANSWER_MAX;
-            let unserved = player.clients.iter().filter(|it| it.awaits_first_answer());
-            unserved
-                .filter(|it| now < until + it.interval())
-                .map(|_| now + CLIENT_POLL)
-                .next()
-        });
+        self.next_check = player
+            .target
+            .unsettled_until(Rest::Settled)
+            .or_else(|| {
+                player
+                    .target
+                    .world()?
+                    .applications()?
+                    .is_booting()
+                    .then_some(now + CLIENT_POLL)
+            })
+            .or_else(|| {
+                let until = *self.settled_at.get_or_insert(now) + FIRST_ANSWER_MAX;
+                let unserved = player.clients.iter().filter(|it| it.awaits_first_answer());
+                unserved
+                    .filter(|it| now < until + it.interval())
+                    .map(|_| now + CLIENT_POLL)
+                    .next()
+            });
         if self.next_check.is_none()
             && let Some(session) = player.target.session_mut()
         {

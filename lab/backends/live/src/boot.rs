@@ -1,0 +1,316 @@
+//! Runs what a machine starts whenever it gets power: its main command, `exec` and its health
+//! check.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::{Child, Stdio};
+use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use file::model::{Boot, Healthcheck};
+use parking_lot::Mutex;
+use rhs::launch::{Launch, exit_code};
+
+use crate::part_logs;
+
+/// The interval at which a process or a container is polled.
+const POLL: Duration = Duration::from_millis(20);
+/// The interval of health checks until the first one succeeds, and of looks at the main command.
+const WATCH: Duration = Duration::from_millis(200);
+/// How long a command of `exec` may run.
+const EXEC_MAX: Duration = Duration::from_secs(300);
+
+/// How far a machine has come since it got power.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) enum Stage {
+    #[default]
+    Off,
+    /// Its commands are being started.
+    Booting,
+    /// Its health check has not succeeded yet.
+    Starting,
+    Healthy,
+    /// Its health check fails, as the text says.
+    Unhealthy(String),
+    /// Its main command has ended with an error, as the text says.
+    Exited(String),
+    /// A command could not be run, as the text says.
+    Broken(String),
+}
+
+impl Stage {
+    pub(crate) fn label(&self) -> Option<&'static str> {
+        match self {
+            Self::Off => None,
+            Self::Booting | Self::Starting => Some("starting"),
+            Self::Healthy => Some("healthy"),
+            Self::Unhealthy(_) | Self::Broken(_) => Some("unhealthy"),
+            Self::Exited(_) => Some("exited"),
+        }
+    }
+
+    /// Returns why the machine does not work, as a phrase that follows its name.
+    pub(crate) fn problem(&self) -> Option<&str> {
+        match self {
+            Self::Healthy => None,
+            Self::Off => Some("has no power"),
+            Self::Booting | Self::Starting => Some("is still starting"),
+            Self::Unhealthy(why) | Self::Exited(why) | Self::Broken(why) => Some(why),
+        }
+    }
+
+    pub(crate) fn is_pending(&self) -> bool {
+        matches!(self, Self::Booting | Self::Starting)
+    }
+}
+
+/// The commands of one machine, and where they run.
+#[derive(Debug)]
+pub(crate) struct BootCommands {
+    pub(crate) boot: Boot,
+    pub(crate) launch: Launch,
+    /// The `looksalive` executable.
+    pub(crate) program: PathBuf,
+    pub(crate) log: PathBuf,
+    /// A file that exists while the last health check has succeeded, for the container engine.
+    pub(crate) health_file: PathBuf,
+}
+
+/// One boot of a machine. Once it is dropped, no more command is started.
+#[derive(Debug)]
+pub(crate) struct Booted(Arc<Mutex<Stage>>);
+
+impl Booted {
+    /// Runs the commands in the background; `report` gets a phrase for each change of health.
+    pub(crate) fn start(
+        commands: Arc<BootCommands>,
+        is_first: bool,
+        report: impl Fn(&str) + Send + 'static,
+    ) -> Self {
+        let stage = Arc::new(Mutex::new(Stage::Booting));
+        let run = Run {
+            commands,
+            is_first,
+            stage: Arc::clone(&stage),
+            report: Box::new(report),
+        };
+        thread::spawn(move || run.run());
+        Self(stage)
+    }
+
+    pub(crate) fn stage(&self) -> Stage {
+        self.0.lock().clone()
+    }
+}
+
+impl Drop for Booted {
+    fn drop(&mut self) {
+        *self.0.lock() = Stage::Off;
+    }
+}
+
+struct Run {
+    commands: Arc<BootCommands>,
+    is_first: bool,
+    stage: Arc<Mutex<Stage>>,
+    report: Box<dyn Fn(&str) + Send>,
+}
+
+impl Run {
+    fn run(&self) {
+        let mut main = None;
+        self.set_health_file(false);
+        match self.start(&mut main) {
+            Ok(()) => self.watch(&mut main),
+            Err(why) => self.set(Stage::Broken(why)),
+        }
+        let _reaped = main.map(|mut it| it.wait());
+    }
+
+    fn start(&self, main: &mut Option<Child>) -> Result<(), String> {
+        let BootCommands {
+            boot,
+            launch,
+            program,
+            ..
+        } = &*self.commands;
+        while self.has_power()
+            && launch
+                .container
+                .as_ref()
+                .is_some_and(|it| UnixStream::connect(it).is_err())
+        {
+            thread::sleep(POLL);
+        }
+        let argv = boot.command();
+        if !argv.is_empty() {
+            let started = self
+                .launch(&argv)
+                .check(program)
+                .and_then(|()| self.spawn(&argv, true));
+            *main =
+                Some(started.map_err(|why| format!("cannot start `{}`: {why}", argv.join(" ")))?);
+        }
+        for argv in &boot.exec {
+            match self
+                .execute(argv, EXEC_MAX, true)
+                .map_err(|why| format!("has an `exec` that fails: {why}"))
+            {
+                // A command such as `mkdir` succeeds only once.
+                Err(why) if !self.is_first => (self.report)(&why),
+                done => done?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Follows the main command and the health check until the machine loses power.
+    fn watch(&self, main: &mut Option<Child>) {
+        let check = self
+            .commands
+            .boot
+            .healthcheck
+            .as_ref()
+            .filter(|it| !it.argv.is_empty());
+        self.set(check.map_or(Stage::Healthy, |_| Stage::Starting));
+        let (began, mut failures) = (Instant::now(), 0);
+        let mut next = began;
+        while self.has_power() && (main.is_some() || check.is_some()) {
+            // A command that succeeds may have left a daemon.
+            if let Some(status) = main.as_mut().and_then(|it| it.try_wait().ok()?)
+                && main.take().is_some()
+                && !status.success()
+            {
+                self.set_health_file(false);
+                let command = self.commands.boot.command();
+                return self.set(Stage::Exited(format!(
+                    "has a command that ended: {}",
+                    self.failure(&command, exit_code(status))
+                )));
+            }
+            if let Some(check) = check.filter(|_| Instant::now() >= next) {
+                let pause = self.check(check, began, &mut failures);
+                next = Instant::now() + pause;
+            }
+            thread::sleep(WATCH);
+        }
+    }
+
+    /// Runs the health check; returns the pause before the next one.
+    fn check(&self, check: &Healthcheck, began: Instant, failures: &mut u32) -> Duration {
+        let result = self.execute(&check.argv, check.timeout, false);
+        self.set_health_file(result.is_ok());
+        *failures = if result.is_ok() {
+            0
+        } else {
+            failures.saturating_add(1)
+        };
+        let grace = check
+            .start_period
+            .saturating_add(check.interval.saturating_mul(check.retries));
+        let is_starting = *self.stage.lock() == Stage::Starting;
+        match result {
+            Ok(()) => self.set(Stage::Healthy),
+            Err(_) if is_starting && began.elapsed() < grace => return Duration::ZERO,
+            Err(why) if is_starting || *failures == check.retries => {
+                self.set(Stage::Unhealthy(format!("is unhealthy: {why}")))
+            }
+            Err(_) => {}
+        }
+        check.interval
+    }
+
+    fn execute(&self, argv: &[String], timeout: Duration, is_logged: bool) -> Result<(), String> {
+        let (line, began) = (argv.join(" "), Instant::now());
+        let mut child = self
+            .spawn(argv, is_logged)
+            .map_err(|why| format!("`{line}`: {why}"))?;
+        while began.elapsed() < timeout {
+            match child
+                .try_wait()
+                .map_err(|why| format!("`{line}`: {why}"))?
+                .map(exit_code)
+            {
+                None => thread::sleep(POLL),
+                Some(0) => return Ok(()),
+                Some(code) if is_logged => return Err(self.failure(argv, code)),
+                Some(code) => return Err(format!("`{line}` exited with {code}")),
+            }
+        }
+        let _ended = child.kill().and_then(|()| child.wait());
+        Err(format!(
+            "`{line}` did not end within {}",
+            file::span_text(timeout)
+        ))
+    }
+
+    fn failure(&self, argv: &[String], code: u8) -> String {
+        let printed = part_logs::output_tail(&self.commands.log)
+            .pop()
+            .map(|it| format!(", after printing: {it}"));
+        format!(
+            "`{}` exited with {code}{}",
+            argv.join(" "),
+            printed.unwrap_or_default()
+        )
+    }
+
+    fn launch(&self, argv: &[String]) -> Launch {
+        Launch {
+            argv: argv.to_vec(),
+            ..self.commands.launch.clone()
+        }
+    }
+
+    fn spawn(&self, argv: &[String], is_logged: bool) -> io::Result<Child> {
+        // The lock keeps a power-off from missing a process that is just being started.
+        let stage = self.stage.lock();
+        if *stage == Stage::Off {
+            return Err(io::Error::other("the machine has no power"));
+        }
+        let output = || match is_logged {
+            true => File::options()
+                .create(true)
+                .append(true)
+                .open(&self.commands.log)
+                .map(Stdio::from),
+            false => Ok(Stdio::null()),
+        };
+        self.launch(argv)
+            .command(&self.commands.program)
+            .process_group(0)
+            .stdin(Stdio::null())
+            .stdout(output()?)
+            .stderr(output()?)
+            .spawn()
+    }
+
+    fn has_power(&self) -> bool {
+        *self.stage.lock() != Stage::Off
+    }
+
+    fn set(&self, new: Stage) {
+        let mut stage = self.stage.lock();
+        if *stage != Stage::Off && *stage != new {
+            match new.problem() {
+                _ if new.is_pending() => {}
+                None if *stage == Stage::Booting => (self.report)("has started its commands"),
+                problem => (self.report)(problem.unwrap_or("is healthy")),
+            }
+            *stage = new;
+        }
+    }
+
+    fn set_health_file(&self, is_healthy: bool) {
+        let path = &self.commands.health_file;
+        let _unchanged = if is_healthy {
+            File::create_new(path).map(drop)
+        } else {
+            fs::remove_file(path)
+        };
+    }
+}
