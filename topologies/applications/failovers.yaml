@@ -1,5 +1,5 @@
-# What the application labs share: three nodes, a client, a domain controller, a role `db` with a
-# name and a mounted disk, and a drill, which `--var rounds=N` repeats.
+# For `include`: three nodes, a client, a domain controller, a role `db` with a name and a mounted
+# disk, and a drill, which `--var rounds=N` repeats. The including lab declares the variable `image`.
 vars:
   rounds: { type: int, default: 1, min: 1, max: 100 }
   # Where the application keeps its data. Anywhere but on the mounted disk, it is lost.

@@ -4,6 +4,10 @@
 # Usage: drill.sh LOOKSALIVE BACKEND PART...
 #   states    crash states find a flaw, and the kept state fails again
 #   rounds    rounds find a flaw, and a run that risked nothing is inconclusive
+#   own       a machine's own disk loses unsynced writes, and data beside it is inconclusive
+#   life      flaws of the first start and of the recovery; reports name the round
+#   checks    a sound server, a register, a checkpoint, a check on crash states, and a hang
+#   replicas  etcd, and a role with only a file share
 #   flaws     one whole drill for each row of flaws.tsv, or for those that match ONLY; with
 #             SHARD=I/N for every Nth of them
 #   slow      rounds find a mishandled sync error also when each write takes 600 ms
@@ -62,6 +66,47 @@ part_rounds() {
         ends 1 '^  lost [0-9]' run last-rounds log ignores-sync-error
     check "a run that risked nothing is inconclusive" \
         ends 2 'no unsynced write could have been lost' run bystander log no-sync
+}
+
+part_own() {
+    check "synced writes survive on a node's own disk" ends 0 ' 0 lost' run own-disk register none
+    check "unsynced ones do not" ends 1 '^  lost [0-9]' run own-disk register no-sync
+    check "nor in a named directory" \
+        ends 1 '^  lost [0-9]' run own-disk no-lost-ack no-sync --var data=/srv/named
+    check "data elsewhere is inconclusive" \
+        ends 2 '/opt/bank/bank.db on bank' run own-disk no-lost-ack no-sync --var data=/opt/bank
+}
+
+part_life() {
+    check "a flaw of the first start is found" \
+        ends 1 'during the first start' run bank no-lost-ack first-start
+    check "the check blames the round that broke it" \
+        ends 1 '^at .* round 1 .power-off.: failed' run bank no-lost-ack recovery \
+        --report "$folder/life"
+    check "JUnit has one case for that round" \
+        test "$(grep -c '<testcase.*round 1' "$folder/life/junit.xml")" = 1
+}
+
+part_checks() {
+    for design in no-lost-ack register; do
+        check "a sound server passes $design" ends 0 'first start. and' run bank "$design" none
+    done
+    check "a flaw of a checkpoint is found" ends 1 'id is damaged' run bank no-lost-ack checkpoint
+    check "a split transaction fails the check" \
+        ends 1 'returned error: 500' run bank no-lost-ack two-commits
+    check "a server that hangs shows its output" \
+        ends 1 'waiting for a lock' run bank no-lost-ack hangs
+}
+
+part_replicas() {
+    needs etcd etcd-server
+    needs etcdctl etcd-client
+    needs smbclient smbclient
+    check "etcd loses nothing" exits 0 'all-power-off.: passed' run etcd --backend "$backend"
+    check "without syncs it fails" exits 1 'power-off.: failed' run etcd --backend "$backend" \
+        --var options=--unsafe-no-fsync
+    check "a file share loses nothing" \
+        exits 0 ' 0 lost' run "$labs/share.lab.yaml" --backend "$backend"
 }
 
 part_flaws() {

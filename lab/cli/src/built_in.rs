@@ -12,14 +12,14 @@ use crate::variables::Variables;
 pub(crate) const ENDING: &str = ".lab.yaml";
 
 macro_rules! files {
-    ($($name:literal),* $(,)?) => {
-        [$(($name, include_str!(concat!("../../../topologies/", $name)))),*]
+    ($folder:literal: $($name:literal),* $(,)?) => {
+        [$(($name, include_str!(concat!("../../../topologies/", $folder, $name)))),*]
     };
 }
 
 /// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
 /// are included by other lab files.
-const FILES: [(&str, &str); 38] = files![
+const FILES: [(&str, &str); 38] = files!["":
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "dns-events.lab.yaml",
@@ -60,6 +60,18 @@ const FILES: [(&str, &str); 38] = files![
     "virtual-nics.lab.yaml",
 ];
 
+/// The labs that run real servers, and their scripts.
+const APPLICATIONS: [(&str, &str); 6] = files!["applications/":
+    "web-server.lab.yaml",
+    "postgres.lab.yaml",
+    "redis.lab.yaml",
+    "etcd.lab.yaml",
+    "sqlite-disk.lab.yaml",
+    "sqlite.lab.yaml",
+];
+const SCRIPTS: [(&str, &str); 3] =
+    files!["applications/": "serve-page", "sqlite-server", "start-postgres"];
+
 /// Reads and checks the first of these that exists: the file at a path, that path with `.lab.yaml`
 /// appended, the built-in lab of that name, the lesson of that number or name.
 ///
@@ -71,7 +83,15 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
         return file::check_path_with(&file, overrides);
     }
     if let Some(name) = find(path) {
-        return Ok(file::check_among_with(name, &FILES, overrides));
+        let mut checked =
+            file::check_among_with(name, &[&FILES[..], &APPLICATIONS].concat(), overrides);
+        if let Some(lab) = &mut checked.lab {
+            lab.scripts = SCRIPTS
+                .into_iter()
+                .filter(|it| lab.text.contains(&format!("./{}", it.0)))
+                .collect();
+        }
+        return Ok(checked);
     }
     match (lesson(path), file::check_path_with(path, overrides)) {
         (Some(it), _) => Ok(file::check_with(
@@ -114,7 +134,7 @@ pub(crate) fn lesson(path: &Path) -> Option<Lab> {
 fn find(path: &Path) -> Option<&'static str> {
     let word = path.to_str()?;
     let name = word.strip_suffix(ENDING).unwrap_or(word);
-    let files = FILES.iter().map(|(file, _)| *file);
+    let files = FILES.iter().chain(&APPLICATIONS).map(|(file, _)| *file);
     files
         .into_iter()
         .find(|file| file.strip_suffix(ENDING) == Some(name))
@@ -122,17 +142,30 @@ fn find(path: &Path) -> Option<&'static str> {
 
 /// Returns the names of the built-in labs.
 pub(crate) fn names() -> Vec<String> {
-    names_with(|_| true)
+    FILES
+        .iter()
+        .chain(&APPLICATIONS)
+        .filter_map(|it| it.0.strip_suffix(ENDING))
+        .map(str::to_owned)
+        .collect()
 }
 
-/// Returns the names of the built-in labs whose text satisfies `is_wanted`.
+/// Returns the names of the built-in simulated labs whose text satisfies `is_wanted`.
 pub(crate) fn names_with(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let wanted = FILES.iter().filter(|(_, text)| is_wanted(text));
     let names = wanted.filter_map(|(file, _)| file.strip_suffix(ENDING));
     names.map(str::to_owned).collect()
 }
 
-/// Returns the built-in labs, easy ones first.
+/// Returns the built-in labs that run real servers.
+pub(crate) fn applications() -> Vec<Lab> {
+    APPLICATIONS
+        .iter()
+        .filter_map(|(name, _)| file::check_among(name, &APPLICATIONS).lab)
+        .collect()
+}
+
+/// Returns the other built-in labs, easy ones first.
 pub(crate) fn labs() -> Vec<Lab> {
     let whole = FILES.iter().filter(|(name, _)| name.ends_with(ENDING));
     let read = whole.filter_map(|(name, _)| file::check_among(name, &FILES).lab);
@@ -160,5 +193,6 @@ mod tests {
         let ours: Vec<&str> = ours.filter(|name| name.ends_with(ENDING)).collect();
         assert_eq!(ours, there);
         assert_eq!(labs().len(), ours.len());
+        assert_eq!(applications().len(), APPLICATIONS.len());
     }
 }

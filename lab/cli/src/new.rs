@@ -60,8 +60,13 @@ impl Template {
 
 impl New {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let copied = || check::load_with(&self.from, &self.variables).map(|it| it.text);
-        let Some(model) = self.template.map(|it| it.text().to_owned()).or_else(copied) else {
+        let copied =
+            || check::load_with(&self.from, &self.variables).map(|it| (it.text, it.scripts));
+        let Some((model, scripts)) = self
+            .template
+            .map(|it| (it.text().to_owned(), Vec::new()))
+            .or_else(copied)
+        else {
             return Ok(Exit::Usage);
         };
         let name = self.name.strip_suffix(ENDING).unwrap_or(&self.name);
@@ -80,6 +85,15 @@ impl New {
                 return Ok(Exit::Usage);
             }
             Err(error) => return Err(error).with_context(|| format!("cannot write {path}")),
+        }
+        for (script, text) in scripts {
+            match platform::create_script(script.as_ref(), text) {
+                Ok(()) => output::error(&format!("wrote its script {script}")),
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                    output::error(&format!("the lab uses your existing {script}"))
+                }
+                Err(error) => return Err(error).with_context(|| format!("cannot write {script}")),
+            }
         }
         output::print(&format!("{path}: run it with `looksalive run {name}`\n"))?;
         Ok(Exit::Good)

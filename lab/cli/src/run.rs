@@ -358,7 +358,10 @@ pub(crate) fn play_session(
     let start = Instant::now();
     let watched = io::stderr().is_terminal();
     let mut progress = |step: &Step| {
-        if watched && start.elapsed() > SILENCE {
+        if step.is_whole_round() {
+            let (seconds, verdict) = (step.until.0 / 1_000.0, step.verdict.label());
+            output::error_text(&format!("at {seconds:.1} s, {}: {verdict}\n", step.place()));
+        } else if watched && start.elapsed() > SILENCE {
             let seconds = step.at.0 / 1_000.0;
             output::error_text(&format!(
                 "at {seconds:.1} s, {}: {}\n",

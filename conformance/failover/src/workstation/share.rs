@@ -30,6 +30,7 @@ pub(super) fn commands() -> WorkloadCommands {
         timeout: TIMEOUT,
         settle: TIMEOUT,
         forbidden: vec![Anomaly::StaleRead],
+        is_register: false,
         allowed: Vec::new(),
     }
 }

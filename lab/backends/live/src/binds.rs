@@ -16,6 +16,7 @@ use crate::{LabFolder, mounts};
 pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
     let mut binds = mounts::binds(plan, lab, &machine.name);
     binds.extend(of_lab_file(plan, machine));
+    binds.extend(mounts::own::binds(plan, machine, lab));
     binds.extend(resolver::binds(lab, &machine.name));
     binds.sort_by(|one, other| one.target.cmp(&other.target));
     binds.dedup_by(|later, first| later.target == first.target);

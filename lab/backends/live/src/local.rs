@@ -25,6 +25,9 @@ use crate::programs::Programs;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, cgroup, mounts, shared_memory};
 
+/// The directory of the lab's folder in which each machine sees the changes of its overlays.
+const CHANGES: &str = "changes";
+
 /// Machines that are processes.
 #[derive(Debug)]
 pub(crate) struct Local {
@@ -65,7 +68,8 @@ impl Local {
                 part: None,
                 has_boot: wanted.software.boot != Boot::default(),
             },
-            _holder: holder,
+            holder,
+            changes: lab.path().join(CHANGES),
         }))
     }
 
@@ -98,7 +102,7 @@ impl Local {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
             return Ok(None);
         }
-        let changes = lab.path().join("changes");
+        let changes = lab.path().join(CHANGES);
         let view = View {
             binds: self.binds(lab, wanted)?,
             host_name: self.has_adapters.then(|| wanted.name.clone()),
@@ -194,7 +198,8 @@ struct Processes {
     program: PathBuf,
     programs: Programs,
 
-    _holder: Option<Holder>,
+    holder: Option<Holder>,
+    changes: PathBuf,
 }
 
 impl Machine for Processes {
@@ -234,6 +239,13 @@ impl Machine for Processes {
 
     fn activity(&self) -> Activity {
         self.programs.activity()
+    }
+
+    fn private_files(&self) -> Vec<(PathBuf, PathBuf)> {
+        self.holder
+            .iter()
+            .flat_map(|it| Overlays::written(it.process(), &self.changes))
+            .collect()
     }
 
     fn process(&self) -> Option<u32> {

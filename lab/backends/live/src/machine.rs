@@ -127,6 +127,10 @@ pub(crate) trait Machine: Debug + Send {
     /// Returns the process id of its part, in this computer's PID namespace.
     fn process(&self) -> Option<u32>;
 
+    /// Returns the directories with what it has written outside its bind mounts: each one's path on
+    /// this computer, and on the machine.
+    fn private_files(&self) -> Vec<(PathBuf, PathBuf)>;
+
     /// Returns the name of its container.
     fn container(&self) -> Option<&str> {
         None

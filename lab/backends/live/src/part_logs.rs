@@ -137,11 +137,17 @@ pub(crate) fn output_tail(log: &Path) -> Vec<String> {
     let (mut bytes, mut seen) = (Vec::new(), BTreeSet::new());
     let _absent = copy_log(log, &mut bytes);
     let text = String::from_utf8_lossy(&bytes);
-    let lines = text
+    let mut lines = text
         .lines()
         .rev()
         .filter(|it| !is_event(it) && seen.insert(it.replace(char::is_numeric, "")));
-    let last = Vec::from_iter(lines.take(TAIL_LINES));
+    let mut last = Vec::from_iter(lines.by_ref().take(TAIL_LINES));
+    // A stack trace must not displace its reason either.
+    last.extend(lines.take(TAIL_LINES * 5).find(|it| {
+        ["panic:", "fatal", "exception"]
+            .iter()
+            .any(|word| it.to_lowercase().contains(word))
+    }));
     ProgramFailure::lines_of(&Vec::from_iter(last.into_iter().rev()).join("\n"))
 }
 

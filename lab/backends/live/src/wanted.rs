@@ -133,7 +133,12 @@ fn launch(
     lab: &LabFolder,
     options: &LiveOptions,
 ) -> Result<Launch, LabError> {
-    let (directory, beside) = (lab.node(&machine.name), &plan.programs.lab_directory);
+    let own_disk = crate::mounts::own::directory(plan, machine, lab);
+    let is_directory_of_programs = own_disk.is_some();
+    let (directory, beside) = (
+        own_disk.unwrap_or_else(|| lab.node(&machine.name)),
+        &plan.programs.lab_directory,
+    );
     let mut environment =
         crate::env_files::environment(plan, machine).map_err(LabError::Missing)?;
     let path = |it: &PathBuf| (base::LAB_DIRECTORY.to_owned(), it.display().to_string());
@@ -142,6 +147,7 @@ fn launch(
     Ok(Launch {
         reachable: own.into_iter().chain(beside.clone()).collect(),
         directory,
+        is_directory_of_programs,
         environment,
         marks: BTreeMap::from([
             (family::LAB.to_owned(), lab.uid().to_string()),

@@ -15,19 +15,26 @@ pub(super) fn lab_for(lab: &Lab, folder: &Path) -> anyhow::Result<Lab> {
     let role = lab.group(&name);
     let role =
         role.with_context(|| format!("the state is of the role {name}, which this lab lacks"))?;
-    let within = lab.drill_steps().find_map(|it| match it {
-        DrillStep::CrashStates { within, .. } => Some(*within),
+    let step = lab.drill_steps().find_map(|it| match it {
+        DrillStep::CrashStates {
+            within,
+            check,
+            role,
+            ..
+        } if *role == name => Some((*within, check.clone())),
         _ => None,
     });
+    let (within, check) = step.unzip();
     let rounds = Rounds {
         lab,
         role: Some(role),
         position: role.position,
         clients: 1,
+        machines: &[],
         within: within.unwrap_or(recovery_time(Duration::ZERO)),
     };
     let mut scenario = rounds.recovery([role]);
-    scenario.extend(rounds.crash_states(CrashStates::Saved(folder.to_owned())));
+    scenario.extend(rounds.crash_states(CrashStates::Saved(folder.to_owned()), check.flatten()));
     Ok(Lab {
         scenario,
         ..lab.clone()

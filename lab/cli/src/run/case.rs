@@ -18,9 +18,12 @@ pub(crate) struct Case {
     pub(crate) took: Duration,
 }
 
-/// Returns the test cases of a run, in order.
+/// Returns the test cases of a run, in order. The steps of a drill's round are one case.
 pub(super) fn cases(run: &RunReport) -> Vec<Case> {
-    let steps = run.steps.iter().map(of_step);
+    let rounds = run
+        .steps
+        .chunk_by(|one, next| one.round.is_some() && one.round == next.round);
+    let steps = rounds.map(|it| of_step(Step::of_round(it).as_ref().unwrap_or(&it[0])));
     let unchecked = run.unchecked_invariants.iter().map(|it| {
         let name = format!("invariant {}", it.invariant);
         of_run(name, Verdict::NotApplicable, Some(it.why.clone()))
@@ -46,7 +49,10 @@ pub(super) fn cases(run: &RunReport) -> Vec<Case> {
 pub(crate) fn of_step(step: &Step) -> Case {
     let seconds = (step.until.0 - step.at.0).max(0.0) / 1_000.0;
     Case {
-        name: format!("{}: {} {}", step.place(), step.step.label(), step.text),
+        name: match step.is_whole_round() {
+            true => step.place(),
+            false => format!("{}: {} {}", step.place(), step.step.label(), step.text),
+        },
         verdict: step.verdict,
         detail: step.detail.clone(),
         took: Duration::from_secs_f64(seconds),

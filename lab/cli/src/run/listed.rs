@@ -24,8 +24,10 @@ fn text(labs: &[Lab]) -> String {
     let width = labs.iter().map(|lab| lab.name.len()).max().unwrap_or(0);
     let row = |lab: &Lab| format!("  {:<width$}  {}\n", lab.name, title(lab));
     let rows: String = labs.iter().map(row).collect();
+    let applications: String = built_in::applications().iter().map(row).collect();
     format!(
         "Built-in labs, easy ones first:\n\n{rows}\n\
+         With real servers, on Linux:\n\n{applications}\n\
          looksalive run NAME               plays one\n\
          looksalive new MINE --from NAME   writes it to a file of your own\n"
     )
@@ -41,5 +43,9 @@ fn json(labs: &[Lab]) -> String {
         json!({ "name": lab.name, "title": title(lab), "level": level })
     };
     let labs: Vec<_> = labs.iter().map(entry).collect();
-    format!("{:#}\n", json!({ "version": FORMAT_VERSION, "labs": labs }))
+    let applications: Vec<_> = built_in::applications().iter().map(entry).collect();
+    format!(
+        "{:#}\n",
+        json!({ "version": FORMAT_VERSION, "labs": labs, "applications": applications })
+    )
 }

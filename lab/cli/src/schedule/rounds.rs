@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use base::Rng;
-use file::model::{DrillStep, Group, Lab, Round, Step, StepKind};
+use file::model::{DrillPart, DrillStep, Group, Lab, Round, Step, StepKind};
 use file::rounds::{Rounds, lift_limits, recovery_time};
 
 use super::Drawer;
@@ -49,6 +49,7 @@ pub(super) fn replace_scenario(
     let mut rounds = Rounds {
         lab,
         role: None,
+        machines: &[],
         position: drawer.position(),
         clients: clients.unwrap_or(1),
         within: longest_wait(&lab.scenario).max(recovery_time(detection)),
@@ -136,7 +137,11 @@ fn take_setup(steps: &[Step], setup: &mut Vec<Step>) -> bool {
 
 fn disrupts(step: &Step) -> bool {
     match &step.kind {
-        StepKind::Fault(_) | StepKind::Drill(DrillStep::Burst { .. }) => true,
+        StepKind::Fault(_)
+        | StepKind::Drill(
+            DrillStep::Burst { .. }
+            | DrillStep::Begin(DrillPart::Round(_) | DrillPart::CrashStates, _),
+        ) => true,
         StepKind::Do(action, _) => play::is_disruptive(action),
         other => other.inner().iter().any(disrupts),
     }

@@ -9,9 +9,10 @@ use std::time::Duration;
 use base::{GroupState, NodeState};
 
 use crate::model::{
-    Action, Backends, Claim, CrashStates, DrillStep, Ending, Expectation, Fault, FaultKind, Group,
-    GroupClaim, Lab, Leftover, LunFault, LunRef, Mode, NodeClaim, NodeFault, Operation, Partition,
-    ResourceFault, ResourceKind, Round, Selector, Sides, Step, StepKind, Timing,
+    Action, Backends, Claim, CrashStates, DrillCommand, DrillStep, Ending, Expectation, Fault,
+    FaultKind, Group, GroupClaim, Lab, Leftover, LunFault, LunRef, Mode, NodeClaim, NodeFault,
+    Operation, Partition, ResourceFault, ResourceKind, Round, Selector, Sides, Step, StepKind,
+    Timing,
 };
 use crate::position::Position;
 use crate::span_text;
@@ -31,9 +32,8 @@ const SLOW: Duration = Duration::from_millis(40);
 const ERRORS: Duration = Duration::from_millis(400);
 /// The delay between the moment when the server begins to start after a crash and the second crash.
 const INTO_START: Duration = Duration::from_millis(100);
-/// The length of each of the two bursts of writes that are recorded to build crash states (disk
-/// contents as a power loss could leave them).
-const RECORDED: Duration = Duration::from_secs(2);
+/// How long the disk is slow at the end of a recording for crash states.
+const SLOW_RECORDING: Duration = Duration::from_secs(2);
 
 /// Builds the steps of rounds that test one role (a cluster group).
 #[derive(Debug, Clone, Copy)]
@@ -42,6 +42,8 @@ pub struct Rounds<'a> {
     pub lab: &'a Lab,
     /// The role under test. If `None`, faults hit the node that owns the cluster's core group.
     pub role: Option<&'a Group>,
+    /// The machines of servers that are in no role. Faults hit the first.
+    pub machines: &'a [String],
     /// The position in the lab file that all generated steps report.
     pub position: Position,
     /// The number of concurrent writes of each workload in a burst.
@@ -71,11 +73,15 @@ impl<'a> Rounds<'a> {
     /// Returns what the lab lacks for a round, if anything.
     #[must_use]
     pub fn lacks(&self, round: Round) -> Option<&'static str> {
-        let members = self.lab.cluster.members.len();
+        let members = match self.machines.len() {
+            0 => self.lab.cluster.members.len(),
+            count => count,
+        };
         let owners = |it: &Group| it.owners.possible.as_ref().map_or(members, Vec::len);
         let movable = self.role.filter(|it| owners(it) > 1);
         let (has, what) = match round {
-            Round::PowerOff | Round::Freeze | Round::Stall | Round::KillService => (true, ""),
+            Round::PowerOff | Round::AllPowerOff | Round::Freeze | Round::Stall => (true, ""),
+            Round::KillService => (self.machines.is_empty(), "a role"),
             Round::Partition => (members > 1, "a second node"),
             Round::Move => (
                 movable.is_some_and(|it| !it.locked),
@@ -111,6 +117,7 @@ impl<'a> Rounds<'a> {
         let power_off = || node(NodeFault::PowerOff, "power-off");
         let faults = match round {
             Round::PowerOff => vec![power_off(), wait()],
+            Round::AllPowerOff => vec![self.power_off_all(lasts), wait()],
             Round::Freeze | Round::Stall => vec![node(NodeFault::Pause, "freeze"), wait()],
             Round::Partition => vec![self.partition(lasts), wait()],
             Round::KillService => vec![self.kill_service(), wait()],
@@ -179,34 +186,54 @@ impl<'a> Rounds<'a> {
         [nodes]
             .into_iter()
             .chain(roles)
+            .chain(self.await_machines())
             .chain(self.await_write())
             .collect()
     }
 
-    /// Returns the steps that record writes and then test crash states. The disk is slow during the
-    /// second half of the recording. That way, if the server acknowledges a write before flushing
-    /// it, the client receives the acknowledgement before the flush completes.
+    /// Returns the steps whose writes are recorded for crash states. The disk is slow at their end.
+    /// That way, if the server acknowledges a write before flushing it, the client receives the
+    /// acknowledgement before the flush completes.
+    pub(crate) fn recording(
+        &self,
+        length: Duration,
+        checkpoint: Option<DrillCommand>,
+    ) -> Vec<Step> {
+        let slow = SLOW_RECORDING.min(length / 2);
+        let mut steps = vec![self.burst(length.saturating_sub(slow))];
+        steps.extend(checkpoint.map(|it| {
+            self.step(
+                format!("the checkpoint `{}`", it.line),
+                StepKind::Drill(DrillStep::Checkpoint(it)),
+            )
+        }));
+        steps.extend(self.slow_disks(slow));
+        steps.push(self.burst(slow));
+        steps
+    }
+
+    /// Returns the steps that test crash states.
     #[must_use]
-    pub fn crash_states(&self, states: CrashStates) -> Vec<Step> {
-        let (text, mut steps) = match &states {
-            CrashStates::Saved(folder) => (format!("the crash state {}", folder.display()), vec![]),
-            CrashStates::Drawn(count) => {
-                let mut steps = vec![self.burst(RECORDED)];
-                steps.extend(self.slow_disks(RECORDED));
-                steps.push(self.burst(RECORDED));
-                (format!("{count} crash states"), steps)
+    pub fn crash_states(&self, states: CrashStates, check: Option<DrillCommand>) -> Vec<Step> {
+        let (role, within) = (self.name().to_owned(), self.within);
+        let text = match &states {
+            CrashStates::Saved(folder) => {
+                format!("{role} recovers from the crash state {}", folder.display())
+            }
+            CrashStates::Drawn { count, .. } => {
+                format!("{role} recovers from {count} crash states")
             }
         };
-        let (role, within) = (self.name().to_owned(), self.within);
-        let text = format!("{role} recovers from {text}");
         let step = DrillStep::CrashStates {
             role,
             states,
+            check,
             within,
         };
-        steps.push(self.step(text, StepKind::Drill(step)));
-        steps.extend(self.await_write());
-        steps
+        [self.step(text, StepKind::Drill(step))]
+            .into_iter()
+            .chain(self.await_write())
+            .collect()
     }
 
     /// Returns a step that lets time pass.
@@ -250,6 +277,29 @@ impl<'a> Rounds<'a> {
         ))
     }
 
+    fn await_machines(&self) -> Option<Step> {
+        let (names, within) = (self.machines.to_vec(), self.within);
+        let text = format!("{} healthy within {}", names.join(", "), span_text(within));
+        (!names.is_empty()).then(|| {
+            self.step(
+                text,
+                StepKind::Drill(DrillStep::AwaitMachines { names, within }),
+            )
+        })
+    }
+
+    fn power_off_all(&self, lasts: Duration) -> Step {
+        let (nodes, fault) = (
+            named(self.machines).unwrap_or(Selector::All),
+            NodeFault::PowerOff,
+        );
+        self.fault(
+            &format!("node: {nodes}, do: power-off"),
+            FaultKind::Node { nodes, fault },
+            Some(lasts),
+        )
+    }
+
     fn of_owner(&self, fault: NodeFault, word: &str, lasts: Duration) -> Step {
         let nodes = self.owner();
         let keys = format!("node: {nodes}, do: {word}");
@@ -265,6 +315,7 @@ impl<'a> Rounds<'a> {
     fn partition(&self, lasts: Duration) -> Step {
         let others = self.lab.cluster.members.len().saturating_sub(1);
         let others = Selector::Any(u32::try_from(others).unwrap_or(u32::MAX));
+        let others = self.machines.get(1..).and_then(named).unwrap_or(others);
         let keys = format!("partition: {{ between: [{}, {others}] }}", self.owner());
         let partition = Partition {
             sides: Sides::Between(vec![self.owner(), others]),
@@ -342,7 +393,7 @@ impl<'a> Rounds<'a> {
         self.step(text, StepKind::Expect(vec![expectation]))
     }
 
-    fn step(&self, text: String, kind: StepKind) -> Step {
+    pub(crate) fn step(&self, text: String, kind: StepKind) -> Step {
         Step {
             name: None,
             position: self.position,
@@ -362,9 +413,14 @@ impl<'a> Rounds<'a> {
         self.role.map_or("", |it| &it.name)
     }
 
-    fn owner(&self) -> Selector {
+    /// Returns the machine that faults hit.
+    pub(crate) fn owner(&self) -> Selector {
         let of_role = |it: &Group| Selector::OwnerOf(it.name.clone());
-        self.role.map_or(Selector::Coordinator, of_role)
+        let machine = self.machines.first().cloned().map(Selector::Name);
+        self.role
+            .map(of_role)
+            .or(machine)
+            .unwrap_or(Selector::Coordinator)
     }
 
     /// Returns the name of the role's first resource that runs a program of the user's.
@@ -398,4 +454,9 @@ impl<'a> Rounds<'a> {
         let mut arrays = self.lab.storage.iter();
         arrays.any(|it| it.name == lun.array && it.external.is_none())
     }
+}
+
+fn named(machines: &[String]) -> Option<Selector> {
+    (!machines.is_empty())
+        .then(|| Selector::List(machines.iter().cloned().map(Selector::Name).collect()))
 }

@@ -40,6 +40,11 @@ pub struct Programs {
     pub exposes_missing_syncs: bool,
     /// Whether containers run their image's command, and programs start in its WORKDIR.
     pub has_whole_machines: bool,
+    /// The machines that may keep a verified workload's data. Their directories lose unsynced
+    /// writes at a power-off.
+    pub data_machines: BTreeSet<String>,
+    /// The names and texts of a built-in lab's scripts.
+    pub scripts: Vec<(&'static str, &'static str)>,
     /// The published ports of roles, with the names of the roles.
     pub role_ports: Vec<(String, Port)>,
 }
@@ -53,7 +58,9 @@ impl Programs {
                 .into_iter()
                 .any(|it| is_relative_path(&line[it]))
         };
-        let has_relative = has_relative || lab.client_lines().any(|it| has_script(it.1));
+        let has_relative = has_relative
+            || lab.client_lines().any(|it| has_script(it.1))
+            || lab.drill_lines().any(has_script);
         let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
         let has_dll = lab.dlls().next().is_some();
         let has_commands = lab
@@ -72,11 +79,13 @@ impl Programs {
             file_directory: lab.file_directory.clone(),
             users: lab.values_of(Hosted::USER).map(str::to_owned).collect(),
             clients: clients(lab),
+            data_machines: data_machines(lab),
+            scripts: lab.scripts.clone(),
             records_disks: lab.drill_steps().any(|it| {
                 matches!(
                     it,
                     DrillStep::CrashStates {
-                        states: CrashStates::Drawn(_),
+                        states: CrashStates::Drawn { .. },
                         ..
                     }
                 )
@@ -91,6 +100,20 @@ impl Programs {
                 .collect(),
         }
     }
+}
+
+fn data_machines(lab: &Lab) -> BTreeSet<String> {
+    let is_verified = lab.has_whole_machines
+        && lab
+            .workloads
+            .iter()
+            .any(|it| it.commands.is_some() && !it.verify.is_empty());
+    let clients = BTreeSet::from_iter(lab.client_lines().map(|it| it.0));
+    lab.nodes
+        .iter()
+        .filter(|it| is_verified && !clients.contains(it.name.as_str()))
+        .map(|it| it.name.clone())
+        .collect()
 }
 
 /// Returns the first program of each workload command. Later programs in a command are not required

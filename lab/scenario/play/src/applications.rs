@@ -12,6 +12,18 @@ pub trait Applications {
     /// Returns whether a machine still waits for the first success of its health check.
     fn is_booting(&self) -> bool;
 
+    /// Returns why a machine's own commands do not work, as a sentence, and whether they have ended.
+    fn machine_problem(&self, machine: &str) -> Option<(String, bool)>;
+
+    /// Returns the last lines that the programs of a machine have printed.
+    fn last_output(&self, machine: &str) -> Vec<String>;
+
+    /// Returns what has happened to the machines' own files.
+    ///
+    /// # Errors
+    /// The reason why those files cannot lose unsynced writes.
+    fn own_files(&self) -> Result<OwnFiles, String>;
+
     /// Returns the output of the programs on each machine, with the machine's name.
     fn logs(&self) -> Vec<(String, Vec<u8>)>;
 
@@ -21,4 +33,26 @@ pub trait Applications {
     /// Returns whether a node has lost unsynced writes to a mounted disk: it lost the disk without
     /// unmounting it, or lost power while writing a file on a shared volume.
     fn has_dropped_cache(&self, disk: DiskId) -> bool;
+}
+
+/// The files that machines keep outside clustered disks.
+#[derive(Clone, Debug, Default)]
+pub struct OwnFiles {
+    /// The power losses of machines with an own disk.
+    pub losses: Vec<PowerLoss>,
+    /// The latest change on any own disk.
+    pub changed: Option<Timestamp>,
+    /// The latest change of a file that survives a power-off unsynced, with its path and machine.
+    pub elsewhere: Option<(Timestamp, String)>,
+}
+
+/// A power loss of a machine, in which its own disk lost all unsynced writes.
+#[derive(Clone, Copy, Debug)]
+pub struct PowerLoss {
+    /// Its time.
+    pub at: Timestamp,
+    /// The latest change on that disk before it.
+    pub changed: Option<Timestamp>,
+    /// Whether the machine ran a command of its own, which may be the server.
+    pub had_command: bool,
 }

@@ -10,6 +10,7 @@ mod programs;
 pub mod ranges;
 mod run_log;
 mod settings;
+mod step;
 mod target;
 pub mod writes;
 
@@ -21,6 +22,7 @@ pub use findings::Finding;
 pub use programs::ProgramFailure;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
+pub use step::{Step, StepType};
 pub use target::Target;
 
 /// The version of the JSON document.
@@ -90,97 +92,6 @@ impl Millis {
     #[allow(clippy::cast_precision_loss, reason = "microseconds of centuries fit")]
     fn of_nanos(nanos: u64) -> Self {
         Self((nanos / 1_000) as f64 / 1e3)
-    }
-}
-
-/// The kind of a scenario step.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum StepType {
-    /// A fault was injected.
-    Fault,
-    /// An administrator's action.
-    Do,
-    /// Time passed.
-    Run,
-    /// An expectation.
-    Expect,
-    /// A condition that a step waited for.
-    When,
-    /// A question to the student of a lesson.
-    Ask,
-}
-
-impl StepType {
-    /// Returns the keyword of the lab file.
-    #[must_use]
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Fault => "fault",
-            Self::Do => "do",
-            Self::Run => "run",
-            Self::Expect => "expect",
-            Self::When => "when",
-            Self::Ask => "ask",
-        }
-    }
-}
-
-/// One step of the scenario, or one expectation of a step.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Step {
-    /// The included file that contains the step; absent if the lab file itself does.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub file: Option<String>,
-    /// Its line in that file.
-    pub line: u32,
-    /// Its column there.
-    pub column: u32,
-    /// The name that the file gives the step.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The kind of the step.
-    pub step: StepType,
-    /// The step's text in the file, after its keyword.
-    pub text: String,
-    /// The result of the step.
-    pub verdict: Verdict,
-    /// When it began.
-    pub at: Millis,
-    /// When its verdict was known.
-    pub until: Millis,
-    /// The reason for the verdict, if there is one to give.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub detail: Option<String>,
-    /// A remark that does not change the verdict, such as the failure of an operation that the step
-    /// did not wait for.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub warning: Option<String>,
-    /// The objects that a fault should hit, each with whether it was hit.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub targets: Vec<Target>,
-    /// Whether it was skipped because the lab file restricts it to other backends.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub for_other_backends: bool,
-    /// The graded answer, if the step is a question.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub answer: Option<crate::player::Answered>,
-}
-
-impl Step {
-    /// Returns whether it was skipped although the lab file does not restrict it to other backends.
-    #[must_use]
-    pub fn is_skipped_unexpectedly(&self) -> bool {
-        self.verdict == Verdict::NotApplicable && !self.for_other_backends
-    }
-
-    /// Returns its location for messages, such as `line 30`.
-    #[must_use]
-    pub fn place(&self) -> String {
-        match &self.file {
-            Some(file) => format!("{file} line {}", self.line),
-            None => format!("line {}", self.line),
-        }
     }
 }
 
@@ -302,7 +213,13 @@ impl WorkloadSeen {
             first += &format!(", crash states survived {}", writes.crash_states);
         }
         let anomalies = writes.anomalies.iter().map(ToString::to_string);
-        [vec![first], writes.lost_lines(), anomalies.collect()].concat()
+        [
+            vec![first],
+            writes.lost_lines(),
+            anomalies.collect(),
+            writes.recorded.clone(),
+        ]
+        .concat()
     }
 }
 

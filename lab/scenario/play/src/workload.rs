@@ -106,6 +106,8 @@ pub(crate) struct Record {
     /// The failovers of the roles that it verifies.
     failovers: Failovers,
     stakes: Stakes,
+    /// For each test of crash states, a sentence with the time that they cover.
+    recorded: Vec<String>,
     /// Whether the target has ever answered.
     answered: bool,
     /// How much of the log has been searched for faults, counted in entries; `None` until the
@@ -170,6 +172,7 @@ impl Record {
             worker,
             failovers: Failovers::default(),
             stakes: Stakes::default(),
+            recorded: Vec::new(),
             answered: false,
             online_from: None,
             answered_at: Timestamp::ZERO,
@@ -300,6 +303,7 @@ impl Record {
                 let doubt = || evidence::doubt(client, &self.failovers, self.stakes, backend);
                 Some(Writes {
                     crash_states: self.stakes.crash_states,
+                    recorded: self.recorded.clone(),
                     ..client.assess(suspects, doubt)
                 })
             }

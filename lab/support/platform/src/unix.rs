@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::fs::DirBuilder;
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -87,4 +88,19 @@ pub(crate) fn user_state() -> Option<PathBuf> {
 #[must_use]
 pub fn kill_tree(process: u32) -> Command {
     shell(&format!("kill -KILL -{process}"))
+}
+
+/// Creates a script that may be executed.
+///
+/// # Errors
+/// The file exists, or cannot be written.
+pub fn create_script(path: &Path, text: &str) -> io::Result<()> {
+    io::Write::write_all(
+        &mut std::fs::File::options()
+            .write(true)
+            .create_new(true)
+            .mode(0o755)
+            .open(path)?,
+        text.as_bytes(),
+    )
 }

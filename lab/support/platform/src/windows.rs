@@ -100,3 +100,11 @@ pub fn kill_tree(process: u32) -> Command {
     command.args(["/F", "/T", "/PID", &process.to_string()]);
     command
 }
+
+/// Creates a script that may be executed.
+///
+/// # Errors
+/// The file exists, or cannot be written.
+pub fn create_script(path: &Path, text: &str) -> io::Result<()> {
+    io::Write::write_all(&mut std::fs::File::create_new(path)?, text.as_bytes())
+}

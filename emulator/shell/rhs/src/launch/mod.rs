@@ -12,6 +12,7 @@ pub mod mounts;
 pub mod names;
 pub mod overlay;
 pub mod remote;
+pub mod shutdown;
 mod supervisor;
 mod terminal;
 mod user;

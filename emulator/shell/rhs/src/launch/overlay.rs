@@ -28,6 +28,23 @@ pub struct Overlays {
 }
 
 impl Overlays {
+    /// Returns the directories with what the machine of a holder process has written: each one's
+    /// path for this process, and on the machine.
+    #[must_use]
+    pub fn written(holder: u32, changes: &Path) -> Vec<(PathBuf, PathBuf)> {
+        let inside = |path: &Path| PathBuf::from(format!("/proc/{holder}/root{}", path.display()));
+        let layers = fs::read_dir(inside(changes))
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|it| it.path());
+        let layers = layers
+            .filter_map(|it| Some((it.join("upper"), fs::read_link(it.join("target")).ok()?)));
+        layers
+            .chain(["/", "/run"].map(|it| (inside(it.as_ref()), it.into())))
+            .collect()
+    }
+
     /// Overlays every top-level directory and returns them. File systems that are mounted further
     /// down stay shared.
     pub(super) fn create(&self) -> io::Result<Vec<PathBuf>> {
@@ -40,7 +57,9 @@ impl Overlays {
         let covered: Vec<PathBuf> = directories.filter(is_covered).collect();
         let kept = self.kept_below(&covered)?;
         for (number, directory) in covered.iter().enumerate() {
-            let done = cover(directory, &changes.path().join(number.to_string()));
+            let own = changes.path().join(number.to_string());
+            let done = cover(directory, &own)
+                .and_then(|()| std::os::unix::fs::symlink(directory, own.join("target")));
             done.map_err(context(format!("cannot overlay {}", directory.display())))?;
         }
         for (path, source) in kept {

@@ -17,8 +17,10 @@ use shares::BlockDisk;
 use crate::clock::Clock;
 
 const HEAD_BYTES: usize = 24;
-/// The size at which recording stops. The entries up to there suffice to build crash states.
+/// The size at which recording stops.
 const BYTES_MAX: u64 = 1 << 30;
+/// The offset of the last entry of a log that has reached its limit. That entry has no data.
+pub const CUT_SHORT: u64 = u64::MAX;
 
 /// An entry of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,16 +85,21 @@ impl<D> Recorded<D> {
         let Some(log) = &mut self.log else {
             return;
         };
+        self.written += (HEAD_BYTES + data.len()) as u64;
+        let (offset, data) = if self.written > BYTES_MAX {
+            (CUT_SHORT, &[][..])
+        } else {
+            (offset, data)
+        };
         let head = [self.clock.mono().0, offset, data.len() as u64].map(u64::to_le_bytes);
         self.buffer.clear();
         self.buffer.extend_from_slice(head.as_flattened());
         self.buffer.extend_from_slice(data);
-        self.written += self.buffer.len() as u64;
-        if self.written > BYTES_MAX {
-            self.log = None;
-        } else if let Err(error) = log.write_all(&self.buffer) {
+        if let Err(error) = log.write_all(&self.buffer) {
             let error = log.set_len(0).err().unwrap_or(error);
             tracing::error!("cannot record a disk's writes for crash states: {error}");
+            self.log = None;
+        } else if offset == CUT_SHORT {
             self.log = None;
         }
     }
@@ -133,6 +140,18 @@ mod tests {
     use tempfile::NamedTempFile;
 
     use super::*;
+
+    #[test]
+    fn a_log_that_reaches_its_limit_says_so() {
+        let log = tempfile::tempfile().unwrap();
+        let mut disk = Recorded::new((), log.try_clone().ok(), Clock::start());
+        disk.written = BYTES_MAX - 600;
+        (1..4).for_each(|offset| disk.record(offset, &[7; 512]));
+        assert_eq!(
+            Vec::from_iter(entries(&log).unwrap().iter().map(|it| it.bytes.start)),
+            [1, CUT_SHORT]
+        );
+    }
 
     #[test]
     fn a_log_has_what_the_disk_took_until_it_is_deleted() {

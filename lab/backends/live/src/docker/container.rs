@@ -202,6 +202,13 @@ impl Machine for Container {
         None
     }
 
+    fn private_files(&self) -> Vec<(PathBuf, PathBuf)> {
+        self.engine
+            .private_files(&self.name)
+            .inspect_err(|why| tracing::error!("{why}"))
+            .unwrap_or_default()
+    }
+
     fn container(&self) -> Option<&str> {
         Some(&self.name)
     }

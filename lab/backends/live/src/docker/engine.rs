@@ -156,9 +156,33 @@ impl Engine {
 
     /// Returns the id of a container's first process, in this computer's PID namespace.
     pub(crate) fn process(&self, name: &str) -> Result<Option<i64>, LabError> {
-        let path = format!("containers/{}/json", listing::encoded(name));
-        let shown: Value = self.get(&format!("look at {name}"), &path)?;
-        Ok(shown["State"]["Pid"].as_i64().filter(|it| *it > 0))
+        Ok(self.inspect(name)?["State"]["Pid"]
+            .as_i64()
+            .filter(|it| *it > 0))
+    }
+
+    /// Returns a container's writable layer and volumes, with their paths here and in it.
+    pub(crate) fn private_files(&self, name: &str) -> Result<Vec<(PathBuf, PathBuf)>, LabError> {
+        let shown = self.inspect(name)?;
+        let path = |it: &Value| it.as_str().map(PathBuf::from);
+        let layer = path(&shown["GraphDriver"]["Data"]["UpperDir"])
+            .unwrap_or_else(|| format!("/proc/{}/root", shown["State"]["Pid"]).into());
+        let volumes = shown["Mounts"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter(|it| it["Type"] == "volume");
+        Ok(volumes
+            .filter_map(|it| path(&it["Source"]).zip(path(&it["Destination"])))
+            .chain([(layer, "/".into())])
+            .collect())
+    }
+
+    fn inspect(&self, name: &str) -> Result<Value, LabError> {
+        self.get(
+            &format!("look at {name}"),
+            &format!("containers/{}/json", listing::encoded(name)),
+        )
     }
 
     /// Freezes all processes of a container.

@@ -9,6 +9,7 @@ use rhs::outside::Failure;
 
 use super::Live;
 use super::input::ConnectionId;
+use crate::boot::Stage;
 use crate::copy_log;
 
 /// The most distinct failures that are kept; beyond that the oldest is dropped.
@@ -24,6 +25,11 @@ pub(super) struct Reported {
 }
 
 impl Live {
+    /// Converts a past time of the wall clock to the lab's time.
+    pub(super) fn time_of(&self, wall: SystemTime) -> Timestamp {
+        self.clock.mono() - wall.elapsed().unwrap_or_default() * self.clock.speed()
+    }
+
     pub(super) fn program_failed(&mut self, id: ConnectionId, failure: Failure, at: Timestamp) {
         let Some(of) = self
             .holder_of_connection(id)
@@ -75,6 +81,22 @@ impl Applications for Live {
         self.boot_stages().any(|it| it.2.is_pending())
     }
 
+    fn machine_problem(&self, machine: &str) -> Option<(String, bool)> {
+        let (.., stage) = self.boot_stages().find(|it| it.1.name == machine)?;
+        Some((
+            format!("{machine} {}", stage.problem()?),
+            matches!(stage, Stage::Exited(_) | Stage::Broken(_)),
+        ))
+    }
+
+    fn last_output(&self, machine: &str) -> Vec<String> {
+        crate::part_logs::output_tail(&self.folder.log(machine))
+    }
+
+    fn own_files(&self) -> Result<play::OwnFiles, String> {
+        self.find_own_files()
+    }
+
     fn logs(&self) -> Vec<(String, Vec<u8>)> {
         let log = |name: &String| {
             let mut bytes = Vec::new();
@@ -86,10 +108,7 @@ impl Applications for Live {
 
     fn file_changes(&self, disk: DiskId) -> Vec<Timestamp> {
         let changes = self.mounts.iter().flat_map(|it| it.file_changes(disk));
-        let changes: Vec<SystemTime> = changes.collect();
-        let (now, wall) = (self.clock.mono(), SystemTime::now());
-        let age = |it| wall.duration_since(it).unwrap_or_default() * self.clock.speed();
-        changes.into_iter().map(|it| now - age(it)).collect()
+        changes.map(|it| self.time_of(it)).collect()
     }
 
     fn has_dropped_cache(&self, disk: DiskId) -> bool {

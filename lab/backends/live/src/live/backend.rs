@@ -194,6 +194,10 @@ impl Backend for Live {
         Some(&mut self.mounts.as_mut()?.states)
     }
 
+    fn flush_own_disk(&mut self, station: usize) {
+        self.own_disks.shutting_down.insert(station);
+    }
+
     fn applications(&self) -> Option<&dyn play::Applications> {
         Some(self)
     }

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Stdio};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
@@ -98,11 +99,8 @@ impl Live {
 
     /// Returns the command line with the names of scripts beside the lab file replaced by their
     /// paths. As for a resource's program, a file in the machine's own directory takes precedence.
-    fn with_scripts(&self, machine: &str, line: &str) -> String {
-        let (own, beside) = (
-            self.folder.node(machine),
-            &self.state.plan.programs.lab_directory,
-        );
+    fn with_scripts(&self, own: &Path, line: &str) -> String {
+        let beside = &self.state.plan.programs.lab_directory;
         let mut changed = line.to_owned();
         for word in programs_in(line).into_iter().rev() {
             let program = &line[word.clone()];
@@ -128,13 +126,15 @@ impl Live {
         if !self.folder.launch_file(name).exists() {
             return Err("the machine has no container; use `--expose tun`".to_owned());
         }
-        let argv = vec![
+        let mut launch = self
+            .folder
+            .launch(name, Vec::new())
+            .map_err(|why| why.to_string())?;
+        launch.argv = vec![
             "sh".to_owned(),
             "-c".to_owned(),
-            self.with_scripts(name, line),
+            self.with_scripts(&launch.directory, line),
         ];
-        let launch = self.folder.launch(name, argv);
-        let mut launch = launch.map_err(|why| why.to_string())?;
         // A container gets no cluster.exe: through the lab's API it could start programs outside
         // the container.
         if launch.container.is_none() {

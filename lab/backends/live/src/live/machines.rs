@@ -30,7 +30,9 @@ impl Live {
         match command {
             MachineCommand::PowerOff => self.take_power(node),
             MachineCommand::PowerOn => {
+                let mounted = self.own_disks.power_on(node.index());
                 server.power_on();
+                mounted.unwrap_or_else(|error| self.report_error(&error));
                 self.power_nic_on(node.index());
                 self.boot(node.index(), false);
             }
@@ -87,6 +89,7 @@ impl Live {
         let server = &mut self.servers[node.index()];
         server.power_off();
         crate::shared_memory::clear(&self.folder, &server.name);
+        self.power_own_disk_off(node.index());
         self.mounts.iter().for_each(|it| it.note_power_loss(node));
         self.state.snapshots[node.index()] = None;
         self.power_nic_off(node.index());

@@ -27,6 +27,7 @@ mod machines;
 pub(crate) mod nics;
 mod others;
 mod outside;
+mod own_disks;
 mod packets;
 mod portals;
 mod processes;
@@ -170,6 +171,7 @@ pub struct Live {
     _lock: fs::File,
     commands: commands::Commands,
     boots: booting::Boots,
+    own_disks: own_disks::OwnDisks,
     ports: Vec<(publishing::Publisher, Published)>,
     /// The failures of the resources' programs, oldest first.
     failures: Vec<applications::Reported>,
@@ -189,7 +191,7 @@ impl Live {
     ///
     /// # Errors
     /// This version or backend cannot build the lab, or a system call fails.
-    pub fn build(plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
+    pub fn build(mut plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
         if let Some(what) = plan.only_simulated {
             let backend = options.backend.label();
             return Err(LabError::NotHere { backend, what });
@@ -202,6 +204,9 @@ impl Live {
         let gate = Gate::of(&folder);
         make_folder(&folder, &gate)?;
         rhs::family::adopt();
+        if !plan.programs.scripts.is_empty() {
+            plan.programs.lab_directory = Some(folder.path().join("scripts"));
+        }
         let built = Self::build_in(plan, text, options, folder.clone(), gate);
         if built.is_err() {
             gate::warn_if_not_removed(crate::remove(&folder));
@@ -225,6 +230,7 @@ impl Live {
         let checks = Checks::new(plan.members.len());
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
         let mounts = crate::mounts::start(&plan, &folder, &mut ledger, clock, mount_log(&sender))?;
+        let own_disks = own_disks::OwnDisks::create(&plan, &folder, &mut ledger)?;
         let mut machines = machines(&options, &plan, &sender)?;
         let mut wanted = Wanted::all(&plan, &folder, &options)?;
         let mut made = machines.make(&folder, &mut wanted, &mut ledger)?;
@@ -264,6 +270,7 @@ impl Live {
             failures: Vec::new(),
             boots: booting::Boots::default(),
             ports: Vec::new(),
+            own_disks,
             mounts,
             is_kept: false,
             _span: span,
@@ -275,6 +282,7 @@ impl Live {
     /// Starts the NICs, the Active Directory, the targets (on the machines in `arrays`) and the
     /// nodes.
     fn start_parts(&mut self, arrays: Vec<ArrayParts>, wanted: &[Wanted]) -> Result<(), LabError> {
+        self.own_disks.power_on_all()?;
         self.start_nics()?;
         self.start_directory()?;
         self.start_targets(arrays)?;
@@ -364,6 +372,7 @@ impl Live {
         self.watchers.clear();
         self.others.clear();
         self.nics.clear();
+        self.own_disks.clear();
         crate::remove(&self.folder)
     }
 

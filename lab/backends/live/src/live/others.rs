@@ -13,7 +13,7 @@ impl Live {
         let before = self.state.networks.clone();
         change(&mut self.state.networks);
         self.fabric.set(self.state.networks.clone());
-        let (mut errors, mut powered) = (Vec::new(), Vec::new());
+        let (mut errors, mut powered, mut off) = (Vec::new(), Vec::new(), Vec::new());
         for (station, machine) in (self.servers.len()..)
             .map(Station::at)
             .zip(&mut self.others)
@@ -35,9 +35,17 @@ impl Live {
                 }
                 self.boots.running.remove(&station.0.into());
                 machine.kill();
+                off.push(usize::from(station.0));
             }
         }
-        powered.into_iter().for_each(|it| self.boot(it, false));
+        for station in off {
+            crate::shared_memory::clear(&self.folder, &self.state.plan.names.of_machine(station));
+            self.power_own_disk_off(station);
+        }
+        for station in powered {
+            errors.extend(self.own_disks.power_on(station).err());
+            self.boot(station, false);
+        }
         errors.iter().for_each(|it| self.report_error(it));
     }
 }

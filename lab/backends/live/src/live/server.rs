@@ -63,6 +63,10 @@ pub(super) struct Start<'a> {
 }
 
 impl Server {
+    pub(super) fn private_files(&self) -> Vec<(PathBuf, PathBuf)> {
+        self.machine.private_files()
+    }
+
     pub(super) fn new(
         member: &Member,
         machine: Box<dyn Machine>,

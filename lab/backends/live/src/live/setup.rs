@@ -74,6 +74,13 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     for folder in [folder.path().join("logs"), folder.sockets()] {
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }
+    if let Some(directory) = &plan.programs.lab_directory {
+        for (name, text) in &plan.programs.scripts {
+            let written = fs::create_dir_all(directory)
+                .and_then(|()| platform::create_script(&directory.join(name), text));
+            written.map_err(LabError::path("write to", directory))?;
+        }
+    }
     crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.checkpoint().image();
     for member in &plan.members {

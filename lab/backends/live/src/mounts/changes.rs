@@ -20,22 +20,40 @@ const SCAN_TIMEOUT: Duration = Duration::from_secs(20);
 /// Returns the times at which the files below a directory were last changed. A directory's own time
 /// counts only if the directory is empty, because removing a lock file also changes that time.
 pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
-    let (mut changes, mut room) = (BTreeSet::new(), ENTRIES_MAX);
-    let mut directories = vec![(root.to_owned(), None)];
-    while let Some((directory, changed)) = directories.pop() {
-        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-        let mut entries = entries.take(room).peekable();
-        changes.extend(changed.filter(|_| entries.peek().is_none()));
+    leaves(root)
+        .iter()
+        .filter_map(|it| change_time(&it.1))
+        .collect()
+}
+
+/// Returns the files and empty directories below `root` in its file system, with relative paths.
+pub(super) fn leaves(root: &Path) -> Vec<(PathBuf, fs::Metadata)> {
+    let (mut leaves, mut room) = (Vec::new(), ENTRIES_MAX);
+    let device = fs::metadata(root).map(|it| it.dev()).ok();
+    let mut directories = vec![(PathBuf::new(), None)];
+    while let Some((directory, metadata)) = directories.pop() {
+        let mut entries = fs::read_dir(root.join(&directory))
+            .into_iter()
+            .flatten()
+            .flatten()
+            .take(room)
+            .peekable();
+        leaves.extend(
+            metadata
+                .filter(|_| entries.peek().is_none())
+                .map(|it| (directory.clone(), it)),
+        );
         for entry in entries {
             room -= 1;
+            let path = directory.join(entry.file_name());
             match entry.metadata() {
-                Ok(it) if it.is_dir() => directories.push((entry.path(), change_time(&it))),
-                Ok(it) => changes.extend(change_time(&it)),
-                Err(_) => {}
+                Ok(it) if !it.is_dir() => leaves.push((path, it)),
+                Ok(it) if Some(it.dev()) == device => directories.push((path, Some(it))),
+                _ => {}
             }
         }
     }
-    changes
+    leaves
 }
 
 /// Runs [`scan`] with a timeout, for a file system that may hang; empty if it does.
@@ -46,7 +64,7 @@ pub(super) fn scan_in_time(root: PathBuf) -> BTreeSet<SystemTime> {
 }
 
 /// Returns a file's ctime. Unlike the modification time, no program can set it.
-fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
+pub(super) fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
     let (seconds, nanos) = (metadata.ctime(), metadata.ctime_nsec());
     UNIX_EPOCH.checked_add(Duration::new(
         seconds.try_into().ok()?,

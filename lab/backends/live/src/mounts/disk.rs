@@ -10,7 +10,7 @@ use plan::Plan;
 use runtime::Clock;
 
 use super::recorder::Recorder;
-use super::{is_root, volume_name};
+use super::{MountPoint, is_root, volume_name};
 use crate::LabFolder;
 use crate::live::disk_file;
 
@@ -23,7 +23,10 @@ pub(super) struct Disk {
     /// The iSCSI target's file with the disk's blocks.
     pub(super) file: PathBuf,
     /// The path, without extension, of the files with the disk's recorded writes and crash states.
+    /// It is also the directory at which the lab looks into their images.
     pub(super) stem: PathBuf,
+    /// The directory at which programs see it.
+    pub(super) path: PathBuf,
     pub(super) block_bytes: u64,
     /// The recorder of the disk's writes; present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
@@ -43,10 +46,7 @@ impl Disk {
     pub(super) fn of(disk: &plan::Disk, plan: &Plan, folder: &LabFolder, clock: Clock) -> Self {
         let (lun, array) = (plan.names.of_disk(disk.id), plan.arrays.get(disk.array));
         let file = disk_file(&folder.array(array.map_or("", |it| &it.name)), disk.lun);
-        let stem = folder
-            .path()
-            .join("mounts")
-            .join(format!("disk-{}", disk.id.0));
+        let stem = MountPoint::of(folder, "", disk).directory;
         let is_recorded = plan.programs.records_disks
             && is_root()
             && volume_name(disk).is_none()
@@ -58,6 +58,7 @@ impl Disk {
             recorder: is_recorded.then(|| Recorder::new(file.clone(), stem.clone(), clock)),
             file,
             stem,
+            path: path.into(),
             block_bytes: disk.block_bytes.into(),
             is_formatted: AtomicBool::new(false),
             mount: Mutex::new(None),

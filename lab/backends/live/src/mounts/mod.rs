@@ -8,8 +8,11 @@
 
 mod changes;
 mod disk;
+mod extents;
 mod image;
+pub(crate) mod own;
 mod recorder;
+mod replay;
 mod service;
 mod states;
 mod system;
@@ -139,6 +142,9 @@ pub(crate) fn start(
                 linked.map_err(LabError::path("link to", &point.directory))?;
             }
         }
+    }
+    for disk in disks(plan).filter(|_| plan.programs.records_disks) {
+        MountPoint::of(folder, "", disk).create(ledger)?;
     }
     let socket = folder.part_socket(SOCKET)?;
     let mounts = service::listen(&socket, plan, folder, clock, log);

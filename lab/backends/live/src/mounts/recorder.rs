@@ -1,11 +1,12 @@
-//! Records the latest mount of a disk: its image at the start, and the node's log of writes and
-//! flushes. From these the lab builds crash states, the contents that a power loss could leave.
+//! Records the first and the latest mount of a disk: its image at the start, and the node's log of
+//! writes and flushes. From these the lab builds crash states.
 
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use base::Timestamp;
 use parking_lot::Mutex;
@@ -24,6 +25,10 @@ pub(super) struct Recorder {
     clock: Clock,
     /// The time at which the file system was mounted; `None` until then.
     mounted_at: Mutex<Option<Timestamp>>,
+    /// Whether a recording has ended.
+    has_ended: AtomicBool,
+    /// The recording of the first mount, once another has followed it.
+    first: Mutex<Option<io::Result<Replayer>>>,
 }
 
 impl Recorder {
@@ -33,12 +38,17 @@ impl Recorder {
             stem,
             clock,
             mounted_at: Mutex::new(None),
+            has_ended: AtomicBool::new(false),
+            first: Mutex::new(None),
         }
     }
 
     /// Begins a recording, before a node does any I/O; returns the file to which the node logs its
     /// writes and flushes.
     pub(super) fn begin(&self) -> io::Result<File> {
+        if self.mounted_at.lock().is_some() && !self.has_ended.load(Ordering::Relaxed) {
+            *self.first.lock() = Some(self.take());
+        }
         *self.mounted_at.lock() = None;
         image::copy(&File::open(&self.disk)?, &self.stem.with_extension("base"))?;
         image::create_anew(&self.stem.with_extension("log"))
@@ -50,8 +60,21 @@ impl Recorder {
         *self.mounted_at.lock() = Some(self.clock.mono());
     }
 
+    /// Returns the recording of the first mount up to a time, once, unless that is the latest mount.
+    pub(super) fn take_first(&self, until: Timestamp) -> Option<io::Result<Replayer>> {
+        Some(self.first.lock().take()?.map(|mut it| {
+            it.entries.retain(|it| it.at <= until);
+            it.is_cut_short &= it.time.end < until;
+            if !it.is_cut_short {
+                it.time.end = until;
+            }
+            it
+        }))
+    }
+
     /// Ends the recording, and returns it.
     pub(super) fn take(&self) -> io::Result<Replayer> {
+        self.has_ended.store(true, Ordering::Relaxed);
         let since = self.mounted_at.lock().take();
         let since = since.ok_or_else(|| {
             io::Error::other("the disk was not mounted again after its last recording")
@@ -62,9 +85,17 @@ impl Recorder {
             image::remove(&path).map(|()| file)
         };
         let (log, durable) = (open("log")?, open("base")?);
+        let mut entries = recording::entries(&log)?;
+        let is_cut_short = entries
+            .pop_if(|it| it.bytes.start == recording::CUT_SHORT)
+            .is_some();
+        let last = entries
+            .last()
+            .ok_or_else(|| io::Error::other("it could not be written; the node's log says why"))?;
         Ok(Replayer {
-            since,
-            entries: recording::entries(&log)?,
+            time: since..last.at,
+            is_cut_short,
+            entries,
             log,
             durable,
             applied: 0,
@@ -75,7 +106,8 @@ impl Recorder {
 /// A recording that has ended.
 #[derive(Debug)]
 pub(super) struct Replayer {
-    pub(super) since: Timestamp,
+    pub(super) time: Range<Timestamp>,
+    pub(super) is_cut_short: bool,
     pub(super) entries: Vec<Entry>,
     log: File,
     /// An image of the disk with the first `applied` log entries applied.
@@ -97,11 +129,21 @@ impl Replayer {
         Ok(&self.durable)
     }
 
+    /// Creates an image with all of the first `count` entries, and those of `flushes` more flushes.
+    pub(super) fn image_after(&self, count: usize, flushes: usize, path: &Path) -> io::Result<()> {
+        let disk = image::copy(&self.durable, path)?;
+        let mut ends = (count..self.entries.len()).filter(|it| self.entries[*it].bytes.is_empty());
+        let entries = &self.entries[self.applied..ends.nth(flushes).unwrap_or(self.entries.len())];
+        entries
+            .iter()
+            .try_for_each(|it| self.apply(it, it.bytes.start, it.bytes.end, &disk))
+    }
+
     /// Returns for each log entry the range from the first to the last block whose content it has
-    /// changed. `scratch` is an unused path.
+    /// changed. It leaves an image with all entries at `scratch`.
     pub(super) fn changes(&self, block_bytes: u64, scratch: &Path) -> io::Result<Vec<Range<u64>>> {
         let disk = image::copy(&self.durable, scratch)?;
-        image::remove(scratch)?;
+
         let size = usize::try_from(block_bytes).map_err(io::Error::other)?;
         let change = |entry: &Entry| {
             let Range { start, end } = entry.bytes;

@@ -1,33 +1,25 @@
 //! Builds crash states from the recorded writes of disks, and mounts them over the real disks. A
 //! crash state is the content that a power loss at some moment could have left on the disks.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use base::{DiskId, NodeId, Timestamp};
-use play::crash::{CrashDisks, DiskEvent, DiskState, Recording};
-use play::report::crash::Images;
+use play::crash::{CrashDisks, DiskState, Recording};
+use play::report::crash::{FilePart, Images};
 use runtime::mounts::linux_partition;
 
-use super::recorder::Replayer;
+use super::replay::Replay;
 use super::service::Service;
 use super::system::Mounted;
 use super::{image, is_root};
 
-/// The ext4 superblock begins at this byte of its partition. Crash states never tear the
-/// superblock, because its checksum is in its second sector and the journal does not protect all
-/// writes to it.
-const SUPERBLOCK: u64 = 1_024;
-
 /// The crash states of a lab.
 pub(crate) struct States {
     service: Arc<Service>,
-    replayers: BTreeMap<DiskId, Replayer>,
-    /// The disk of each event of the recording, and the event's index among that disk's entries.
-    order: Vec<(DiskId, usize)>,
+    replays: Vec<Replay>,
     mounted: Vec<Mounted>,
 }
 
@@ -35,74 +27,40 @@ impl States {
     pub(super) fn new(service: Arc<Service>) -> Self {
         Self {
             service,
-            replayers: BTreeMap::new(),
-            order: Vec::new(),
+            replays: Vec::new(),
             mounted: Vec::new(),
         }
     }
 
-    fn take(&mut self, owner: NodeId, disks: &[DiskId]) -> io::Result<Recording> {
+    fn take(
+        &mut self,
+        owner: NodeId,
+        disks: &[DiskId],
+        first_until: Option<Timestamp>,
+    ) -> io::Result<Vec<Recording>> {
         // The recording is valid only up to the time at which the first of the disks' logs ends.
         // Flush all disks twice, so that every log ends after all disks have been flushed once.
         for disk in [disks, disks].concat() {
             rustix::fs::syncfs(File::open(self.service.directory(owner, disk)?)?)?;
         }
-        let take = |disk: &DiskId| Ok((*disk, self.service.recorder(*disk)?.take()?));
-        self.replayers = disks.iter().map(take).collect::<io::Result<_>>()?;
-        let mut recording = Recording {
-            time: Timestamp::ZERO..Timestamp::NEVER,
-            ..Recording::default()
-        };
-        let mut events = Vec::new();
-        for (&disk, replayer) in &self.replayers {
-            let (unit, time) = (self.service.disk(disk)?, &mut recording.time);
-            let last = replayer.entries.last().map_or(Timestamp::ZERO, |it| it.at);
-            *time = time.start.max(replayer.since)..time.end.min(last);
-            let superblock = linux_partition(&unit.file, unit.block_bytes)?.start + SUPERBLOCK;
-            recording.atomic.push((disk, superblock / unit.block_bytes));
-            let changes = replayer.changes(unit.block_bytes, &unit.stem.with_extension("state"))?;
-            for (place, (entry, changed)) in replayer.entries.iter().zip(changes).enumerate() {
-                let blocks =
-                    entry.bytes.start / unit.block_bytes..entry.bytes.end / unit.block_bytes;
-                let at = entry.at;
-                events.push((
-                    DiskEvent {
-                        at,
-                        disk,
-                        blocks,
-                        changed,
-                    },
-                    (disk, place),
-                ));
-            }
+        let (mut first, mut latest) = (Vec::new(), Vec::new());
+        for &disk in disks {
+            let recorder = self.service.recorder(disk)?;
+            first.extend(
+                first_until
+                    .and_then(|it| recorder.take_first(it))
+                    .transpose()?
+                    .map(|it| (disk, it)),
+            );
+            latest.push((disk, recorder.take()?));
         }
-        events.sort_by_key(|it| it.0.at);
-        (recording.events, self.order) = events.into_iter().unzip();
-        Ok(recording)
-    }
-
-    /// Writes an image of each disk in the given crash state, and returns the images with their
-    /// paths.
-    fn build(&mut self, state: &DiskState) -> io::Result<Vec<(DiskId, PathBuf, File)>> {
-        let mut images = Vec::new();
-        for (&disk, replayer) in &mut self.replayers {
-            let unit = self.service.disk(disk)?;
-            let count = self.order[..state.events]
-                .iter()
-                .filter(|it| it.0 == disk)
-                .count();
-            let path = unit.stem.with_extension("state");
-            let file = image::copy(replayer.flushed_within(count)?, &path)?;
-            for &(event, (start, end)) in &state.unflushed {
-                let (of, place) = self.order[event];
-                if of == disk && start < end {
-                    let [start, end] = [start, end].map(|it| it * unit.block_bytes);
-                    replayer.apply(&replayer.entries[place], start, end, &file)?;
-                }
-            }
-            images.push((disk, path, file));
-        }
-        Ok(images)
+        let whole = [first, latest]
+            .into_iter()
+            .filter(|it| it.len() == disks.len());
+        self.replays = whole
+            .map(|it| Replay::new(Arc::clone(&self.service), it))
+            .collect();
+        self.replays.iter().map(Replay::recording).collect()
     }
 
     fn mount(&mut self, owner: NodeId, disk: DiskId, image: &Path) -> io::Result<()> {
@@ -124,9 +82,9 @@ impl States {
         self.mount(owner, disk, &copy)
     }
 
-    fn keep(&mut self, state: &DiskState) -> io::Result<Images> {
+    fn keep(&mut self, recording: usize, state: &DiskState) -> io::Result<Images> {
         let mut files = Vec::new();
-        for (disk, path, file) in self.build(state)? {
+        for (disk, path, file) in self.replays[recording].build(state)? {
             files.push((self.service.disk(disk)?.image_name.clone(), file));
             image::remove(&path)?;
         }
@@ -138,14 +96,26 @@ impl States {
 }
 
 impl CrashDisks for States {
-    fn take_recording(&mut self, owner: NodeId, disks: &[DiskId]) -> Result<Recording, String> {
+    fn take_recordings(
+        &mut self,
+        owner: NodeId,
+        disks: &[DiskId],
+        first_until: Option<Timestamp>,
+    ) -> Result<Vec<Recording>, String> {
         needs_root()?;
-        self.take(owner, disks)
+        self.take(owner, disks, first_until)
             .map_err(cannot("read the recording of the disk"))
     }
 
-    fn mount_state(&mut self, owner: NodeId, state: &DiskState) -> Result<(), String> {
-        let images = self.build(state).map_err(cannot("build a crash state"))?;
+    fn mount_state(
+        &mut self,
+        owner: NodeId,
+        recording: usize,
+        state: &DiskState,
+    ) -> Result<(), String> {
+        let images = self.replays[recording]
+            .build(state)
+            .map_err(cannot("build a crash state"))?;
         let mut images = images.iter();
         let mounted = images.try_for_each(|(disk, path, _)| self.mount(owner, *disk, path));
         mounted.map_err(cannot("mount a crash state"))
@@ -168,8 +138,14 @@ impl CrashDisks for States {
         self.mounted.clear();
     }
 
-    fn keep_state(&mut self, state: &DiskState) -> Result<Images, String> {
-        self.keep(state).map_err(|why| why.to_string())
+    fn files(&mut self, recording: usize, state: &DiskState) -> Result<Vec<Vec<FilePart>>, String> {
+        self.replays[recording]
+            .files(state)
+            .map_err(cannot("name its files"))
+    }
+
+    fn keep_state(&mut self, recording: usize, state: &DiskState) -> Result<Images, String> {
+        self.keep(recording, state).map_err(|why| why.to_string())
     }
 }
 

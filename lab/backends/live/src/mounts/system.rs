@@ -47,8 +47,7 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     device(FUSE, "fuse")?;
     installed("mkfs.ext4", "e2fsprogs")?;
     if is_root() {
-        device(LOOP_CONTROL, "loop")?;
-        return installed("mount", "mount");
+        return loop_devices();
     }
     if backend == Backend::Docker && crate::docker::is_rootless() {
         return Err("a rootless engine cannot mount a disk; use sudo, or `local`".to_owned());
@@ -56,6 +55,16 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     installed("fusermount3", "fuse3")?;
     installed("fuse2fs", "fuse2fs")?;
     propagates(&crate::root())
+}
+
+/// Checks that this user can mount the kernel's ext4 from a file; the error has the fix.
+pub(super) fn loop_devices() -> Result<(), String> {
+    is_root()
+        .then_some(())
+        .ok_or("only root can mount them; use sudo")?;
+    device(LOOP_CONTROL, "loop")?;
+    installed("mkfs.ext4", "e2fsprogs")?;
+    installed("mount", "mount")
 }
 
 /// Checks that mounts below a folder propagate to the machines' mount namespaces. Only root can
@@ -251,6 +260,17 @@ impl Mounted {
         Ok(mounted)
     }
 
+    /// Mounts a machine's own disk. Its image outlives no crash of this computer, so it needs no
+    /// barriers.
+    pub(super) fn of_own_disk(point: &MountPoint, lab: &str) -> io::Result<Self> {
+        Self::in_kernel(
+            &point.loop_file,
+            &point.directory,
+            &format!(",nobarrier{STRICT}"),
+            lab,
+        )
+    }
+
     /// Mounts the partition of a throwaway image over a directory.
     pub(super) fn of_image(
         image: &Path,
@@ -260,7 +280,11 @@ impl Mounted {
     ) -> io::Result<Self> {
         let (offset, size) = (partition.start, partition.end - partition.start);
         let options = format!(",nobarrier,offset={offset},sizelimit={size}");
-        mount_ext4(image, directory, &options, lab)?;
+        Self::in_kernel(image, directory, &options, lab)
+    }
+
+    fn in_kernel(image: &Path, directory: &Path, options: &str, lab: &str) -> io::Result<Self> {
+        mount_ext4(image, directory, options, lab)?;
         Ok(Self {
             directory: directory.to_owned(),
             is_attached: true,

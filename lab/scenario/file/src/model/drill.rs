@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::{Lab, StepKind};
+use super::{Action, Lab, Selector, StepKind};
 
 /// One way to interrupt a server while its clients write. The server runs in a role (a cluster
 /// group), and "the owner" is the node that owns this role.
@@ -31,11 +31,73 @@ pub enum Round {
     KillService,
     /// The server's process is killed.
     KillProgram,
+    /// All nodes lose power at once.
+    AllPowerOff,
+}
+
+impl Round {
+    /// Returns its keyword in lab files.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::PowerOff => "power-off",
+            Self::Partition => "partition",
+            Self::Freeze => "freeze",
+            Self::Move => "move",
+            Self::SlowDisk => "slow-disk",
+            Self::Preempt => "preempt",
+            Self::WriteErrors => "write-errors",
+            Self::SecondCrash => "second-crash",
+            Self::Stall => "stall",
+            Self::KillService => "kill-service",
+            Self::KillProgram => "kill-program",
+            Self::AllPowerOff => "all-power-off",
+        }
+    }
+}
+
+/// A part of a drill, by which reports group its steps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DrillPart {
+    /// The wait for the server before any fault.
+    Start,
+    /// A round with its recovery.
+    Round(Round),
+    /// The recording and the test of crash states.
+    CrashStates,
+}
+
+/// A shell command of the user's that runs beside the server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DrillCommand {
+    /// The command line.
+    pub line: String,
+    /// The machines that run it.
+    pub nodes: Selector,
+    /// It has failed if it runs longer.
+    pub timeout: Duration,
 }
 
 /// A drill step that is not an ordinary fault, action or expectation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DrillStep {
+    /// A part begins; the selector picks the machines whose output a failure shows.
+    Begin(DrillPart, Selector),
+    /// The part has ended.
+    End,
+    /// Waits until each verified `command` workload has read its data, which must be complete.
+    AwaitRead,
+    /// Waits until these machines are healthy.
+    AwaitMachines {
+        /// Their names.
+        names: Vec<String>,
+        /// The step fails after this time.
+        within: Duration,
+    },
+    /// Runs the user's check of the data, while the clients pause.
+    Check(DrillCommand),
+    /// Runs the command that forces a checkpoint. Crash states prefer its time.
+    Checkpoint(DrillCommand),
     /// The `command` workloads (clients that run the user's commands) read, and then write as fast
     /// as the server answers.
     Burst {
@@ -70,6 +132,8 @@ pub enum DrillStep {
         role: String,
         /// The states to test.
         states: CrashStates,
+        /// The check that each state must pass.
+        check: Option<DrillCommand>,
         /// The time limit for the server to start or stop on one crash state.
         within: Duration,
     },
@@ -78,14 +142,38 @@ pub enum DrillStep {
 /// The crash states that a step tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CrashStates {
-    /// At most this many states, built from the writes that the disks have received since they were
-    /// last mounted.
-    Drawn(u32),
+    /// States that are built from the recorded writes of the disks.
+    Drawn {
+        /// The most states.
+        count: u32,
+        /// Whether some are from the time before the first acknowledged write, if the file says so.
+        has_first_start: Option<bool>,
+    },
     /// The single state that an earlier run has saved in this folder.
     Saved(PathBuf),
 }
 
 impl Lab {
+    /// Returns whether a `do: exec` step may prepare a server's data.
+    #[must_use]
+    pub fn has_setup_commands(&self) -> bool {
+        crate::resolve::flatten(&self.scenario)
+            .iter()
+            .any(|it| matches!(it.kind, StepKind::Do(Action::Exec { .. }, _)))
+    }
+
+    /// Iterates over the command lines of all drills.
+    pub fn drill_lines(&self) -> impl Iterator<Item = &str> {
+        self.drill_steps().filter_map(|step| match step {
+            DrillStep::Check(it)
+            | DrillStep::Checkpoint(it)
+            | DrillStep::CrashStates {
+                check: Some(it), ..
+            } => Some(it.line.as_str()),
+            _ => None,
+        })
+    }
+
     /// Returns the steps of all drills of the scenario.
     pub fn drill_steps(&self) -> impl Iterator<Item = &DrillStep> {
         let steps = crate::resolve::flatten(&self.scenario).into_iter();

@@ -43,7 +43,7 @@ pub use cluster::{
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
 };
-pub use drill::{CrashStates, DrillStep, Round};
+pub use drill::{CrashStates, DrillCommand, DrillPart, DrillStep, Round};
 pub use fault::{
     ArrayFault, CallEffect, CallFault, DatabaseDamage, Fault, FaultKind, Impairment, LunFault,
     NodeFault, Partition, PartitionShape, PathEnds, Probability, ResourceFault, Sides, UpDown,
@@ -92,6 +92,8 @@ pub struct Lab {
     pub included: Vec<String>,
     /// The directory of the lab file, as an absolute path; absent for text that is in no file.
     pub file_directory: Option<PathBuf>,
+    /// The names and texts of the scripts beside a built-in lab, which has no directory.
+    pub scripts: Vec<(&'static str, &'static str)>,
     /// Name of the lab.
     pub name: String,
     /// The lab's title, level and objectives.

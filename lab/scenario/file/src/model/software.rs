@@ -31,6 +31,8 @@ pub struct Software {
     pub shared_memory: Option<u64>,
     /// What it runs whenever it gets power.
     pub boot: Boot,
+    /// The absolute paths of directories that lose unsynced writes at a power-off.
+    pub own_disk: Vec<PathBuf>,
 }
 
 /// A host file or directory that is mounted into a machine.

@@ -46,6 +46,8 @@ pub struct WorkloadCommands {
     pub write: String,
     /// Prints the stored numbers, one on each line. Present exactly if `no-lost-ack` is verified.
     pub read: Option<String>,
+    /// Whether each write replaces the only stored number.
+    pub is_register: bool,
     /// Each command is killed after this much real time.
     pub timeout: Duration,
     /// The time for which the last write and the final read are retried after the scenario.
@@ -177,6 +179,9 @@ impl WorkloadKind {
 pub enum Verify {
     /// No acknowledged write is lost.
     NoLostAck,
+    /// [`Self::NoLostAck`] for one value that is overwritten; it is resolved to that rule and
+    /// [`WorkloadCommands::is_register`].
+    Register,
     /// A read is at least as new as every write acknowledged before it.
     NoStaleRead,
     /// One order of all calls explains every answer.
@@ -189,6 +194,7 @@ impl Verify {
     pub fn label(self) -> &'static str {
         match self {
             Self::NoLostAck => "no-lost-ack",
+            Self::Register => "register",
             Self::NoStaleRead => "no-stale-read",
             Self::Linearizable => "linearizable",
         }
@@ -204,6 +210,7 @@ impl Verify {
                 WorkloadKind::Command,
             ],
             Self::NoStaleRead => &[WorkloadKind::SmbIo],
+            Self::Register => &[WorkloadKind::Command],
             Self::Linearizable => &[WorkloadKind::ManagementCalls],
         }
     }

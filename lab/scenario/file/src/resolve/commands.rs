@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use super::software::items;
 use crate::diagnostic::Diagnostic;
-use crate::model::{Anomaly, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
+use crate::model::{Anomaly, Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, WorkloadSpec};
@@ -30,7 +31,13 @@ pub(super) fn of_workload(
     let allowed = spec.allow.iter().flat_map(|list| &list.items);
     let allowed: Vec<Anomaly> = allowed.map(|it| it.value).collect();
     let mut forbidden = vec![Anomaly::DamagedRecord];
-    if checks_durability {
+    let is_register = items(&spec.verify).any(|it| it.value == Verify::Register);
+    if let Some(stale) = items(&spec.allow).find(|it| is_register && it.value == Anomaly::StaleRead)
+    {
+        let message = "a register cannot allow stale reads: they look the same as lost writes";
+        decoder.sink.error(Rule::BadValue, stale.span, message);
+    }
+    if checks_durability || is_register {
         forbidden.extend([
             Anomaly::StaleRead,
             Anomaly::UnwrittenValue,
@@ -39,6 +46,7 @@ pub(super) fn of_workload(
     }
     forbidden.retain(|it| !allowed.contains(it));
     Some(WorkloadCommands {
+        is_register,
         forbidden,
         allowed,
         write: write(spec, decoder)?,

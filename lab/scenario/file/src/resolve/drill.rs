@@ -6,13 +6,17 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use super::selector::Selecting;
+use super::selector::{Domain, Selecting};
+use super::software::items;
 use super::timing;
 use crate::diagnostic::Diagnostic;
-use crate::model::{CrashStates, Lab, Round, StepKind};
+use crate::model::{
+    CrashStates, DrillCommand, DrillPart, DrillStep, Group, ResourceKind, Round, Selector, Step,
+    StepKind,
+};
 use crate::rounds::{Rounds, recovery_time};
 use crate::rule::Rule;
-use crate::syntax::{At, Decoder, DrillSpec, Natural};
+use crate::syntax::{At, Decoder, DrillSpec, Natural, Text};
 
 /// The default rounds. The last one leaves a server that has recovered from a crash, so the crash
 /// states cover its recovery too.
@@ -31,7 +35,11 @@ const ROUNDS: [Round; 9] = [
     Round::SecondCrash,
 ];
 const CLIENTS: u32 = 4;
-const CRASH_STATES: u32 = 40;
+const CRASH_STATES: u32 = 50;
+const CRASH_STATES_OF_LAB_4: u32 = 40;
+/// The default and the largest value of `record`.
+const RECORD: Duration = Duration::from_secs(4);
+const RECORD_MAX: Duration = Duration::from_secs(3_600);
 /// The time for which clients write before a fault.
 const WRITING: Duration = Duration::from_secs(1);
 /// About how long the cluster needs from detecting a lost node to starting its role elsewhere.
@@ -43,87 +51,236 @@ pub(super) fn resolve(
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<StepKind> {
-    let (lab, name) = (selecting.lab, spec.role.as_ref()?);
+    let lab = selecting.lab;
+    let roles = items(&spec.role)
+        .map(|it| Some(lab.group(&selecting.group(it, decoder)?)))
+        .collect::<Option<Vec<_>>>()?;
+    let machines = spec
+        .nodes
+        .as_ref()
+        .and_then(|it| selecting.check(it, Domain::Nodes, decoder).fixed_nodes(lab))
+        .unwrap_or_default();
     let detection = timing::longest_detection(lab);
-    let within = spec.within.as_ref().map(|it| it.value);
-    let rounds = Rounds {
+    let common = Rounds {
         lab,
-        role: lab.group(&selecting.group(name, decoder)?),
+        role: None,
+        machines: &[],
         position: decoder.position(spec.span),
         clients: number(spec.clients.as_ref(), 1..=64, decoder).unwrap_or(CLIENTS),
-        within: within.unwrap_or_else(|| recovery_time(detection)),
+        within: spec
+            .within
+            .as_ref()
+            .map_or_else(|| recovery_time(detection), |it| it.value),
     };
-    if let Some((message, hint)) = lacks(lab, &rounds) {
-        let problem = Diagnostic::error(Rule::BadStep, spec.span, message);
-        decoder.sink.report(problem.hint(hint));
+    let rotations =
+        Vec::from_iter((0..machines.len()).map(|it| [&machines[it..], &machines[..it]].concat()));
+    let servers = roles
+        .into_iter()
+        .map(|role| Rounds { role, ..common })
+        .chain(
+            rotations
+                .iter()
+                .map(|machines| Rounds { machines, ..common }),
+        );
+    let drill = Drill {
+        spec,
+        common,
+        servers: servers.collect(),
+        detection,
+    };
+    if let Some((message, hint)) = drill.lacks() {
+        decoder
+            .sink
+            .report(Diagnostic::error(Rule::BadStep, spec.span, message).hint(hint));
         return None;
     }
-    let mut steps = rounds.recovery(rounds.role);
-    for round in chosen(spec, &rounds, decoder) {
-        let lasts = match round {
-            Round::Freeze | Round::Partition => {
-                detection.saturating_mul(2).saturating_add(FAILOVER)
-            }
-            Round::Stall | Round::KillProgram => detection / 4,
-            _ => detection,
-        };
-        steps.extend(rounds.round(round, WRITING, lasts));
-        steps.extend(rounds.recovery(rounds.role));
+    let first = drill.servers.first()?;
+    let mut steps = part(first, DrillPart::Start, drill.recovery(first, false));
+    for (round, server) in drill.rounds(decoder) {
+        steps.extend(drill.round(round, server));
     }
-    if let count @ 1.. = crash_states(spec, &rounds, decoder) {
-        steps.extend(rounds.crash_states(CrashStates::Drawn(count)));
-    }
+    steps.extend(drill.crash_states(first, decoder));
     Some(StepKind::Serial(steps))
 }
 
-/// Returns why the lab cannot have a drill, with a hint.
-fn lacks(lab: &Lab, rounds: &Rounds<'_>) -> Option<(&'static str, &'static str)> {
-    let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
-    if !lab.checks_durability {
-        Some((
-            "`drill` needs `lab: 4`",
-            "set `lab: 4` at the top of the file",
-        ))
-    } else if rounds.program().is_none() {
-        Some((
-            "this role has no program that a drill could test",
-            "name a role of `cluster.roles` that has a generic-application with `command`",
-        ))
-    } else if commands.all(|it| it.read.is_none()) {
-        Some((
-            "no workload checks the data of this drill",
-            "add one with `kind: command`, `write`, `read` and `verify: no-lost-ack`",
-        ))
-    } else {
-        None
-    }
+struct Drill<'a> {
+    spec: &'a DrillSpec,
+    common: Rounds<'a>,
+    /// The rounds that hit each server.
+    servers: Vec<Rounds<'a>>,
+    /// The time to detect a lost node.
+    detection: Duration,
 }
 
-fn chosen(spec: &DrillSpec, rounds: &Rounds<'_>, decoder: &mut Decoder<'_>) -> Vec<Round> {
-    let Some(given) = &spec.rounds else {
-        let applies = |it: &Round| rounds.lacks(*it).is_none();
-        return ROUNDS.into_iter().filter(applies).collect();
-    };
-    for round in given {
-        if let Some(what) = rounds.lacks(round.value) {
-            let message = format!("this round needs {what}");
-            decoder.sink.error(Rule::BadStep, round.span, message);
+impl<'a> Drill<'a> {
+    /// Returns why the lab cannot have this drill, with a hint.
+    fn lacks(&self) -> Option<(&'static str, &'static str)> {
+        let (spec, lab) = (self.spec, self.common.lab);
+        let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
+        let has_share = |role: &Group| {
+            role.resources
+                .iter()
+                .any(|it| matches!(it.kind, ResourceKind::FileShare { .. }))
+        };
+        let serves = |it: &Rounds<'_>| it.program().is_some() || it.role.is_some_and(has_share);
+        Some(if !lab.checks_durability {
+            (
+                "`drill` needs `lab: 4`",
+                "set `lab: 4` at the top of the file",
+            )
+        } else if self.servers.is_empty() || spec.role.is_some() == spec.nodes.is_some() {
+            (
+                "a drill needs either `role` or `nodes`",
+                "name the role of the server, or the machines that run it as their `cmd`",
+            )
+        } else if !lab.has_whole_machines && (self.servers.len() > 1 || spec.nodes.is_some()) {
+            (
+                "a drill of `nodes` or of several roles needs `lab: 5`",
+                "set `lab: 5`; before that, a node's own disk loses nothing",
+            )
+        } else if spec.role.is_some() && !self.servers.iter().all(serves) {
+            (
+                "this role has no program that a drill could test",
+                "name a role that has a generic-application with `command`, or a file-share",
+            )
+        } else if commands.all(|it| it.read.is_none()) {
+            (
+                "no workload checks the data of this drill",
+                "add one with `kind: command`, `write`, `read` and `verify: no-lost-ack`",
+            )
+        } else {
+            return None;
+        })
+    }
+
+    /// Returns the rounds, which hit the servers in turn.
+    fn rounds(&self, decoder: &mut Decoder<'_>) -> Vec<(Round, &Rounds<'a>)> {
+        let turns = self.servers.iter().cycle();
+        let Some(given) = &self.spec.rounds else {
+            // The leader of replicas is not known, so each of them loses power once.
+            let more = vec![Round::PowerOff; self.servers.len() - 1];
+            let has_one_disk =
+                matches!(self.servers[..], [only] if only.lacks(Round::SlowDisk).is_none());
+            let all =
+                (self.common.lab.has_whole_machines && !has_one_disk).then_some(Round::AllPowerOff);
+            let applies = |round: &Round| self.servers.iter().all(|it| it.lacks(*round).is_none());
+            return more
+                .into_iter()
+                .chain(ROUNDS)
+                .chain(all)
+                .filter(applies)
+                .zip(turns)
+                .collect();
+        };
+        for (round, server) in given.iter().zip(turns.clone()) {
+            if let Some(what) = server.lacks(round.value) {
+                decoder.sink.error(
+                    Rule::BadStep,
+                    round.span,
+                    format!("this round needs {what}"),
+                );
+            }
         }
+        given.iter().map(|it| it.value).zip(turns).collect()
     }
-    given.iter().map(|it| it.value).collect()
+
+    fn round(&self, round: Round, server: &Rounds<'_>) -> Vec<Step> {
+        let lasts = match round {
+            Round::Freeze | Round::Partition => {
+                self.detection.saturating_mul(2).saturating_add(FAILOVER)
+            }
+            Round::Stall | Round::KillProgram => self.detection / 4,
+            _ => self.detection,
+        };
+        let steps = [
+            server.round(round, WRITING, lasts),
+            self.recovery(server, true),
+        ];
+        part(server, DrillPart::Round(round), steps.concat())
+    }
+
+    fn recovery(&self, server: &Rounds<'_>, reads: bool) -> Vec<Step> {
+        let mut steps = server.recovery(self.servers.iter().filter_map(|it| it.role));
+        let read = reads.then(|| ("a read has all data".to_owned(), DrillStep::AwaitRead));
+        let check = self
+            .command(self.spec.check.as_ref())
+            .map(|it| (format!("the check `{}`", it.line), DrillStep::Check(it)));
+        steps.extend(
+            read.into_iter()
+                .chain(check)
+                .map(|(text, it)| server.step(text, StepKind::Drill(it))),
+        );
+        steps
+    }
+
+    fn command(&self, line: Option<&At<Text>>) -> Option<DrillCommand> {
+        Some(DrillCommand {
+            line: line?.value.0.clone(),
+            nodes: Selector::List(self.servers.iter().map(Rounds::owner).collect()),
+            timeout: self.common.within,
+        })
+    }
+
+    fn crash_states(&self, server: &Rounds<'_>, decoder: &mut Decoder<'_>) -> Vec<Step> {
+        let spec = self.spec;
+        let default = if server.lab.has_whole_machines {
+            CRASH_STATES
+        } else {
+            CRASH_STATES_OF_LAB_4
+        };
+        let count = number(spec.crash_states.as_ref(), 0..=10_000, decoder).unwrap_or(default);
+        if count == 0 {
+            return Vec::new();
+        }
+        if self.servers.len() > 1 || !server.has_crash_states() {
+            let message = match self.servers.len() {
+                1 => {
+                    "crash states need a physical disk with `mount` in this role, on an array of \
+                     the lab's own"
+                }
+                _ => "a drill of several servers has no crash states",
+            };
+            let keys = [
+                spec.crash_states.as_ref().map(|it| it.span),
+                spec.record.as_ref().map(|it| it.span),
+                spec.checkpoint.as_ref().map(|it| it.span),
+            ];
+            for span in keys.into_iter().flatten() {
+                decoder.sink.error(Rule::BadStep, span, message);
+            }
+            return Vec::new();
+        }
+        if let Some(given) = spec
+            .record
+            .as_ref()
+            .filter(|it| !(WRITING..=RECORD_MAX).contains(&it.value))
+        {
+            decoder.sink.error(
+                Rule::BadNumber,
+                given.span,
+                "`record` must be from 1s to 1h",
+            );
+        }
+        let length = spec.record.as_ref().map_or(RECORD, |it| it.value);
+        let mut steps = server.recording(length, self.command(spec.checkpoint.as_ref()));
+        let states = CrashStates::Drawn {
+            count,
+            has_first_start: spec.first_start.as_ref().map(|it| it.value),
+        };
+        steps.extend(server.crash_states(states, self.command(spec.check.as_ref())));
+        part(server, DrillPart::CrashStates, steps)
+    }
 }
 
-fn crash_states(spec: &DrillSpec, rounds: &Rounds<'_>, decoder: &mut Decoder<'_>) -> u32 {
-    let count = number(spec.crash_states.as_ref(), 0..=10_000, decoder);
-    if rounds.has_crash_states() {
-        return count.unwrap_or(CRASH_STATES);
-    }
-    if let Some(given) = spec.crash_states.as_ref().filter(|it| it.value.0 > 0) {
-        let message = "crash states need a physical disk with `mount` in this role, on an array \
-                       of the lab's own";
-        decoder.sink.error(Rule::BadStep, given.span, message);
-    }
-    0
+/// Encloses steps in the markers of their part.
+fn part(server: &Rounds<'_>, part: DrillPart, steps: Vec<Step>) -> Vec<Step> {
+    let marker = |it| vec![server.step(String::new(), StepKind::Drill(it))];
+    [
+        marker(DrillStep::Begin(part, server.owner())),
+        steps,
+        marker(DrillStep::End),
+    ]
+    .concat()
 }
 
 fn number(

@@ -117,6 +117,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         text: String::new(),
         included: Vec::new(),
         file_directory: None,
+        scripts: Vec::new(),
         name: file
             .name
             .as_ref()

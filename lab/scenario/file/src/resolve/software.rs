@@ -2,6 +2,7 @@
 //! program.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use base::restype::Hosted;
 
@@ -34,6 +35,7 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
         let user = layer.user.as_ref().map(|it| it.value.0.clone());
         software.user = user.or(software.user);
         add_binds(&mut software.binds, layer, decoder);
+        add_own_disk(&mut software, layer, decoder);
         let variables = variables(layer.env.as_ref(), decoder);
         software.environment.extend(variables);
         if layer.ports.is_some() {
@@ -45,6 +47,29 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
     software.capabilities.sort();
     software.capabilities.dedup();
     software
+}
+
+fn add_own_disk(software: &mut Software, layer: &NodeSpec, decoder: &mut Decoder<'_>) {
+    for given in items(&layer.own_disk) {
+        let path = Path::new(&given.value.0);
+        software.own_disk.retain(|it| it != path);
+        let message =
+            if !path.has_root() || path.parent().is_none() || path.iter().any(|it| it == "..") {
+                "this must be the absolute path of a directory, such as /var/lib/app"
+            } else if software
+                .own_disk
+                .iter()
+                .any(|it| it.starts_with(path) || path.starts_with(it))
+            {
+                "directories of `own-disk` cannot be nested; name the outer one"
+            } else if software.binds.iter().any(|it| it.target.starts_with(path)) {
+                "this directory would hide one of `binds`; choose another target for that"
+            } else {
+                software.own_disk.push(path.to_owned());
+                continue;
+            };
+        decoder.sink.error(Rule::BadValue, given.span, message);
+    }
 }
 
 fn build(layer: &NodeSpec) -> Option<Build> {

@@ -8,7 +8,7 @@ use super::scenario::resource;
 use super::selector::Selecting;
 use super::{Scope, commands};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Lab, Resource, ResourceKind, Workload, WorkloadKind};
+use crate::model::{Lab, Resource, ResourceKind, Verify, Workload, WorkloadKind};
 use crate::rule::Rule;
 use crate::syntax::{At, Decoder, LabFile, Name, ResourceName, TargetKeyword, WorkloadSpec};
 
@@ -73,7 +73,10 @@ fn workload(
             .verify
             .iter()
             .flat_map(|list| &list.items)
-            .map(|keyword| keyword.value)
+            .map(|keyword| match keyword.value {
+                Verify::Register => Verify::NoLostAck,
+                other => other,
+            })
             .collect(),
     })
 }

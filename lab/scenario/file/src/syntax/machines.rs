@@ -135,6 +135,9 @@ record! {
         optional sysctls: Pairs<At<AnyScalar>>,
         /// The size of /dev/shm in its container, on backend `docker`.
         optional shm_size: At<ShmSize>,
+        /// Directories that start empty and lose unsynced writes at a power-off, such as
+        /// `/var/lib/etcd`. Needs root. Added to those of the profile.
+        optional own_disk: OneOrMany<At<Text>>,
         /// Machines that run before this one starts with the lab.
         optional needs: OneOrMany<NeedSpec>,
         /// For a member: the health check that machines which need it wait for.

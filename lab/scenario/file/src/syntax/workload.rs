@@ -91,6 +91,8 @@ keywords! {
     Verify {
         "no-lost-ack" => Self::NoLostAck,
             "For smb-io, sql-writes and command: what was acknowledged stays written.";
+        "register" => Self::Register,
+            "For command: each write replaces one value, and a read prints the latest.";
         "no-stale-read" => Self::NoStaleRead,
             "For smb-io: what is read is no older than what was acknowledged before.";
         "linearizable" => Self::Linearizable,

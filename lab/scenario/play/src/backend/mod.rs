@@ -189,6 +189,9 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
         None
     }
+    /// Writes out the files of a machine that is about to shut down gracefully.
+    fn flush_own_disk(&mut self, _station: usize) {}
+
     /// Returns the user's programs, if the backend runs them.
     fn applications(&self) -> Option<&dyn Applications> {
         None

@@ -7,12 +7,13 @@
 
 mod points;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
 use base::{DiskId, NodeId, Timestamp};
 
-use crate::report::crash::Images;
+use crate::report::crash::{FilePart, Images};
 pub(crate) use points::choose;
 
 /// A write or a flush of a disk.
@@ -38,6 +39,12 @@ pub struct Recording {
     pub time: Range<Timestamp>,
     /// The blocks that the file system assumes to be written atomically, such as its superblock.
     pub atomic: Vec<(DiskId, u64)>,
+    /// For each file that exists at the end, by its path, the events that wrote its content.
+    pub files: BTreeMap<String, Vec<usize>>,
+    /// The time of a checkpoint that the lab has forced; empty without one.
+    pub checkpoint: Range<Timestamp>,
+    /// Whether it reached its limit of size, so that later writes are missing.
+    pub is_cut_short: bool,
 }
 
 /// The content of the recorded disks after a power loss.
@@ -55,17 +62,28 @@ pub struct DiskState {
 /// Errors are sentences for the report.
 pub trait CrashDisks {
     /// Flushes these disks, ends their recording and returns it. Their programs must have stopped.
+    /// With `first_until`, the recording of an earlier first mount up to that time comes before it.
     ///
     /// # Errors
     /// One of them was not recorded.
-    fn take_recording(&mut self, owner: NodeId, disks: &[DiskId]) -> Result<Recording, String>;
+    fn take_recordings(
+        &mut self,
+        owner: NodeId,
+        disks: &[DiskId],
+        first_until: Option<Timestamp>,
+    ) -> Result<Vec<Recording>, String>;
 
-    /// Mounts a state of the recording from [`Self::take_recording`] over the real disks. Callers
+    /// Mounts a state of a recording from [`Self::take_recordings`] over the real disks. Callers
     /// pass the states in ascending order.
     ///
     /// # Errors
     /// The state cannot be built or mounted.
-    fn mount_state(&mut self, owner: NodeId, state: &DiskState) -> Result<(), String>;
+    fn mount_state(
+        &mut self,
+        owner: NodeId,
+        recording: usize,
+        state: &DiskState,
+    ) -> Result<(), String>;
 
     /// Mounts copies of the images in a folder over these disks.
     ///
@@ -82,5 +100,11 @@ pub trait CrashDisks {
     ///
     /// # Errors
     /// There is no room for the images.
-    fn keep_state(&mut self, state: &DiskState) -> Result<Images, String>;
+    fn keep_state(&mut self, recording: usize, state: &DiskState) -> Result<Images, String>;
+
+    /// Returns the parts of files in each unflushed write of the latest mounted state.
+    ///
+    /// # Errors
+    /// An image cannot be built or mounted.
+    fn files(&mut self, recording: usize, state: &DiskState) -> Result<Vec<Vec<FilePart>>, String>;
 }

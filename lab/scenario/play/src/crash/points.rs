@@ -7,7 +7,8 @@
 //!
 //! Most such points are alike. They are grouped by their pattern of writes and acknowledgements,
 //! and states are drawn from the groups in turn, rarest group first. That way even one log rotation
-//! among a thousand commits is tested.
+//! among a thousand commits is tested. A checkpoint may have the pattern of a commit, so a share
+//! of the states goes to rarely written files, and one to the time of a forced checkpoint.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -21,6 +22,9 @@ use super::{DiskState, Recording};
 const STREAM: u64 = 0x303;
 /// The most draws per requested state; a short recording has only a few distinct states.
 const DRAWS: usize = 8;
+/// At most one in this many states goes to rarely written files, and to a forced checkpoint.
+const FILES_SHARE: usize = 4;
+const CHECKPOINT_SHARE: usize = 3;
 /// A bound on the time that a client usually takes from receiving its reply to exiting.
 const SLOW: Duration = Duration::from_millis(30);
 
@@ -45,45 +49,92 @@ pub(crate) fn choose(
     count: usize,
     seed: u64,
 ) -> Vec<DiskState> {
-    let mut rng = Rng::new(seed, STREAM);
-    let mut groups: BTreeMap<_, Vec<Point>> = BTreeMap::new();
-    for point in points(recording, acknowledgements) {
-        groups
-            .entry((point.is_slow, pattern(recording, &point)))
-            .or_default()
-            .push(point);
+    let points = points(recording, acknowledgements);
+    let mut chosen = Chosen {
+        recording,
+        rng: Rng::new(seed, STREAM),
+        states: BTreeSet::new(),
+    };
+    for group in by_file(recording, &points).iter().take(count / FILES_SHARE) {
+        chosen.add(group, true);
     }
-    let mut groups: Vec<Vec<Point>> = groups.into_values().collect();
-    groups.sort_by_key(Vec::len);
-    let has_acknowledged = |group: &&Vec<Point>| group.iter().any(|it| it.acknowledged > 0);
-    // Losing all unflushed writes exposes a server that acknowledges before it flushes. Losing only
-    // some exposes wrong ordering and torn records.
-    let mut all_lost = groups.iter().filter(has_acknowledged).cycle();
-    let mut partly_lost = groups.iter().cycle();
-    let mut states = BTreeSet::new();
-    for draw in 0..count.saturating_mul(DRAWS) {
-        let loses_all = draw % 3 == 0;
-        let group = if loses_all {
-            all_lost.next()
-        } else {
-            partly_lost.next()
-        };
-        let Some(point) = group.and_then(|it| rng.pick(it)) else {
-            continue;
+    let forced = points.iter().filter(|it| {
+        recording
+            .checkpoint
+            .contains(&recording.events[it.flush].at)
+    });
+    chosen.fill(forced, chosen.states.len() + count / CHECKPOINT_SHARE);
+    chosen.fill(points.iter(), count);
+    chosen.states.into_iter().collect()
+}
+
+struct Chosen<'a> {
+    recording: &'a Recording,
+    rng: Rng,
+    states: BTreeSet<DiskState>,
+}
+
+impl Chosen<'_> {
+    /// Draws from the patterns of these points until there are `count` states.
+    fn fill<'p>(&mut self, points: impl Iterator<Item = &'p Point>, count: usize) {
+        let groups = rarest_first(points.map(|it| ((it.is_slow, pattern(self.recording, it)), it)));
+        // Losing all unflushed writes exposes a server that acknowledges before it flushes. Losing
+        // only some exposes wrong ordering and torn records.
+        let mut all_lost = groups
+            .iter()
+            .filter(|group| group.iter().any(|it| it.acknowledged > 0))
+            .cycle();
+        let mut partly_lost = groups.iter().cycle();
+        for draw in 0..count.saturating_mul(DRAWS) {
+            if self.states.len() >= count {
+                break;
+            }
+            let loses_all = draw % 3 == 0;
+            if let Some(group) = if loses_all {
+                all_lost.next()
+            } else {
+                partly_lost.next()
+            } {
+                self.add(group, loses_all);
+            }
+        }
+    }
+
+    fn add(&mut self, group: &[&Point], loses_all: bool) {
+        let Some(point) = self.rng.pick(group) else {
+            return;
         };
         let keep = |place: &usize| match loses_all {
             true => (*place, (0, 0)),
-            false => (*place, kept_part(recording, *place, &mut rng)),
+            false => (*place, kept_part(self.recording, *place, &mut self.rng)),
         };
-        states.insert(DiskState {
+        self.states.insert(DiskState {
             events: point.flush,
             unflushed: point.unflushed.iter().map(keep).collect(),
         });
-        if states.len() >= count {
-            break;
-        }
     }
-    states.into_iter().collect()
+}
+
+/// Groups the points by the files whose content is unflushed there. Names that differ only in their
+/// numbers, as those of log segments do, are one file.
+fn by_file<'p>(recording: &Recording, points: &'p [Point]) -> Vec<Vec<&'p Point>> {
+    let writes = recording
+        .files
+        .iter()
+        .flat_map(|(name, events)| events.iter().map(move |it| (name, it)));
+    rarest_first(writes.filter_map(|(name, event)| {
+        let point = points.get(points.partition_point(|it| it.flush < *event))?;
+        point.unflushed.binary_search(event).ok()?;
+        Some((name.replace(char::is_numeric, ""), point))
+    }))
+}
+
+fn rarest_first<'p, K: Ord>(points: impl Iterator<Item = (K, &'p Point)>) -> Vec<Vec<&'p Point>> {
+    let mut groups: BTreeMap<K, Vec<&Point>> = BTreeMap::new();
+    points.for_each(|(key, it)| groups.entry(key).or_default().push(it));
+    let mut groups = Vec::from_iter(groups.into_values());
+    groups.sort_by_key(Vec::len);
+    groups
 }
 
 fn points(recording: &Recording, acknowledgements: &[Timestamp]) -> Vec<Point> {
@@ -155,7 +206,7 @@ mod tests {
         Recording {
             events: (1..).zip(events).map(event).collect(),
             time: Timestamp::ZERO..Timestamp::NEVER,
-            atomic: Vec::new(),
+            ..Recording::default()
         }
     }
 
@@ -167,6 +218,24 @@ mod tests {
             let states = choose(&recording(events.clone()), &[], 4, seed);
             assert!(states.len() == 4 && states.is_sorted(), "{states:?}");
             assert!(states.iter().any(|it| it.events == 1_002), "{states:?}");
+        }
+    }
+
+    #[test]
+    fn a_rare_file_and_a_forced_checkpoint_are_chosen_although_they_look_like_commits() {
+        let mut recording = recording([(0, 8), (0, 0)].repeat(1_000));
+        recording.files = (0..50)
+            .map(|it| (format!("/a{it}"), vec![it * 2]))
+            .collect();
+        recording.files.insert("/id".to_owned(), vec![700]);
+        recording.checkpoint = Timestamp(900)..Timestamp(901);
+        for seed in 0..20 {
+            let flushes =
+                Vec::from_iter(choose(&recording, &[], 4, seed).iter().map(|it| it.events));
+            assert!(
+                flushes.contains(&701) && flushes.contains(&899),
+                "{flushes:?}"
+            );
         }
     }
 

@@ -11,9 +11,10 @@ mod source;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::CrashStates;
+use file::model::{CrashStates, DrillCommand};
 
 use super::Player;
+use super::exec::Run;
 use crate::Target;
 use crate::backend::Backend;
 use crate::report::Verdict;
@@ -32,6 +33,7 @@ enum Phase {
     Stopping,
     Starting(CrashState),
     Reading(CrashState, Reading),
+    Checking(CrashState, Run),
     /// The programs start on the real disks again.
     Restoring,
 }
@@ -41,6 +43,7 @@ pub(super) struct CrashTest<'s> {
     row: usize,
     server: Server,
     source: Source<'s>,
+    check: Option<&'s DrillCommand>,
     phase: Phase,
     /// How many states have passed.
     passed: usize,
@@ -55,7 +58,7 @@ impl<'s> CrashTest<'s> {
     pub(super) fn new(
         row: usize,
         role: &str,
-        states: &'s CrashStates,
+        (states, check): (&'s CrashStates, Option<&'s DrillCommand>),
         within: Duration,
         player: &mut Player<'_>,
     ) -> Option<Self> {
@@ -72,6 +75,7 @@ impl<'s> CrashTest<'s> {
             row,
             server: server.map_err(undecided).ok()?,
             source: Source::new(states),
+            check,
             phase: Phase::Pausing,
             passed: 0,
             outcome: None,
@@ -90,15 +94,12 @@ impl<'s> CrashTest<'s> {
             }
         }
         self.set_paused(false, player);
-        let passed = || {
-            (
-                Verdict::Passed,
-                format!("{} states were tested", self.passed),
-            )
-        };
-        let (verdict, detail) = self.outcome.take().unwrap_or_else(passed);
+        let (verdict, detail) = self
+            .outcome
+            .take()
+            .unwrap_or_else(|| self.source.conclusion(self.passed));
         self.clients(player)
-            .for_each(|it| it.note_crash_states(self.passed));
+            .for_each(|it| it.note_crash_states(self.passed, self.source.covered()));
         player.decide(self.row, verdict, Some(detail));
         true
     }
@@ -112,6 +113,13 @@ impl<'s> CrashTest<'s> {
                 world_of(player.target).and_then(|it| self.server.start(it))
             }
             Phase::Reading(_, reading) => reading.poll(player),
+            Phase::Checking(_, run) => player
+                .target
+                .shell()
+                .and_then(|it| run.poll(it))
+                .transpose()
+                .map(|it| it.is_some())
+                .map_err(|why| format!("the check fails: {why}")),
         };
         if progress == Ok(false) {
             return Ok(None);
@@ -127,16 +135,24 @@ impl<'s> CrashTest<'s> {
                     let reading = Reading::of(&state.expected, player.now());
                     Phase::Reading(state, reading)
                 }
-                (Phase::Reading(..), Ok(_)) => {
-                    self.passed += 1;
-                    Phase::Stopping
-                }
-                (Phase::Starting(state) | Phase::Reading(state, _), Err(why)) => {
+                (Phase::Reading(state, _), Ok(_)) => match self.check {
+                    // Before the first write, the data that the check looks at may not exist.
+                    Some(check) if state.expected.iter().any(|it| !it.required.is_empty()) => {
+                        Phase::Checking(state, Run::of_drill(player.target, check))
+                    }
+                    _ => self.pass(),
+                },
+                (Phase::Checking(..), Ok(_)) => self.pass(),
+                (
+                    Phase::Starting(state) | Phase::Reading(state, _) | Phase::Checking(state, _),
+                    Err(why),
+                ) => {
                     self.fail(state, &why, player);
                     Phase::Stopping
                 }
                 (Phase::Stopping, Err(why)) => {
-                    self.outcome.get_or_insert((Verdict::Inconclusive, why));
+                    self.outcome
+                        .get_or_insert((Verdict::Inconclusive, why + &player.server_output()));
                     self.next_state(player)
                 }
                 (Phase::Restoring, progress) => {
@@ -164,12 +180,16 @@ impl<'s> CrashTest<'s> {
         Phase::Restoring
     }
 
+    fn pass(&mut self) -> Phase {
+        self.passed += 1;
+        Phase::Stopping
+    }
+
     fn fail(&mut self, mut state: CrashState, why: &str, player: &mut Player<'_>) {
+        player.drill.output = Some(player.server_output());
+        let kept = world_of(player.target).and_then(|it| self.source.keep(&mut state, it));
         let mut detail = format!("on crash state {}, {why}\n{state}", self.passed + 1);
-        match world_of(player.target).and_then(|it| self.source.keep(it)) {
-            Ok(images) => state.images = images,
-            Err(why) => detail += &format!("\nit cannot be kept: {why}"),
-        }
+        detail.extend(kept.err().map(|why| format!("\nit cannot be kept: {why}")));
         self.outcome = Some((Verdict::Failed, detail));
         player.crash_state.get_or_insert(state);
     }

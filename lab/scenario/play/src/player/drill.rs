@@ -9,6 +9,7 @@ use file::model::{DrillStep, Step};
 
 use super::Player;
 use super::crash_states::CrashTest;
+use super::drill_command::CommandStep;
 use super::task::Task;
 use crate::log::What;
 use crate::report::{StepType, Verdict};
@@ -31,11 +32,21 @@ pub(super) struct Awaiting<'s> {
 pub(super) fn step_type(part: &DrillStep) -> StepType {
     match part {
         DrillStep::Burst { .. } | DrillStep::Pause { .. } => StepType::Run,
+        DrillStep::Checkpoint(_) => StepType::Do,
         _ => StepType::Expect,
     }
 }
 
 pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
+    match part {
+        DrillStep::Begin(part, server) => player.begin_part(*part, server, step.position),
+        DrillStep::End => player.end_part(),
+        _ => return begin_row(step, part, player),
+    }
+    Task::Done
+}
+
+fn begin_row<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
     let row = player.begin(step.position, None, step_type(part), &step.text);
     let (now, Some(world)) = (player.now(), player.target.world()) else {
         return Task::Done;
@@ -50,16 +61,32 @@ pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player
     match (part, world.can_run_commands()) {
         (DrillStep::Burst { clients, lasts }, _) => burst(row, *clients, *lasts, player),
         (DrillStep::Pause { within } | DrillStep::AwaitStart { within, .. }, _)
-        | (DrillStep::AwaitWrite { within }, Ok(())) => Task::Awaiting(awaiting(within)),
+        | (DrillStep::AwaitWrite { within } | DrillStep::AwaitMachines { within, .. }, Ok(())) => {
+            Task::Awaiting(awaiting(within))
+        }
+        (DrillStep::AwaitRead, Ok(())) => {
+            let settle = player
+                .clients
+                .iter()
+                .filter_map(Record::command_client)
+                .map(CommandClient::settle)
+                .max();
+            Task::Awaiting(awaiting(&settle.unwrap_or_default()))
+        }
+        (DrillStep::Check(command) | DrillStep::Checkpoint(command), Ok(())) => Task::DrillCommand(
+            CommandStep::new(command, matches!(part, DrillStep::Check(_)), row, now),
+        ),
+        (DrillStep::Begin(..) | DrillStep::End, _) => Task::Done,
         (
             DrillStep::CrashStates {
                 role,
                 states,
+                check,
                 within,
             },
             Ok(()),
         ) => {
-            let test = CrashTest::new(row, role, states, *within, player);
+            let test = CrashTest::new(row, role, (states, check.as_ref()), *within, player);
             test.map_or(Task::Done, |it| Task::CrashStates(Box::new(it)))
         }
         (_, Err(why)) => {
@@ -91,13 +118,24 @@ impl Awaiting<'_> {
     /// Returns whether the step is over.
     pub(super) fn poll(&self, player: &mut Player<'_>) -> bool {
         let now = player.now();
+        let mut deadline = self.deadline;
         let lacks = match self.step {
             DrillStep::Pause { .. } => {
-                let are_idle = player.command_clients().map(|it| it.set_paused(true));
-                if are_idle.filter(|is_idle| !is_idle).count() > 0 && now < self.deadline {
+                if !player.set_clients_paused(true) && now < self.deadline {
                     return false;
                 }
                 None
+            }
+            DrillStep::AwaitRead => return self.poll_read(player),
+            DrillStep::AwaitMachines { names, .. } => {
+                let problem = names
+                    .iter()
+                    .filter_map(|it| player.target.world()?.applications()?.machine_problem(it))
+                    .max_by_key(|it| it.1);
+                if let Some((_, true)) = problem {
+                    deadline = now;
+                }
+                problem.map(|it| it.0)
             }
             DrillStep::AwaitStart { role, .. } => {
                 (!self.has_started(role, player)).then(|| "none has started".to_owned())
@@ -111,12 +149,34 @@ impl Awaiting<'_> {
             }),
         };
         match lacks {
-            Some(_) if now < self.deadline => return false,
+            Some(_) if now < deadline => return false,
             Some(why) => player.decide(self.row, Verdict::Failed, Some(why)),
             None => player.decide(self.row, Verdict::Passed, None),
         }
         if let DrillStep::AwaitWrite { .. } = self.step {
             player.clients.iter_mut().for_each(|it| it.end_round(now));
+        }
+        true
+    }
+
+    fn poll_read(&self, player: &mut Player<'_>) -> bool {
+        let unread = player.clients.iter_mut().find_map(|record| {
+            let (why, is_slow) = record.command_client_mut()?.await_read(self.began)?;
+            let verdict = if is_slow {
+                Verdict::Inconclusive
+            } else {
+                Verdict::Failed
+            };
+            Some((
+                verdict,
+                format!("the read of workload {} {why}", record.name()),
+            ))
+        });
+        match (player.certain_failure(), unread) {
+            (Some(why), _) => player.decide(self.row, Verdict::Failed, Some(why)),
+            (None, Some(_)) if player.now() < self.deadline => return false,
+            (None, Some((verdict, why))) => player.decide(self.row, verdict, Some(why)),
+            (None, None) => player.decide(self.row, Verdict::Passed, None),
         }
         true
     }
@@ -146,6 +206,12 @@ impl Player<'_> {
         self.clients
             .iter_mut()
             .filter_map(Record::command_client_mut)
+    }
+
+    /// Pauses or resumes the `command` workloads; returns whether none has a command running.
+    pub(super) fn set_clients_paused(&mut self, is_paused: bool) -> bool {
+        self.command_clients()
+            .fold(true, |are_idle, it| it.set_paused(is_paused) & are_idle)
     }
 
     /// Makes the `command` workloads read their data back before a fault; returns whether all of

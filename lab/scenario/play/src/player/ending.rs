@@ -16,6 +16,7 @@ impl Player<'_> {
     /// Ends the scenario, and passes the `always` expectations that have held throughout. Waits for
     /// running commands and for the final reads of workloads.
     pub(super) fn close(&mut self) {
+        self.end_part();
         self.await_reaction();
         self.await_clients();
         let ended = self.now();

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{EXEC_TIMEOUT, Selector};
+use file::model::{DrillCommand, EXEC_TIMEOUT, Selector};
 use surroundings::net::Station;
 
 use super::Player;
@@ -54,8 +54,15 @@ impl Run {
         }
     }
 
+    pub(super) fn of_drill(target: &mut dyn Target, command: &DrillCommand) -> Self {
+        let machines = target
+            .command_machines(&command.nodes, true)
+            .map_err(|why| why.to_string());
+        Self::start(target, machines, (&command.line, 0), command.timeout)
+    }
+
     /// Returns the result once the command has finished on all machines.
-    fn poll(&mut self, shell: &mut dyn Shell) -> Option<Found> {
+    pub(super) fn poll(&mut self, shell: &mut dyn Shell) -> Option<Found> {
         self.running.retain(|(machine, id)| {
             let Some((_, finished)) = shell.result(*id) else {
                 return true;

@@ -7,7 +7,10 @@
 mod action;
 mod acts;
 mod asked;
+mod drill_command;
+mod drill_parts;
 mod polled;
+mod rows;
 
 mod answers;
 mod check;
@@ -41,12 +44,11 @@ use std::time::Duration;
 
 use base::Timestamp;
 use file::model::{Claim, Lab, Start};
-use file::position::Position;
 
 use crate::backend::{Backend, Stop, Unable};
 use crate::operation::Underway;
 use crate::report::crash::CrashState;
-use crate::report::{RunReport, Step, StepType, Verdict};
+use crate::report::{RunReport, Step};
 use crate::session::Session;
 use crate::workload::Record;
 use crate::{Emulated, Target};
@@ -70,7 +72,8 @@ use watch::Facts;
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);
 
-/// Plays the scenario of a session's lab; `progress` is called as each step begins.
+/// Plays the scenario of a session's lab; `progress` is called as each step begins, and with
+/// [`Step::of_round`] as a round of a drill ends.
 #[must_use]
 pub fn play_in(session: &mut Session, seed: u64, progress: &mut dyn FnMut(&Step)) -> RunReport {
     play_watched(session, seed, progress, &mut |_| true)
@@ -195,6 +198,7 @@ struct Player<'p> {
     seed: u64,
     /// The first crash state that has failed.
     crash_state: Option<CrashState>,
+    drill: drill_parts::Parts,
     /// The user continues manually, so the scenario is over.
     taken_over: bool,
     progress: &'p mut dyn FnMut(&Step),
@@ -222,6 +226,7 @@ impl<'p> Player<'p> {
             clients: Vec::new(),
             seed: 0,
             crash_state: None,
+            drill: drill_parts::Parts::default(),
             taken_over: false,
             progress,
             watch,
@@ -345,77 +350,6 @@ impl<'p> Player<'p> {
 
     fn now(&self) -> Timestamp {
         self.target.now()
-    }
-
-    /// Begins a row of the report; it is inconclusive until something decides it.
-    fn begin(
-        &mut self,
-        position: Position,
-        name: Option<&String>,
-        step: StepType,
-        text: &str,
-    ) -> usize {
-        let row = self.row(position, name, step, text);
-        (self.progress)(&row);
-        let note = format!("{}: {text}", step.label());
-        if let Some(world) = self.target.world_mut() {
-            world.note_step(&note);
-        }
-        let place = self.rows.len();
-        self.rows.push(row);
-        if step == StepType::Fault {
-            self.note_disruption(place);
-        }
-        place
-    }
-
-    fn row(&self, position: Position, name: Option<&String>, step: StepType, text: &str) -> Step {
-        let now = self.now().into();
-        let file = self.target.lab().included_at(position);
-        Step {
-            file: file.map(str::to_owned),
-            line: position.line,
-            column: position.column,
-            name: name.cloned(),
-            step,
-            text: text.to_owned(),
-            verdict: Verdict::Inconclusive,
-            at: now,
-            until: now,
-            detail: None,
-            warning: None,
-            targets: Vec::new(),
-            for_other_backends: false,
-            answer: None,
-        }
-    }
-
-    fn has_passed(&self, row: usize) -> bool {
-        self.rows
-            .get(row)
-            .is_some_and(|it| it.verdict == Verdict::Passed)
-    }
-
-    fn decide(&mut self, row: usize, verdict: Verdict, detail: Option<String>) {
-        let now = self.now().into();
-        if verdict == Verdict::Failed {
-            self.first_failure.get_or_insert(row);
-        }
-        if let Some(row) = self.rows.get_mut(row) {
-            row.verdict = verdict;
-            row.until = now;
-            row.detail = detail;
-        }
-    }
-
-    /// Returns whether the next step is skipped because an earlier step has failed, and notes that
-    /// on the failed step's row.
-    fn stop_after_failure(&mut self) -> bool {
-        let stops = self.target.lab().stops_at_failure && !self.taken_over;
-        let failed = self.first_failure.filter(|_| stops);
-        let row = failed.and_then(|it| self.rows.get_mut(it));
-        row.map(|it| it.warning = Some("the steps after it were not run".to_owned()))
-            .is_some()
     }
 
     fn facts(&mut self) -> Facts<'_> {

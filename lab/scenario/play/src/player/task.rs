@@ -13,6 +13,7 @@ use super::asked::Asked;
 use super::check::Check;
 use super::crash_states::CrashTest;
 use super::drill::{self, Awaiting};
+use super::drill_command::CommandStep;
 use super::exec::Run;
 use super::shutdown::Shutdown;
 use super::start::Starting;
@@ -56,6 +57,8 @@ pub(super) enum Task<'s> {
     Asked(Asked<'s>),
     /// A drill (a ready-made fault scenario) waits for the server under test.
     Awaiting(Awaiting<'s>),
+    /// A drill runs a command of the user's.
+    DrillCommand(CommandStep<'s>),
     /// A server is started on crash states: disk contents as a power loss could leave them.
     CrashStates(Box<CrashTest<'s>>),
     /// A target without a session carries out the fault or action of this row.
@@ -150,6 +153,7 @@ impl<'s> Task<'s> {
             Self::Asked(asked) => asked.poll(player),
             Self::Awaiting(awaiting) => awaiting.poll(player),
             Self::CrashStates(test) => test.poll(player),
+            Self::DrillCommand(step) => step.poll(player),
             Self::HandedOver(row) => player.poll_handed_over(*row),
             Self::Done => false,
         };
@@ -159,7 +163,11 @@ impl<'s> Task<'s> {
     /// Returns when the task has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self {
-            Self::HandedOver(_) | Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
+            Self::HandedOver(_)
+            | Self::DrillCommand(_)
+            | Self::Waiting(_)
+            | Self::Command { .. }
+            | Self::Done => None,
             Self::Serial { left } => left.front().and_then(Task::deadline),
             Self::Parallel(tasks) => tasks.iter().filter_map(Task::deadline).min(),
             Self::Until { at, .. } => Some(*at),
@@ -355,6 +363,7 @@ fn skip(step: &Step, player: &mut Player<'_>) {
         StepKind::Fault(_) | StepKind::Random(_) => own(StepType::Fault),
         StepKind::Do(..) => own(StepType::Do),
         StepKind::Run(_) => own(StepType::Run),
+        StepKind::Drill(DrillStep::Begin(..) | DrillStep::End) => return,
         StepKind::Drill(part) => own(drill::step_type(part)),
         _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
     };

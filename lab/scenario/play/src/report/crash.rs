@@ -49,6 +49,20 @@ pub struct Unflushed {
     pub blocks: (u64, u64),
     /// The first and the last block that reached the disk; absent if the write is lost.
     pub kept: Option<(u64, u64)>,
+    /// The parts of files that it wrote; empty for the file system's own data, absent if unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<Vec<FilePart>>,
+}
+
+/// The part of a file that a write to the disk has covered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FilePart {
+    /// The file's path on the machine.
+    pub path: String,
+    /// The offsets of the first and the last byte. Files are written in whole pages.
+    pub bytes: (u64, u64),
+    /// Those of the bytes that reached the disk; absent if all are lost.
+    pub kept: Option<(u64, u64)>,
 }
 
 /// The data that a workload must find on a crash state. The workload writes one number at a time.
@@ -132,21 +146,25 @@ impl Display for CrashState {
             "the state is that of a power loss at {:.3} s",
             self.at.seconds()
         )?;
+        if self.expected.iter().all(|it| it.required.is_empty()) {
+            f.write_str(", during the first start (`first-start: false` leaves that out)")?;
+        }
         for it in self.expected.iter().filter(|it| !it.required.is_empty()) {
             let (name, last) = (&it.workload, it.required.0.last().map_or(0, |it| it.1));
-            let count = it.required.count();
-            write!(
-                f,
-                "\n{name} had {count} writes acknowledged, the highest being {last}"
-            )?;
+            match it.required.count() {
+                1 => write!(f, "\n{name} had write {last} acknowledged")?,
+                count => write!(
+                    f,
+                    "\n{name} had {count} writes acknowledged, the highest being {last}"
+                )?,
+            }
         }
-        let shown: Vec<_> = self
-            .unflushed
-            .iter()
-            .take(SHOWN_MAX)
-            .map(ToString::to_string)
-            .collect();
-        match self.unflushed.len() - shown.len() {
+        let mut all = Vec::from_iter(&self.unflushed);
+        all.sort_by_key(|it| it.files.as_ref().is_none_or(Vec::is_empty));
+        let mut all = Vec::from_iter(all.into_iter().flat_map(Unflushed::phrases));
+        all.dedup();
+        let shown = &all[..all.len().min(SHOWN_MAX)];
+        match all.len() - shown.len() {
             _ if shown.is_empty() => f.write_str("\nall that the disk had received was flushed"),
             0 => write!(f, "\nnot yet flushed: {}", shown.join("; ")),
             more => write!(
@@ -158,14 +176,33 @@ impl Display for CrashState {
     }
 }
 
-impl Display for Unflushed {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (disk, (first, last)) = (&self.disk, self.blocks);
-        write!(f, "blocks {first}-{last} of {disk} ")?;
-        match self.kept {
-            None => f.write_str("(lost)"),
-            Some(kept) if kept == self.blocks => f.write_str("(kept)"),
-            Some((first, last)) => write!(f, "(torn, {first}-{last} kept)"),
+impl Unflushed {
+    fn phrases(&self) -> Vec<String> {
+        let phrase = |unit: &str, of: &str, all: (u64, u64), kept| {
+            let result = match kept {
+                None => "lost".to_owned(),
+                Some(kept) if kept == all => "kept".to_owned(),
+                Some((first, last)) => format!("torn, {first}-{last} kept"),
+            };
+            format!("{unit} {}-{} of {of} ({result})", all.0, all.1)
+        };
+        match self.files.as_deref() {
+            None => vec![phrase("blocks", &self.disk, self.blocks, self.kept)],
+            Some([]) => vec![format!(
+                "file system metadata of {}, such as names and sizes",
+                self.disk
+            )],
+            Some(files) => files
+                .iter()
+                .map(|it| {
+                    phrase(
+                        "bytes",
+                        &it.path.escape_debug().to_string(),
+                        it.bytes,
+                        it.kept,
+                    )
+                })
+                .collect(),
         }
     }
 }

@@ -35,6 +35,9 @@ pub struct Writes {
     /// How many crash states (disk contents after a simulated power loss) its server has recovered
     /// from.
     pub crash_states: usize,
+    /// For each test of crash states, a sentence with the time that they cover.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recorded: Vec<String>,
     /// The writes over time, at most about a thousand intervals; only for the kind `command`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<Interval>,
@@ -233,6 +236,9 @@ impl Display for LostWrites {
                 )?,
                 None => f.write_str(", with no failover or restart after that")?,
             },
+        }
+        if let (None, Some(fault)) = (&self.failover, &self.next_fault) {
+            write!(f, "; the next fault was {fault}")?;
         }
         match self.output.as_str() {
             "" => Ok(()),

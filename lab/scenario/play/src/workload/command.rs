@@ -8,6 +8,7 @@
 mod assess;
 mod expected;
 mod numbers;
+mod register;
 mod set;
 #[cfg(test)]
 mod tests;
@@ -22,7 +23,7 @@ use surroundings::net::Station;
 use super::Look;
 use crate::shell::{self, Command, CommandId, Finished, Shell};
 use crate::statistics::median;
-use numbers::Numbers;
+
 use set::{STALL, SetHistory};
 
 /// The pause before a read is retried, and the longest interval between writes after the scenario.
@@ -90,6 +91,10 @@ pub(crate) struct CommandClient {
     acknowledged: Option<(Timestamp, Duration)>,
     /// A write that began after the scenario was acknowledged.
     has_recovered: bool,
+    /// Whether the latest read has succeeded while a write was due, which has not begun yet.
+    is_read_fresh: bool,
+    /// Whether the latest read ran into its timeout.
+    is_read_slow: bool,
 }
 
 impl CommandClient {
@@ -101,9 +106,9 @@ impl CommandClient {
                 burst: (Timestamp::ZERO, 1),
             },
             machine,
+            history: SetHistory::new(commands.is_register),
             commands,
             phase: Phase::Scenario,
-            history: SetHistory::default(),
             writing: Vec::new(),
             reading: None,
             next_read: Timestamp::ZERO,
@@ -111,6 +116,8 @@ impl CommandClient {
             is_read_awaited: false,
             acknowledged: None,
             has_recovered: false,
+            is_read_fresh: false,
+            is_read_slow: false,
         }
     }
 
@@ -125,12 +132,17 @@ impl CommandClient {
         let looks = ended
             .iter()
             .flat_map(|(at, number, it)| self.written(*at, *number, it));
-        let looks = looks.collect();
+        let mut looks: Vec<Look> = looks.collect();
         if let Some((id, began)) = self.reading
             && let Some((at, finished)) = shell.result(id)
         {
             self.read(began, at, &finished);
+            // A register is not written while it cannot be read.
+            looks.extend(
+                (self.needs_fresh_read() && !finished.is_success()).then_some((began, false)),
+            );
         }
+        self.abandon_write(now, shell);
         self.end_writing(now);
         while self.write_due(now).is_some_and(|at| at <= now) {
             self.start_write(now, shell);
@@ -170,7 +182,14 @@ impl CommandClient {
 
     /// Begins a burst: `clients` concurrent writes without pauses, until `until`.
     pub(crate) fn burst(&mut self, now: Timestamp, until: Timestamp, clients: u32) {
-        self.pace.burst = (until, clients as usize);
+        self.pace.burst = (
+            until,
+            if self.commands.is_register {
+                1
+            } else {
+                clients as usize
+            },
+        );
         self.pace.next = self.pace.next.map(|_| now);
     }
 
@@ -252,7 +271,42 @@ impl CommandClient {
         self.start(line, READ_BYTES_MAX, shell)
     }
 
+    /// Starts a write that is not recorded, for a server on a crash state; the caller takes its
+    /// result.
+    pub(crate) fn start_trial_write(&self, shell: &mut dyn Shell) -> CommandId {
+        let line = self
+            .commands
+            .write
+            .replace(WRITE_NUMBER, &self.history.next_number().to_string());
+        self.start(line, shell::MESSAGE_BYTES, shell)
+    }
+
+    /// Asks for a read that begins at `since` or later. Returns why none has succeeded yet, and
+    /// whether that is for its timeout. A read command that has never worked is left to the verdict
+    /// of the workload.
+    pub(crate) fn await_read(&mut self, since: Timestamp) -> Option<(String, bool)> {
+        let last = self
+            .history
+            .reads
+            .last()
+            .filter(|_| self.history.has_first_read())?;
+        if last.time.start >= since && last.result.is_ok() {
+            return None;
+        }
+        self.is_read_awaited |= last.time.start < since;
+        self.failed_over.get_or_insert(Timestamp::ZERO);
+        Some(match &last.result {
+            Err(why) => (why.clone(), self.is_read_slow),
+            Ok(_) => ("has not ended".to_owned(), true),
+        })
+    }
+
     fn write_due(&self, now: Timestamp) -> Option<Timestamp> {
+        self.write_slot(now).filter(|_| !self.needs_fresh_read())
+    }
+
+    /// Returns when the pace allows the next write.
+    fn write_slot(&self, now: Timestamp) -> Option<Timestamp> {
         let (until, clients) = self.pace.burst;
         let has_room = self.writing.len() < if now < until { clients } else { 1 };
         let writes = matches!(self.phase, Phase::Scenario | Phase::LastWrite { .. });
@@ -264,6 +318,9 @@ impl CommandClient {
         match self.phase {
             _ if self.commands.read.is_none() || self.reading.is_some() => None,
             Phase::Scenario if self.is_read_awaited => Some(Timestamp::ZERO),
+            Phase::Scenario | Phase::LastWrite { .. } if self.needs_fresh_read() => {
+                self.fresh_read_due()
+            }
             Phase::Scenario if !self.history.has_first_read() => Some(self.next_read),
             Phase::Scenario => self
                 .failed_over
@@ -276,6 +333,7 @@ impl CommandClient {
 
     fn start_write(&mut self, now: Timestamp, shell: &mut dyn Shell) {
         let number = self.history.begin_write(now);
+        self.is_read_fresh = false;
         let line = self
             .commands
             .write
@@ -328,11 +386,12 @@ impl CommandClient {
             return;
         };
         let settle = self.commands.settle;
-        let has_tried = self
-            .history
-            .writes
-            .last()
-            .is_some_and(|it| it.started >= since);
+        let has_tried = self.needs_fresh_read()
+            || self
+                .history
+                .writes
+                .last()
+                .is_some_and(|it| it.started >= since);
         let until = match self.has_recovered {
             _ if self.acknowledged.is_none() => None,
             true => Some(now + settle),
@@ -350,8 +409,12 @@ impl CommandClient {
     fn read(&mut self, began: Timestamp, at: Timestamp, finished: &Finished) {
         (self.reading, self.next_read, self.is_read_awaited) = (None, at + RETRY_EVERY, false);
         self.pace.next.get_or_insert(at);
-        let numbers = Numbers::printed_by(finished, self.history.prints_only_numbers);
+        let numbers = self.parse(finished, self.history.prints_only_numbers);
         let was_read = numbers.is_ok();
+        self.is_read_fresh = was_read
+            && began >= self.history.last_disturbance()
+            && self.write_slot(at).is_some_and(|it| it <= at);
+        self.is_read_slow = matches!(finished.end, shell::End::TimedOut(_));
         self.failed_over
             .take_if(|since| was_read && *since <= began);
         let is_final = matches!(self.phase, Phase::FinalRead { .. });

@@ -54,8 +54,10 @@ impl Record {
             .is_none_or(|it| it.set_paused(is_paused))
     }
 
-    /// Records that its server has recovered from `count` more crash states.
-    pub(crate) fn note_crash_states(&mut self, count: usize) {
+    /// Records that its server has recovered from `count` more crash states, and which time they
+    /// cover.
+    pub(crate) fn note_crash_states(&mut self, count: usize, covered: Option<String>) {
+        self.recorded.extend(covered);
         self.stakes.crash_states += count;
     }
 }

@@ -14,12 +14,19 @@ use super::command::CommandClient;
 use super::failovers::Failovers;
 use super::lost::Explained;
 use super::{Disruption, cause, roles};
+use crate::OwnFiles;
 use crate::backend::Backend;
 use crate::log::{What, WorldEvent};
 
 /// How far the time stamps of files may lag: the kernel takes them from a clock that ticks at least
 /// every 10 ms.
 const FILE_TIME_LAG: Duration = Duration::from_millis(20);
+
+/// How long before an acknowledgement a replica may last have written, and still count as storing
+/// the data.
+const REPLICA_LAG: Duration = Duration::from_millis(500);
+const ADVICE: &str =
+    "so no unsynced write could have been lost; power off the server's node, or use a `drill`";
 
 /// Returns the failovers with names, each with the step that caused it.
 pub(super) fn explained(
@@ -73,8 +80,6 @@ fn nothing_at_risk(
     stakes: Stakes,
     backend: &dyn Backend,
 ) -> Option<String> {
-    const ADVICE: &str = "so no unsynced write could have been lost; power off the server's node, \
-                          or use a `drill`";
     let (plan, applications) = (&backend.plan, backend.applications()?);
     let is_exposed = |disk| applications.has_dropped_cache(disk) || has_torn(disk, backend);
     let disks_of = |role| {
@@ -103,7 +108,59 @@ fn nothing_at_risk(
         (!shared.into_iter().any(is_exposed)).then_some(what)?
     } else {
         let has_failed = failovers.all().iter().any(|it| !it.is_move);
+        let is_share = failovers.roles().next().is_some()
+            && failovers.roles().all(|it| roles::is_file_server(plan, it));
+        if !plan.programs.data_machines.is_empty() && !is_share {
+            return match applications.own_files() {
+                Ok(files) => own_disks_untested(client, &files, has_failed),
+                Err(why) => Some(format!(
+                    "the nodes' own disks keep unsynced writes here: {why}"
+                )),
+            };
+        }
         (stakes.needs_failure && !has_failed).then_some("the server never failed")?
+    };
+    Some(format!("{what}, {ADVICE}"))
+}
+
+/// Returns why no power loss has tested a server that has no clustered disk.
+fn own_disks_untested(
+    client: &CommandClient,
+    files: &OwnFiles,
+    has_failed: bool,
+) -> Option<String> {
+    let writes = |until| {
+        client
+            .acknowledged_within(Timestamp::ZERO..until)
+            .map(|it| it.start - FILE_TIME_LAG)
+    };
+    let (first, last) = (
+        writes(Timestamp::NEVER).next()?,
+        writes(Timestamp::NEVER).last()?,
+    );
+    let is_exposed = files.losses.iter().any(|loss| {
+        writes(loss.at)
+            .last()
+            .is_some_and(|it| loss.changed >= Some(it - REPLICA_LAG))
+    });
+    // A file that changed with the last write may be the data, and that on the own disk only a log.
+    let since = if is_exposed { last } else { first };
+    if let Some((_, file)) = files.elsewhere.as_ref().filter(|it| it.0 >= since) {
+        return Some(format!(
+            "{file} changed during the writes, and keeps what was not synced at a power-off; name \
+             its directory in the node's `own-disk`"
+        ));
+    }
+    let has_failed = has_failed
+        || files
+            .losses
+            .iter()
+            .any(|it| it.had_command && it.at > first);
+    let what = match files.changed >= Some(first) {
+        _ if is_exposed => return None,
+        true => "no node lost power while it was storing the data",
+        // The data is in memory alone.
+        false => (!has_failed).then_some("the server never failed")?,
     };
     Some(format!("{what}, {ADVICE}"))
 }

@@ -47,6 +47,15 @@ pub(crate) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
     own.map(|(id, _)| id).collect()
 }
 
+/// Returns whether a role serves a share, and runs no program of the user's.
+pub(super) fn is_file_server(plan: &Plan, role: GroupId) -> bool {
+    programs(plan, role).is_empty()
+        && plan
+            .model
+            .of_group(role)
+            .any(|(_, it)| matches!(it.parameters, ResourceParameters::FileShare { .. }))
+}
+
 /// Returns the disks of a role that its owner mounts, each with its path.
 pub(crate) fn mounted_disks(plan: &Plan, role: GroupId) -> Vec<(DiskId, &str)> {
     let mounted = plan.model.of_group(role).filter_map(|(_, it)| {

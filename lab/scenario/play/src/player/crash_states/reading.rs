@@ -20,6 +20,8 @@ pub(super) struct Reading {
     began: Timestamp,
     running: Option<CommandId>,
     next: Timestamp,
+    /// Whether the running command is a write.
+    is_writing: bool,
 }
 
 impl Reading {
@@ -29,6 +31,7 @@ impl Reading {
             began: now,
             running: None,
             next: now,
+            is_writing: false,
         }
     }
 
@@ -53,10 +56,18 @@ impl Reading {
                 return Ok(false);
             };
             self.running = None;
+            if std::mem::take(&mut self.is_writing) {
+                self.left.pop_if(|_| read.is_success());
+                continue;
+            }
             match client.check_state(expected, &read) {
                 Ok(()) => drop(self.left.pop()),
                 Err(it) if it.may_retry && now.since(self.began) < client.settle() => {
                     self.next = now + RETRY_AFTER;
+                    // A table or key may not exist before the first write, so the server may show
+                    // by a write that it works.
+                    self.is_writing = expected.required.is_empty();
+                    self.running = self.is_writing.then(|| client.start_trial_write(shell));
                 }
                 Err(it) => return Err(it.what),
             }

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use base::Timestamp;
 use file::model::CrashStates;
 
 use super::server::Server;
@@ -10,14 +11,18 @@ use super::world_of;
 use crate::backend::Backend;
 use crate::crash::{self, CrashDisks, DiskState, Recording};
 use crate::player::Player;
-use crate::report::crash::{CrashState, Images, Unflushed, VERSION};
+use crate::report::crash::{CrashState, Unflushed, VERSION};
+use crate::report::{Millis, Verdict};
 use crate::workload::Record;
+
+/// One in this many states is from the first start.
+const FIRST_START_SHARE: usize = 5;
 
 pub(super) struct Source<'s> {
     wanted: &'s CrashStates,
-    /// The recording and the states chosen from it; set once the server under test has first
-    /// stopped.
-    drawn: Option<(Recording, Vec<DiskState>)>,
+    /// The recordings, and the states chosen from them; empty until the server has first stopped.
+    recordings: Vec<Recording>,
+    states: Vec<(usize, DiskState)>,
     /// How many states were mounted.
     mounted: usize,
 }
@@ -26,7 +31,8 @@ impl<'s> Source<'s> {
     pub(super) fn new(wanted: &'s CrashStates) -> Self {
         Self {
             wanted,
-            drawn: None,
+            recordings: Vec::new(),
+            states: Vec::new(),
             mounted: 0,
         }
     }
@@ -44,60 +50,142 @@ impl<'s> Source<'s> {
         match self.wanted {
             CrashStates::Saved(_) if self.mounted > 1 => Ok(None),
             CrashStates::Saved(folder) => saved(folder, server, world_of(player.target)?).map(Some),
-            CrashStates::Drawn(count) => self.mount_drawn(*count as usize, server, player),
+            CrashStates::Drawn {
+                count,
+                has_first_start,
+            } => {
+                if self.mounted == 1 {
+                    self.draw(*count as usize, *has_first_start, server, player)?;
+                }
+                self.mount_drawn(server, player)
+            }
         }
     }
 
-    /// Returns disk images of the mounted state; `None` if the state was loaded from saved images.
-    pub(super) fn keep(&self, world: &mut dyn Backend) -> Result<Option<Images>, String> {
-        let state = self
-            .drawn
-            .as_ref()
-            .and_then(|it| it.1.get(self.mounted - 1));
-        state.map(|it| disks(world)?.keep_state(it)).transpose()
+    /// Adds images and the names of files to the mounted state, unless it was loaded with them.
+    pub(super) fn keep(
+        &self,
+        report: &mut CrashState,
+        world: &mut dyn Backend,
+    ) -> Result<(), String> {
+        let Some((recording, state)) = self.states.get(self.mounted - 1) else {
+            return Ok(());
+        };
+        report.images = Some(disks(world)?.keep_state(*recording, state)?);
+        for (write, files) in report
+            .unflushed
+            .iter_mut()
+            .zip(disks(world)?.files(*recording, state)?)
+        {
+            write.files = Some(files);
+        }
+        Ok(())
+    }
+
+    /// Returns the verdict after all states have passed, with the time that they cover.
+    pub(super) fn conclusion(&self, passed: usize) -> (Verdict, String) {
+        let text = format!("{passed} states were tested");
+        let Some(covered) = self.covered() else {
+            return (Verdict::Passed, text);
+        };
+        match self.recordings.iter().any(|it| it.is_cut_short) {
+            true => (
+                Verdict::Inconclusive,
+                format!(
+                    "{text}; {covered}, but broke off after 1 GiB; lower `record` or `clients`"
+                ),
+            ),
+            false => (Verdict::Passed, format!("{text}; {covered}")),
+        }
+    }
+
+    /// Describes the time that the recordings cover, if there are any.
+    pub(super) fn covered(&self) -> Option<String> {
+        let times = Vec::from_iter(self.recordings.iter().map(|it| {
+            let [from, to] = [it.time.start, it.time.end].map(|it| Millis::from(it).seconds());
+            format!("{from:.1} s to {to:.1} s")
+        }));
+        (!times.is_empty()).then(|| {
+            format!(
+                "the recording covers {}",
+                times.join(" (the first start) and ")
+            )
+        })
+    }
+
+    fn draw(
+        &mut self,
+        count: usize,
+        has_first_start: Option<bool>,
+        server: &Server,
+        player: &mut Player<'_>,
+    ) -> Result<(), String> {
+        let clients = player
+            .clients
+            .iter()
+            .filter(|it| it.reads(server.role))
+            .filter_map(Record::command_client);
+        let mut times: Vec<_> = clients.flat_map(|it| it.acknowledgements()).collect();
+        times.sort_unstable();
+        let served = times.first().copied().unwrap_or(Timestamp::ZERO);
+        let has_first_start =
+            has_first_start.unwrap_or_else(|| !player.target.lab().has_setup_commands());
+        let (world, of_first) = (world_of(player.target)?, count / FIRST_START_SHARE);
+        self.recordings = disks(world)?.take_recordings(
+            server.owner,
+            &server.disks,
+            (has_first_start && of_first > 0).then_some(served),
+        )?;
+        let all = self.recordings.len();
+        for (place, recording) in self.recordings.iter_mut().enumerate() {
+            if !has_first_start {
+                recording.time.start = recording.time.start.max(served);
+            }
+            recording.checkpoint = player.drill.checkpoint.clone();
+            let is_last = place + 1 == all;
+            let states = crash::choose(
+                recording,
+                &times,
+                if is_last {
+                    count - self.states.len()
+                } else {
+                    of_first
+                },
+                player.seed,
+            );
+            if is_last && states.is_empty() {
+                return Err("the disks were never flushed while they were recorded".to_owned());
+            }
+            self.states.extend(states.into_iter().map(|it| (place, it)));
+        }
+        world.note_step(&self.covered().unwrap_or_default());
+        Ok(())
     }
 
     fn mount_drawn(
-        &mut self,
-        count: usize,
+        &self,
         server: &Server,
         player: &mut Player<'_>,
     ) -> Result<Option<CrashState>, String> {
-        let (seed, world) = (player.seed, world_of(player.target)?);
-        let readers = player.clients.iter().filter(|it| it.reads(server.role));
-        let readers: Vec<&Record> = readers.collect();
-        let (recording, states) = match &mut self.drawn {
-            Some(drawn) => drawn,
-            none => {
-                let recording = disks(world)?.take_recording(server.owner, &server.disks)?;
-                let clients = readers.iter().filter_map(|it| it.command_client());
-                let mut times: Vec<_> = clients.flat_map(|it| it.acknowledgements()).collect();
-                times.sort_unstable();
-                let states = crash::choose(&recording, &times, count, seed);
-                let [from, to] = [recording.time.start, recording.time.end]
-                    .map(|it| it.since(base::Timestamp::ZERO).as_secs_f64());
-                world.note_step(&format!("the recording covers {from:.1} s to {to:.1} s"));
-                none.insert((recording, states))
-            }
-        };
-        if states.is_empty() {
-            let why = "the disks were never flushed while they were recorded, or the recording \
-                       could not be written; the node's log then says why";
-            return Err(why.to_owned());
-        }
-        let Some(state) = states.get(self.mounted - 1) else {
+        let Some((place, state)) = self.states.get(self.mounted - 1) else {
             return Ok(None);
         };
-        disks(world)?.mount_state(server.owner, state)?;
-        world.note_step(&format!("crash state {} of {}", self.mounted, states.len()));
-        let (at, names) = (recording.events[state.events].at, &world.plan.names);
-        let expected = |it: &&Record| Some(it.command_client()?.expected_at(it.name(), at));
+        let (world, events) = (world_of(player.target)?, &self.recordings[*place].events);
+        disks(world)?.mount_state(server.owner, *place, state)?;
+        world.note_step(&format!(
+            "crash state {} of {}",
+            self.mounted,
+            self.states.len()
+        ));
+        let (at, names) = (events[state.events].at, &world.plan.names);
+        let expected = |it: &Record| Some(it.command_client()?.expected_at(it.name(), at));
         let unflushed = |&(place, (start, end)): &(usize, (u64, u64))| {
-            let event = &recording.events[place];
+            let event = &events[place];
             Unflushed {
                 disk: names.of_disk(event.disk),
                 blocks: (event.blocks.start, event.blocks.end - 1),
                 kept: (start < end).then(|| (start, end - 1)),
+                files: None,
             }
         };
         Ok(Some(CrashState {
@@ -105,7 +193,12 @@ impl<'s> Source<'s> {
             role: names.of_group(server.role),
             at: at.into(),
             unflushed: state.unflushed.iter().map(unflushed).collect(),
-            expected: readers.iter().filter_map(expected).collect(),
+            expected: player
+                .clients
+                .iter()
+                .filter(|it| it.reads(server.role))
+                .filter_map(expected)
+                .collect(),
             images: None,
         }))
     }

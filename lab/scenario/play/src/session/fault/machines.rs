@@ -63,6 +63,9 @@ impl Session {
     pub(super) fn break_other(&mut self, id: FaultId, at: Station, fault: Option<MachineFault>) {
         let (off, paused) = (Rule::Off(at), Rule::Paused(at));
         let is_off = self.world.networks.has(off);
+        if matches!(fault, Some(MachineFault::Reboot | MachineFault::ShutDown)) {
+            self.world.flush_own_disk(at.0.into());
+        }
         match fault {
             None => return faults::lift_network_rules(&mut self.world, &[off]),
             Some(MachineFault::PowerOff | MachineFault::ShutDown) => {

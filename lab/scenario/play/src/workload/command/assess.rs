@@ -62,7 +62,20 @@ impl CommandClient {
     pub(crate) fn certain_failure(&self) -> Option<String> {
         let missing: Ranges = self.history.missing().map(|it| it.0).collect();
         if !missing.is_empty() && self.forbids(Anomaly::StaleRead) {
-            return Some(format!("a read lacks {missing}"));
+            let has_one = self
+                .history
+                .reads
+                .iter()
+                .filter_map(|it| it.result.as_ref().ok())
+                .map(Ranges::count)
+                .max()
+                == Some(1);
+            let hint = if has_one && missing.count() > 1 && !self.commands.is_register {
+                "; if each write replaces the value, use `verify: register`"
+            } else {
+                ""
+            };
+            return Some(format!("a read lacks {missing}{hint}"));
         }
         self.anomalies().find(|it| it.fails).map(|it| it.what)
     }
@@ -135,6 +148,9 @@ impl CommandClient {
     /// if none failed. It takes the middle one of the failed writes, because the first and the last
     /// fail while the server starts or stops.
     pub(crate) fn error_within(&self, time: Range<Timestamp>) -> String {
+        if let Some(why) = self.blocking_read() {
+            return format!("; the read before the next write {why}");
+        }
         let failed = self.failed().filter(|it| time.contains(&it.started));
         let failed: Vec<&Write> = failed.collect();
         let typical = failed.get(failed.len() / 2);

@@ -6,8 +6,7 @@ use std::time::Duration;
 use base::Timestamp;
 use file::model::Anomaly;
 
-use super::CommandClient;
-use super::numbers::Numbers;
+use super::{CommandClient, register};
 use crate::report::crash::Expected;
 use crate::report::ranges::Ranges;
 use crate::shell::Finished;
@@ -31,11 +30,16 @@ impl CommandClient {
         let tried = writes.iter().map(|it| it.number);
         let once = writes.iter().filter(|it| self.history.was_sent_once(it));
         let once = once.filter(|it| !self.history.repeated.contains_key(&it.number));
-        Expected {
+        let of_set = Expected {
             workload: workload.to_owned(),
             required: known.map(|it| *it.0).collect(),
             possible: tried.chain(values.keys().copied()).collect(),
             unique: once.map(|it| it.number).collect(),
+        };
+        if self.commands.is_register {
+            self.expected_of_register(of_set)
+        } else {
+            of_set
         }
     }
 
@@ -51,10 +55,14 @@ impl CommandClient {
         read: &Finished,
     ) -> Result<(), Objection> {
         let objection = |what, may_retry| Err(Objection { what, may_retry });
-        let numbers = match Numbers::printed_by(read, true) {
+        let numbers = match self.parse(read, true) {
             Ok(numbers) => numbers,
             Err(why) => return objection(format!("its read {why}"), true),
         };
+        if self.commands.is_register && numbers.damaged.is_none() {
+            return register::objection(expected, numbers.all.first().copied())
+                .map_or(Ok(()), |it| objection(it, false));
+        }
         let forbids = |anomaly| self.commands.forbidden.contains(&anomaly);
         let lost = expected
             .required

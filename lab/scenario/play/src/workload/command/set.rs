@@ -55,6 +55,8 @@ pub(super) type Found = BTreeMap<i64, Timestamp>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SetHistory {
+    /// Whether each write replaces the stored number.
+    is_register: bool,
     /// The writes in the order of their numbers, which is also the order in which they began.
     pub(super) writes: Vec<Write>,
     /// The reads, which never overlap each other.
@@ -76,12 +78,34 @@ pub(super) struct SetHistory {
 }
 
 impl SetHistory {
-    /// Begins the write of the next number that no read has printed, and returns that number.
-    pub(super) fn begin_write(&mut self, started: Timestamp) -> i64 {
-        let mut number = self.writes.last().map_or(1, |it| it.number + 1);
+    pub(super) fn new(is_register: bool) -> Self {
+        Self {
+            is_register,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the next number that no read has printed. For a register it is above all of them.
+    pub(super) fn next_number(&self) -> i64 {
+        let highest = self
+            .values
+            .keys()
+            .next_back()
+            .filter(|it| self.is_register && **it < i64::MAX / 2);
+        let mut number = self
+            .writes
+            .last()
+            .map_or(1, |it| it.number + 1)
+            .max(highest.map_or(1, |it| *it));
         while self.values.contains_key(&number) {
             number += 1;
         }
+        number
+    }
+
+    /// Begins the write of the next number, and returns that number.
+    pub(super) fn begin_write(&mut self, started: Timestamp) -> i64 {
+        let number = self.next_number();
         self.writes.push(Write {
             number,
             started,
@@ -128,14 +152,9 @@ impl SetHistory {
             self.unwritten
                 .extend(foreign.iter().map(|it| (*it, time.end)));
         }
-        for (number, value) in &mut self.values {
-            if numbers.all.contains(number) {
-                if let Some(missed) = value.missed.take() {
-                    self.stale.entry(*number).or_insert(missed);
-                }
-            } else if value.known < time.start {
-                value.missed.get_or_insert(time.end);
-            }
+        match self.is_register {
+            true => self.compare_register(time, numbers.all.first().copied()),
+            false => self.compare_set(time, numbers),
         }
         for number in &numbers.all {
             self.store(*number, time.clone());
@@ -146,6 +165,18 @@ impl SetHistory {
         self.prints_only_numbers |= numbers.damaged.is_none() && !numbers.all.is_empty();
         if self.damaged.is_none() {
             self.damaged = numbers.damaged.clone().map(|it| (time.end, it));
+        }
+    }
+
+    fn compare_set(&mut self, time: &Range<Timestamp>, numbers: &Numbers) {
+        for (number, value) in &mut self.values {
+            if numbers.all.contains(number) {
+                if let Some(missed) = value.missed.take() {
+                    self.stale.entry(*number).or_insert(missed);
+                }
+            } else if value.known < time.start {
+                value.missed.get_or_insert(time.end);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 //! Tests the `command` workload against a fake server, in virtual time.
 
 mod harness;
+mod register;
 
 use super::*;
 use crate::report::writes::{LostWrites, Writes};

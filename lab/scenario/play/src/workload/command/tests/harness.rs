@@ -22,6 +22,7 @@ pub(super) struct Server {
     pub(super) now: Timestamp,
     pub(super) numbers: Vec<i64>,
     pub(super) is_down: bool,
+    is_register: bool,
     pub(super) is_read_only: bool,
     pub(super) latency: Duration,
     /// Replaces the result of reads.
@@ -57,6 +58,7 @@ impl Server {
             _ if self.is_down => printed(2, "", "connection refused"),
             Some(_) if self.is_read_only => printed(1, "", "read-only"),
             Some(number) => {
+                self.numbers.retain(|_| !self.is_register);
                 self.numbers.push(number.parse().unwrap());
                 printed(0, "OK\n", "")
             }
@@ -92,6 +94,7 @@ impl Test {
             settle: Duration::from_secs(3),
             forbidden: vec![Anomaly::DamagedRecord],
             allowed: Vec::new(),
+            is_register: false,
         };
         Self {
             client: CommandClient::new(Station(3), commands, EVERY),
@@ -113,6 +116,17 @@ impl Test {
             Anomaly::Duplicate,
         ];
         test.client.commands.forbidden.extend(more);
+        test
+    }
+
+    pub(super) fn register() -> Self {
+        let mut test = Self::strict();
+        let commands = WorkloadCommands {
+            is_register: true,
+            ..test.client.commands
+        };
+        test.client = CommandClient::new(Station(3), commands, EVERY);
+        test.server.is_register = true;
         test
     }
 

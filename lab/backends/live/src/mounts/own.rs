@@ -1,0 +1,143 @@
+//! The own disks of machines: ext4 file systems for a machine's directory and for each path of its
+//! `own-disk`, which lose what was not synced at a power-off.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use plan::{Machine, Plan};
+
+use super::system::{self, Mounted};
+use super::{MountPoint, changes, image};
+use crate::binds::Bind;
+use crate::ledger::Ledger;
+use crate::{LabError, LabFolder};
+
+/// The size of each file system. Its image is sparse.
+const BYTES: u64 = 8 << 30;
+
+/// Checks that machines can have own disks here; the error has the fix.
+pub(crate) fn check() -> Result<(), String> {
+    system::loop_devices()
+}
+
+/// Returns the directory of a machine's programs, if that is on an own disk.
+pub(crate) fn directory(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Option<PathBuf> {
+    let is_wanted =
+        plan.programs.start_at_node && plan.programs.data_machines.contains(&machine.name);
+    (is_wanted && check().is_ok()).then(|| source(lab, machine, "home"))
+}
+
+/// Returns the bind mounts through which a machine sees its own disk. Where it cannot have one,
+/// the paths of `own-disk` are plain directories.
+pub(crate) fn binds(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
+    let named = machine
+        .software
+        .own_disk
+        .iter()
+        .enumerate()
+        .map(|(place, it)| (source(lab, machine, &format!("own-{place}")), it.clone()));
+    named
+        .chain(directory(plan, machine, lab).map(|it| (it.clone(), it)))
+        .map(|(source, target)| Bind {
+            source,
+            target,
+            read_only: false,
+        })
+        .collect()
+}
+
+fn source(lab: &LabFolder, machine: &Machine, name: &str) -> PathBuf {
+    lab.path().join("mounts").join(&machine.name).join(name)
+}
+
+/// Returns the time and the path on the machine of each regular file at or below a bind's source.
+pub(crate) fn file_changes((source, target): &(PathBuf, PathBuf)) -> Vec<(SystemTime, PathBuf)> {
+    let below = changes::leaves(source)
+        .into_iter()
+        .map(|(path, it)| (target.join(path), it));
+    let all = below.chain(fs::metadata(source).map(|it| (target.clone(), it)));
+    all.filter(|it| it.1.is_file())
+        .filter_map(|(path, it)| Some((changes::change_time(&it)?, path)))
+        .collect()
+}
+
+/// The own disk of one machine; it may have no file system.
+#[derive(Debug)]
+pub(crate) struct OwnDisk {
+    points: Vec<MountPoint>,
+    mounted: Vec<Mounted>,
+    is_formatted: bool,
+    lab: String,
+}
+
+impl OwnDisk {
+    /// Creates the mount points. Machines must bind them before anything is mounted there, or they
+    /// would keep the first file system for ever.
+    pub(crate) fn create(
+        plan: &Plan,
+        machine: &Machine,
+        lab: &LabFolder,
+        ledger: &mut Ledger,
+    ) -> Result<Self, LabError> {
+        let mut points = Vec::new();
+        for directory in binds(plan, machine, lab).into_iter().map(|it| it.source) {
+            fs::create_dir_all(&directory).map_err(LabError::path("create", &directory))?;
+            if check().is_ok() {
+                let point = MountPoint {
+                    loop_file: directory.with_extension("img"),
+                    directory,
+                };
+                point.create(ledger)?;
+                points.push(point);
+            }
+        }
+        Ok(Self {
+            points,
+            mounted: Vec::new(),
+            is_formatted: false,
+            lab: lab.uid().to_string(),
+        })
+    }
+
+    /// Mounts its file systems, unless they are mounted.
+    pub(crate) fn power_on(&mut self) -> io::Result<()> {
+        for point in self.points.iter().skip(self.mounted.len()) {
+            let path: &Path = &point.loop_file;
+            if self.is_formatted {
+                // `mount` would reuse the loop device of the same file, with its dead file system.
+                image::copy(&File::open(path)?, path)?;
+            } else {
+                image::create_anew(path)?.set_len(BYTES)?;
+                system::format(path, None, &self.lab)?;
+            }
+            let mounted = Mounted::of_own_disk(point, &self.lab)?;
+            if !self.is_formatted {
+                mounted.initialize(false)?;
+            }
+            self.mounted.push(mounted);
+        }
+        self.is_formatted = true;
+        Ok(())
+    }
+
+    /// Unmounts its file systems. Their caches are written out only if the machine `shuts_down`.
+    pub(crate) fn power_off(&mut self, shuts_down: bool) -> io::Result<()> {
+        for (_mounted, point) in self.mounted.drain(..).zip(&self.points) {
+            if shuts_down {
+                rustix::fs::syncfs(File::open(&point.directory)?)?;
+            }
+            rhs::launch::shutdown::without_flush(&point.directory)?;
+        }
+        Ok(())
+    }
+
+    /// Returns when one of its files last changed.
+    pub(crate) fn last_change(&self) -> Option<SystemTime> {
+        self.points
+            .iter()
+            .flat_map(|it| changes::scan(&it.directory))
+            .max()
+    }
+}
