@@ -35,7 +35,8 @@ pub(crate) fn environment(
             if !line.is_empty() && !line.starts_with('#') {
                 let invalid = || {
                     format!(
-                        "{shown}:{number}:1: write `NAME=VALUE` on one line; `LOOKSALIVE` names are reserved"
+                        "{shown}:{number}:1: write `NAME=VALUE` on one line; `LOOKSALIVE` names \
+                        are reserved"
                     )
                 };
                 all.extend([variable(line).ok_or_else(invalid)?]);

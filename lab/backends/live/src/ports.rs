@@ -84,8 +84,8 @@ pub(crate) fn serve_sockets(path: &Path) -> io::Result<()> {
 pub(crate) struct Destination {
     pub(crate) machine: String,
     pub(crate) network: Network,
-    /// The addresses at which the server may listen, in the order in which they are tried. UDP has no
-    /// handshake, and takes the first that the machine has.
+    /// The addresses at which the server may listen, in the order in which they are tried. UDP has
+    /// no handshake, and takes the first that the machine has.
     pub(crate) addresses: Vec<Ipv4Addr>,
 }
 
@@ -119,8 +119,8 @@ pub(crate) struct Published {
 }
 
 impl Published {
-    /// Begins to listen. If machines share this computer's network, a port that is published under its
-    /// own number needs no relay.
+    /// Begins to listen. If machines share this computer's network, a port that is published under
+    /// its own number needs no relay.
     pub(crate) fn open(mut port: Port, shares_network: bool) -> Result<Self, String> {
         let route = Arc::default();
         if shares_network && port.host.port() == port.machine {

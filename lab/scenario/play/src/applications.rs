@@ -12,7 +12,8 @@ pub trait Applications {
     /// Returns whether a machine still waits for the first success of its health check.
     fn is_booting(&self) -> bool;
 
-    /// Returns why a machine's own commands do not work, as a sentence, and whether they have ended.
+    /// Returns why a machine's own commands do not work, as a sentence, and whether they have
+    /// ended.
     fn machine_problem(&self, machine: &str) -> Option<(String, bool)>;
 
     /// Returns the last lines that the programs of a machine have printed.

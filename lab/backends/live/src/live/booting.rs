@@ -26,8 +26,8 @@ pub(super) struct Boots {
 }
 
 impl Live {
-    /// Boots all machines. Returns when their `exec` commands have ended, and those that others need
-    /// are healthy.
+    /// Boots all machines. Returns when their `exec` commands have ended, and those that others
+    /// need are healthy.
     pub(super) fn boot_all(&mut self, wanted: &[Wanted]) -> Result<(), LabError> {
         for (station, machine) in wanted.iter().filter_map(|it| Some((it.station()?, it))) {
             if machine.software.boot != Boot::default() {
@@ -129,8 +129,8 @@ impl Live {
         })
     }
 
-    /// Describes the machines that do not work. The command of an image that only lends its programs to
-    /// a client may fail.
+    /// Describes the machines that do not work. The command of an image that only lends its
+    /// programs to a client may fail.
     pub(crate) fn unhealthy_machines(&self) -> Vec<String> {
         let counts = |it: &(usize, &plan::Machine, Stage)| {
             let boot = &it.1.software.boot;

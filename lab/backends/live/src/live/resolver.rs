@@ -113,7 +113,9 @@ impl Live {
         if let Some(kdc) = self.resolver.relayed_kdc {
             let socket = self.folder.part_socket(docker::KDC_SOCKET)?;
             docker::relay::offer(&socket, kdc).map_err(LabError::path("listen at", &socket))?;
-            realm = realm.map(|it| it.replace(&kdc.to_string(), docker::KDC));
+            // The relay has only TCP. Heimdal, which Samba uses, needs a prefix to try that.
+            let relay = format!("{0}\n    kdc = tcp/{0}", docker::KDC);
+            realm = realm.map(|it| it.replace(&kdc.to_string(), &relay));
         }
         for machine in every_machine(&self.state.plan) {
             self.write_etc(machine, RESOLVER, &self.resolver_configuration())?;

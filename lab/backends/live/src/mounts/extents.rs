@@ -46,7 +46,8 @@ impl Extents {
         Ok(Self(extents))
     }
 
-    /// Iterates over the parts of files in the `written` bytes of the disk, of which `kept` arrived.
+    /// Iterates over the parts of files in the `written` bytes of the disk, of which `kept`
+    /// arrived.
     pub(super) fn parts(
         &self,
         written: &Range<u64>,

@@ -60,7 +60,8 @@ impl Recorder {
         *self.mounted_at.lock() = Some(self.clock.mono());
     }
 
-    /// Returns the recording of the first mount up to a time, once, unless that is the latest mount.
+    /// Returns the recording of the first mount up to a time, once, unless that is the latest
+    /// mount.
     pub(super) fn take_first(&self, until: Timestamp) -> Option<io::Result<Replayer>> {
         Some(self.first.lock().take()?.map(|mut it| {
             it.entries.retain(|it| it.at <= until);

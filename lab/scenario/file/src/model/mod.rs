@@ -156,8 +156,8 @@ pub struct Lab {
     pub has_whole_client_path: bool,
     /// From `lab: 5`: a node that was evicted while it was down must be cleared before it is added.
     pub needs_clearing: bool,
-    /// From `lab: 5`: containers have virtual NICs, their image's command and its WORKDIR, and a node's
-    /// own disk loses what was not synced.
+    /// From `lab: 5`: containers have virtual NICs, their image's command and its WORKDIR, and a
+    /// node's own disk loses what was not synced.
     pub has_whole_machines: bool,
     /// The state of the cluster at the first step.
     pub start: Start,

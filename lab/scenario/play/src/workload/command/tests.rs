@@ -3,6 +3,7 @@
 mod harness;
 mod register;
 
+use super::numbers::Numbers;
 use super::*;
 use crate::report::writes::{LostWrites, Writes};
 use crate::shell::End;
