@@ -50,7 +50,12 @@ impl Relay {
 
 fn copy_once(mut from: impl Read, mut to: impl Write) -> bool {
     let mut bytes = [0; 4_096];
-    matches!(from.read(&mut bytes), Ok(length @ 1..) if to.write_all(&bytes[..length]).and_then(|()| to.flush()).is_ok())
+    let length = from.read(&mut bytes).unwrap_or(0);
+    length > 0
+        && to
+            .write_all(&bytes[..length])
+            .and_then(|()| to.flush())
+            .is_ok()
 }
 
 impl AsFd for Relay {
