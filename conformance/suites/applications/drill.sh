@@ -45,7 +45,7 @@ part_states() {
     check "a sound server recovers from its crash states" \
         ends 0 '9 states were tested' run short rename none
     check "one that does not sync its directory loses a write" \
-        ends 1 'on crash state ., it lacks' run short rename no-directory-sync \
+        ends 1 'on crash state [0-9]+, it lacks' run short rename no-directory-sync \
         --report "$folder/report"
     check "the report has the command that replays it" \
         grep -q -e "looksalive replay .* --crash-state $kept" "$folder/run.log"

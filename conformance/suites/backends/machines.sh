@@ -7,11 +7,12 @@
 #   demo        the lab web-server is reached from this computer through a failover
 #
 # A member is only in the engine's group. It gets what distributions have by default, shared mounts
-# and devices for everybody, in a mount namespace with an engine of the suite's own.
+# and devices for everybody, in namespaces with an engine of the suite's own. That engine would
+# otherwise delete the bridge of this computer's.
 # shellcheck disable=SC2317 # Parts are called by name.
 set -eu
 if [ "$2 $(id -u) ${IS_UNSHARED:-no}" = 'member 0 no' ]; then
-    IS_UNSHARED=yes DOCKER_HOST=unix:///nonexistent exec unshare --mount "$0" "$@"
+    IS_UNSHARED=yes DOCKER_HOST=unix:///nonexistent exec unshare --mount --net "$0" "$@"
 fi
 program=$1 user=$2
 shift 2
@@ -31,6 +32,7 @@ if [ "$user" = member ]; then
     mknod -m 666 /dev/net/fuse c 10 229
     mount --bind /dev/net/fuse /dev/fuse
     mount --make-rshared /
+    ip link set lo up
 fi
 # shellcheck source=conformance/suites/common/with-docker.sh
 . "$here/../common/with-docker.sh"

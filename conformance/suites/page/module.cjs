@@ -34,6 +34,8 @@ async function main() {
   const lab = text("topologies/two-node-disk-witness.lab.yaml");
   assert.equal((await ask("play", { lab })).report.verdict, "passed");
   assert.match(JSON.stringify(await ask("edit", { lab })), /two-node-disk-witness/);
+  const managed = await ask("manage", { lab, seed: 1, history: [], queries: [{ do: "show" }] });
+  assert.ok(managed.responses[0].status.quorate);
   const audit = await ask("audit", { files: files("fixtures/released/collector-3.json") });
   assert.equal(audit.report.verdict, "passed");
   assert.equal((await ask("why", { files: files(logs) })).report.incidents.length, 1);

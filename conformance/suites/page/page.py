@@ -9,6 +9,7 @@ import zlib
 
 import page_building
 import page_lessons
+import page_manager
 import page_picture
 import page_summary
 from page_driver import Suite, check
@@ -237,5 +238,5 @@ Suite(*sys.argv[1:5]).run([
     a_running_lab_is_watched_and_broken, a_file_alone_is_enough,
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
     the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,
-    *page_summary.CASES,
+    *page_summary.CASES, *page_manager.CASES, page_manager.a_running_ticket_is_repaired,
 ])

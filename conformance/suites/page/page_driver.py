@@ -10,7 +10,8 @@ import traceback
 
 from browser import Browser, Failure
 
-IDLE = "document.querySelector('#lab, #map .empty') && !document.body.ariaBusy"
+VIEWS = "#lab, #map .empty, #start, #manager, .whole"
+IDLE = f"document.querySelector('{VIEWS}') && !document.body.ariaBusy"
 SIZES = {"720p": (1280, 720), "xga": (1024, 768), "phone": (390, 844)}
 AXE = "target/tools/node/node_modules/axe-core/axe.min.js"
 # What does not lie wholly on the screen, or is cut off by the panel that it is in.

@@ -13,7 +13,7 @@ with open(os.path.join(os.path.dirname(__file__), "page-story.js"), encoding="ut
 
 
 def a_lesson_is_taken_by_keyboard(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         page.sees("#ask", "A failover cluster keeps a service available")
         page.picture("lesson")
@@ -35,7 +35,7 @@ def a_lesson_is_taken_by_keyboard(suite):
 
 
 def a_task_is_done_handed_in_and_graded(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         for words in ["1", "Next question", "n2", "Answer: n2", "Next question"]:
             page.click("#ask button", words)
@@ -84,7 +84,7 @@ def a_role_is_drawn_failed_and_does_not_return_to_a_lost_node(suite):
 
 
 def a_partition_asks_the_witness_together(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         page.call("runs", "it.openLab(data.labs[8].text, { teach: false })")
         sentence = "state.run.sentences.find(one => one.event.say.includes('cannot reach'))"
@@ -94,7 +94,7 @@ def a_partition_asks_the_witness_together(suite):
 
 
 def a_guest_serves_during_its_live_migration(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         for lesson, client in [(12, "web is served by n3"), (1, "web waits")]:
             page.call("runs", f"it.openLab(data.labs[{lesson - 1}].text, {{ teach: false }})")
@@ -104,7 +104,7 @@ def a_guest_serves_during_its_live_migration(suite):
 
 
 def the_timeline_follows_the_picture(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         page.call("runs", "it.openLab(data.labs[11].text, { teach: false })")
         page.call("player", "it.go(state.run.sentences.at(-1).frame)")
@@ -125,7 +125,7 @@ def every_sentence_is_true_of_what_is_shown(suite):
     for path in paths:
         with suite.served(path) as address, urllib.request.urlopen(f"{address}api/labs") as answer:
             labs[path] = json.load(answer)[0]["text"]
-    with suite.served() as address:
+    with suite.served("1") as address:
         page = suite.open(address)
         page.press("p")
         found = {path: contradictions(page, lab) for path, lab in labs.items()}
@@ -161,7 +161,7 @@ def lesson_fits(page, number, screen):
 
 
 def every_lesson_fits_projectors_and_a_phone(suite):
-    with suite.served() as address:
+    with suite.served("1") as address:
         for screen, size in SIZES.items():
             page = suite.open(address, size)
             if screen != "phone":

@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 import page_building
+import page_manager
 from page_driver import Suite, check
 
 PAGE = Path(sys.argv[5]).resolve()
@@ -60,6 +61,8 @@ def a_broken_module_plays_nothing(suite):
     """The control: what plays the labs is the module."""
     text = re.sub(r'(id="module">)[^<]+', r"\1AAAA", PAGE.read_text(encoding="utf-8"))
     page = suite.browser.open(f"file://{suite.write('broken.html', text)}")
+    page.until("document.querySelector('[data-lab]')?.textContent")
+    page.run("document.querySelector('[data-lab]').click()")
     page.until("document.body?.innerText.includes('The simulator stopped')")
 
 
@@ -76,7 +79,9 @@ def replay_benchmark(suite):
               f"{times[2] / REPLAY_LIMIT:.2f} of the limit")
 
 
+page_manager.STATIC.append(PAGE.as_uri())
 Suite(*sys.argv[1:5]).run([
     a_lab_is_built_and_exported, the_lab_file_is_edited, a_listing_is_audited_and_nothing_is_sent,
     a_recording_can_be_broken_further, a_broken_module_plays_nothing, replay_benchmark,
+    *page_manager.CASES,
 ])

@@ -2,7 +2,7 @@
 # looksalive.exe under Wine: it prints what the program for Linux does, Chromium works its page, and
 # it tests a cluster by remoting.
 #
-#   conformance/suites/windows/windows.sh PROGRAM EXE [outputs] [page] [remoting] [failover:PART]
+#   conformance/suites/windows/windows.sh PROGRAM EXE [outputs|page|ticket|remoting|failover:PART]...
 #
 # Needs Wine and mingw-w64, and what page.sh and subject-remoting.sh say.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
@@ -10,7 +10,7 @@ set -eu
 
 program=$(realpath "${1:?name the program for Linux}") exe=$(realpath "${2:?name looksalive.exe}")
 shift 2
-[ $# -gt 0 ] || set -- outputs page remoting failover:file-server
+[ $# -gt 0 ] || set -- outputs page ticket remoting failover:file-server
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=conformance/suites/common/common.sh
 . "$here/../common/common.sh"
@@ -64,6 +64,10 @@ for part; do
     case $part in
     outputs) outputs ;;
     page) page ;;
+    ticket)
+        "$here/../powershell/ticket.sh" "$program" "$folder/looksalive" \
+            "$WINEPREFIX/drive_c/users/$(id -un)/AppData/Local/looksalive/labs"
+        ;;
     remoting) remoting ;;
     failover:*) "$here/../subjects/failover-test.sh" "$program" "${part#*:}" "$folder/looksalive" ;;
     *) echo "there is no part $part" >&2 && exit 64 ;;

@@ -4,73 +4,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use file::Checked;
-use file::model::{Lab, Level};
+use file::model::Lab;
+use page::shipped::{APPLICATIONS, FILES, SCRIPTS, TICKETS};
 
 use crate::variables::Variables;
 
 /// The suffix of every lab file's name.
 pub(crate) const ENDING: &str = ".lab.yaml";
-
-macro_rules! files {
-    ($folder:literal: $($name:literal),* $(,)?) => {
-        [$(($name, include_str!(concat!("../../../topologies/", $folder, $name)))),*]
-    };
-}
-
-/// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
-/// are included by other lab files.
-const FILES: [(&str, &str); 38] = files!["":
-    "array-power-loss.lab.yaml",
-    "availability-group.lab.yaml",
-    "dns-events.lab.yaml",
-    "domain-troubles.lab.yaml",
-    "file-server.lab.yaml",
-    "five-node-dynamic-quorum.lab.yaml",
-    "five-node-majority-2008.lab.yaml",
-    "fix-quorum-2003.lab.yaml",
-    "force-quorum.lab.yaml",
-    "four-node-disk-witness-2012.lab.yaml",
-    "four-node-file-share-witness.lab.yaml",
-    "isolated-node.lab.yaml",
-    "join-events.lab.yaml",
-    "name-events.lab.yaml",
-    "name-not-registered.lab.yaml",
-    "node-events.lab.yaml",
-    "owners-and-failback.lab.yaml",
-    "partition-shapes.lab.yaml",
-    "parts/five-nodes.yaml",
-    "parts/limits.yaml",
-    "patching.lab.yaml",
-    "preemption.lab.yaml",
-    "quarantine.lab.yaml",
-    "real-time.lab.yaml",
-    "restart-ladder.lab.yaml",
-    "rolling-upgrade.lab.yaml",
-    "sixteen-nodes.lab.yaml",
-    "storage-spaces-direct.lab.yaml",
-    "stretch-dev.lab.yaml",
-    "three-node-disk-only.lab.yaml",
-    "three-node-majority.lab.yaml",
-    "three-node-shared-volume.lab.yaml",
-    "two-networks.lab.yaml",
-    "two-node-2003-shared-disk.lab.yaml",
-    "two-node-disk-witness.lab.yaml",
-    "two-site-stretch.lab.yaml",
-    "virtual-machines.lab.yaml",
-    "virtual-nics.lab.yaml",
-];
-
-/// The labs that run real servers, and their scripts.
-const APPLICATIONS: [(&str, &str); 6] = files!["applications/":
-    "web-server.lab.yaml",
-    "postgres.lab.yaml",
-    "redis.lab.yaml",
-    "etcd.lab.yaml",
-    "sqlite-disk.lab.yaml",
-    "sqlite.lab.yaml",
-];
-const SCRIPTS: [(&str, &str); 3] =
-    files!["applications/": "serve-page", "sqlite-server", "start-postgres"];
 
 /// Reads and checks the first of these that exists: the file at a path, that path with `.lab.yaml`
 /// appended, the built-in lab of that name, the lesson of that number or name.
@@ -83,8 +23,11 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
         return file::check_path_with(&file, overrides);
     }
     if let Some(name) = find(path) {
-        let mut checked =
-            file::check_among_with(name, &[&FILES[..], &APPLICATIONS].concat(), overrides);
+        let mut checked = file::check_among_with(
+            name,
+            &[&FILES[..], &APPLICATIONS, &TICKETS].concat(),
+            overrides,
+        );
         if let Some(lab) = &mut checked.lab {
             lab.scripts = SCRIPTS
                 .into_iter()
@@ -134,7 +77,11 @@ pub(crate) fn lesson(path: &Path) -> Option<Lab> {
 fn find(path: &Path) -> Option<&'static str> {
     let word = path.to_str()?;
     let name = word.strip_suffix(ENDING).unwrap_or(word);
-    let files = FILES.iter().chain(&APPLICATIONS).map(|(file, _)| *file);
+    let files = FILES
+        .iter()
+        .chain(&APPLICATIONS)
+        .chain(&TICKETS)
+        .map(|(file, _)| *file);
     files
         .into_iter()
         .find(|file| file.strip_suffix(ENDING) == Some(name))
@@ -145,6 +92,7 @@ pub(crate) fn names() -> Vec<String> {
     FILES
         .iter()
         .chain(&APPLICATIONS)
+        .chain(&TICKETS)
         .filter_map(|it| it.0.strip_suffix(ENDING))
         .map(str::to_owned)
         .collect()
@@ -155,23 +103,6 @@ pub(crate) fn names_with(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let wanted = FILES.iter().filter(|(_, text)| is_wanted(text));
     let names = wanted.filter_map(|(file, _)| file.strip_suffix(ENDING));
     names.map(str::to_owned).collect()
-}
-
-/// Returns the built-in labs that run real servers.
-pub(crate) fn applications() -> Vec<Lab> {
-    APPLICATIONS
-        .iter()
-        .filter_map(|(name, _)| file::check_among(name, &APPLICATIONS).lab)
-        .collect()
-}
-
-/// Returns the other built-in labs, easy ones first.
-pub(crate) fn labs() -> Vec<Lab> {
-    let whole = FILES.iter().filter(|(name, _)| name.ends_with(ENDING));
-    let read = whole.filter_map(|(name, _)| file::check_among(name, &FILES).lab);
-    let mut labs: Vec<Lab> = read.collect();
-    labs.sort_by_key(|lab| lab.about.level.unwrap_or(Level::Intermediate));
-    labs
 }
 
 #[cfg(test)]
@@ -192,7 +123,7 @@ mod tests {
         let ours = FILES.iter().map(|(name, _)| *name);
         let ours: Vec<&str> = ours.filter(|name| name.ends_with(ENDING)).collect();
         assert_eq!(ours, there);
-        assert_eq!(labs().len(), ours.len());
-        assert_eq!(applications().len(), APPLICATIONS.len());
+        assert_eq!(page::shipped::labs(&FILES).len(), ours.len());
+        assert_eq!(page::shipped::labs(&APPLICATIONS).len(), APPLICATIONS.len());
     }
 }

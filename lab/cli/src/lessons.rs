@@ -32,6 +32,8 @@ enum What {
         lesson: String,
     },
     Grade(grade::Grade),
+    #[cfg(feature = "suite")]
+    Check(crate::running::ticket::Check),
 }
 
 impl Lessons {
@@ -55,6 +57,8 @@ impl Lessons {
                 Ok(Exit::Good)
             }
             Some(What::Grade(command)) => command.run(),
+            #[cfg(feature = "suite")]
+            Some(What::Check(command)) => command.run(),
         }
     }
 }
@@ -81,5 +85,13 @@ fn list() -> anyhow::Result<Exit> {
     output::print(
         "\n`looksalive open` shows them on a page, `looksalive lessons ask 1` asks here.\n",
     )?;
+    output::print("\nTickets, for `looksalive open NAME` or `looksalive up NAME`:\n\n")?;
+    for lab in page::shipped::labs(&page::shipped::TICKETS) {
+        output::print(&format!(
+            "{:<10} {}\n",
+            lab.name,
+            lab.about.title.unwrap_or_default()
+        ))?;
+    }
     Ok(Exit::Good)
 }

@@ -31,6 +31,8 @@ mod replay;
 #[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
 mod results;
 mod run;
+#[cfg(feature = "suite")]
+mod running;
 mod schedule;
 mod schema;
 #[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
@@ -57,7 +59,7 @@ use exit::Exit;
 #[cfg(not(live))]
 use missing::real;
 #[cfg(not(feature = "suite"))]
-use missing::suite;
+use missing::{running, suite};
 
 /// Test lab and conformance emulator for Windows-style failover clusters.
 #[derive(Debug, Parser)]
@@ -96,6 +98,9 @@ enum Command {
     #[cfg(feature = "suite")]
     #[command(flatten)]
     Suite(Box<suite::Command>),
+    #[cfg(feature = "suite")]
+    #[command(flatten)]
+    Running(Box<running::Command>),
     #[cfg(live)]
     #[command(flatten)]
     Real(Box<real::Command>),
@@ -159,6 +164,8 @@ fn run() -> Exit {
         Command::Shrink(command) => command.run(),
         #[cfg(feature = "suite")]
         Command::Suite(command) => command.run(),
+        #[cfg(feature = "suite")]
+        Command::Running(command) => command.run(),
         #[cfg(live)]
         Command::Real(command) => command.run(),
         #[cfg(not(live))]

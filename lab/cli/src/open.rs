@@ -24,7 +24,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::run::lesson;
 use crate::variables::{self, Variables};
-use crate::{built_in, check, output, real};
+use crate::{built_in, check, output, running};
 use http::{Request, Response};
 pub(crate) use live::Watched;
 
@@ -33,7 +33,7 @@ pub(crate) use live::Watched;
 #[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Open {
     /// A lab file, a running or built-in lab, or the number or name of a lesson; without one, the
-    /// list of lessons
+    /// start screen
     #[arg(value_name = "LAB")]
     file: Option<PathBuf>,
     #[command(flatten)]
@@ -56,7 +56,7 @@ impl Open {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let name = self.file.as_ref().map(|it| it.display().to_string());
         let is_file = self.file.as_ref().is_some_and(|it| it.is_file());
-        let is_up = |name: &String| real::live::names().contains(name);
+        let is_up = |name: &String| running::live::names().contains(name);
         let simulates = is_file || self.ask || !self.variables.overrides().is_empty();
         match self.live || (!simulates && name.as_ref().is_some_and(is_up)) {
             true => self.watch(name.as_deref()),
@@ -65,7 +65,7 @@ impl Open {
     }
 
     fn watch(&self, name: Option<&str>) -> anyhow::Result<Exit> {
-        let lab = real::live::watched(name).inspect_err(|why| output::error(&why.to_string()));
+        let lab = running::live::watched(name).inspect_err(|why| output::error(&why.to_string()));
         let Ok(lab) = lab else {
             return Ok(Exit::Usage);
         };
@@ -75,7 +75,7 @@ impl Open {
     }
 
     fn simulate(&self) -> anyhow::Result<Exit> {
-        let mut labs = course::cards();
+        let (mut labs, mut first) = (course::cards(), None);
         if let Some(path) = &self.file {
             let Some(lab) =
                 check::load_for(path, &self.variables, Some(Backend::Sim), Backend::Sim)
@@ -85,11 +85,16 @@ impl Open {
             if self.ask && !lesson::asks(&lab) {
                 return Ok(Exit::Usage);
             }
+            first = Some((lab.name.clone(), lab.ticket.is_some()));
             labs.retain(|it| it.name != lab.name);
             labs.insert(0, Card::of(&lab));
         }
         let is_lesson = |it: &PathBuf| built_in::lesson(it).is_some();
-        let site = Site::new(labs, self.ask || self.file.as_ref().is_none_or(is_lesson))?;
+        let site = Site::new(
+            labs,
+            first,
+            self.ask || self.file.as_ref().is_none_or(is_lesson),
+        )?;
         self.serve("/", "Ctrl-C ends it.", &|request, is_there| {
             site.answer(request, is_there)
         })
@@ -128,10 +133,13 @@ struct Site {
 }
 
 impl Site {
-    fn new(labs: Vec<Card>, teach: bool) -> anyhow::Result<Self> {
+    /// `first` is the lab that opens, with whether it is a ticket; without it the start screen
+    /// does.
+    fn new(labs: Vec<Card>, first: Option<(String, bool)>, teach: bool) -> anyhow::Result<Self> {
         let list = serde_json::to_string(&labs)?;
         let contents = Contents {
-            open: labs.first().map(|lab| lab.name.clone()),
+            ticket: first.as_ref().is_some_and(|it| it.1),
+            open: first.map(|it| it.0),
             labs,
             teach,
             api: true,

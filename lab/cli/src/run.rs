@@ -136,6 +136,12 @@ impl Run {
         let Some(lab) = check::load_for(file, &self.variables, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
         };
+        if lab.ticket.is_some()
+            && page::manager::grade(&lab.text, 1, Vec::new()).is_ok_and(|it| it.failure.is_none())
+        {
+            output::error("this ticket's test passes without a repair");
+            return Ok(Exit::Failed);
+        }
         self.play(file, lab)
     }
 
@@ -168,16 +174,12 @@ impl Run {
             output::error("--ask needs backend `sim`, which can pause for answers");
             return Ok(Exit::Usage);
         }
-        for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
-            let Some(path) = path else { continue };
-            // Find out before a long run whether the file can be written.
-            let room = OpenOptions::new().append(true).create(true).open(path);
-            room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
-        }
+        self.check_outputs()?;
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
         let recorded = self.html.is_some() || self.svg.is_some() || in_folder;
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
+        let lab = lab.varied(seed).map_err(anyhow::Error::msg)?;
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
                 // The learner's answers do not affect the run, so it is recorded in a separate
@@ -239,6 +241,16 @@ impl Run {
         ];
         let command = shrink::command(Some(&file.to_owned()), &self.variables, seed, &options);
         format!("to test that crash state again: {command}")
+    }
+
+    fn check_outputs(&self) -> anyhow::Result<()> {
+        for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
+            let Some(path) = path else { continue };
+            // Find out before a long run whether the file can be written.
+            let room = OpenOptions::new().append(true).create(true).open(path);
+            room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
+        }
+        Ok(())
     }
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {

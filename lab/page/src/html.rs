@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use crate::course::{self, Question};
 use crate::recording::{Card, Recording};
+use crate::shipped;
 
 const PAGE: &str = include_str!("../web/page.html");
 /// The style sheet, which also has the colours of SVG files.
@@ -16,6 +17,7 @@ pub const STYLE: &str = concat!(
     include_str!("../web/map.css"),
     include_str!("../web/panels.css"),
     include_str!("../web/layout.css"),
+    include_str!("../web/manager.css"),
 );
 
 macro_rules! modules {
@@ -32,6 +34,8 @@ const MODULES: &[(&str, &str)] = modules![
     "lesson", "link", "live", "lost", "main", "map", "mechanism", "menu", "notebook", "picture",
     "player", "properties", "question", "recording", "report", "runs", "scrubber", "shapes",
     "sheet", "store", "story", "summary", "tables", "text", "timeline", "ui", "votes", "why",
+    "administered", "commands", "eventlog", "forms", "lists", "manager", "start", "ticket",
+    "wizards",
 ];
 
 macro_rules! vendored {
@@ -68,6 +72,8 @@ pub struct Contents<'f> {
     pub api: bool,
     /// Whether the page shows a running lab, through its server.
     pub live: bool,
+    /// Whether the lab that is opened first is a ticket.
+    pub ticket: bool,
     /// The simulator's WebAssembly module, compressed with gzip, to embed in the page.
     #[serde(skip)]
     pub inside: Option<&'f [u8]>,
@@ -82,6 +88,32 @@ struct Data<'c> {
     questions: BTreeMap<String, Vec<Question>>,
     /// The script that `import --commands` prints, for users who only have the page.
     collector: &'static str,
+    /// What the start screen offers besides `labs`, if there are any.
+    offers: Option<Offers>,
+    /// The names of Windows' errors, by number.
+    errors: BTreeMap<u32, &'static str>,
+    /// The meaning of each event, with its usual causes and what to check.
+    events: BTreeMap<u16, (&'static str, Option<[&'static str; 2]>)>,
+}
+
+#[derive(Serialize)]
+struct Offers {
+    tickets: Vec<Card>,
+    demos: Vec<Card>,
+    listing: &'static str,
+    log: &'static str,
+}
+
+impl Offers {
+    fn new() -> Self {
+        let cards = |files| shipped::labs(files).iter().map(Card::of).collect();
+        Self {
+            tickets: cards(&shipped::TICKETS),
+            demos: cards(&shipped::FILES),
+            listing: include_str!("../../../fixtures/listings/one-possible-owner.txt"),
+            log: include_str!("../../../fixtures/logs/silent-node.txt"),
+        }
+    }
 }
 
 /// Returns the source of every module, by the name that it is imported with. A `data:` URL has no
@@ -120,6 +152,15 @@ pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
         contents,
         questions,
         collector: import::COLLECTOR,
+        events: (1..=u16::MAX)
+            .take_while(|_| contents.live || contents.api || contents.inside.is_some())
+            .filter_map(|id| logs::Event::numbered(id).next())
+            .map(|it| (it.id, (it.meaning, it.advice().map(Into::into))))
+            .collect(),
+        offers: (!contents.labs.is_empty()).then(Offers::new),
+        errors: (1..10_000)
+            .filter_map(|it| Some((it, base::code::name(it)?)))
+            .collect(),
     })?
     .replace('<', "\\u003c");
     // For a page without a server, the content security policy forbids all connections.

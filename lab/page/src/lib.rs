@@ -17,6 +17,7 @@ mod length;
 pub mod listing;
 pub mod live;
 mod logged;
+pub mod manager;
 mod mechanism;
 #[cfg(target_family = "wasm")]
 pub mod module;
@@ -25,6 +26,7 @@ mod properties;
 pub mod recording;
 pub mod run_request;
 pub mod scene;
+pub mod shipped;
 pub mod task;
 pub mod topology;
 
@@ -45,6 +47,8 @@ pub enum Route {
     Audit,
     /// An [`incidents::Request`].
     Why,
+    /// A [`manager::Request`].
+    Manage,
 }
 
 impl Route {
@@ -56,6 +60,7 @@ impl Route {
             "/api/edit" => Some(Self::Edit),
             "/api/audit" => Some(Self::Audit),
             "/api/why" => Some(Self::Why),
+            "/api/manage" => Some(Self::Manage),
             _ => None,
         }
     }
@@ -64,7 +69,7 @@ impl Route {
     #[must_use]
     pub fn bytes_max(self) -> usize {
         match self {
-            Self::Play | Self::Edit => RUN_REQUEST_BYTES_MAX,
+            Self::Play | Self::Edit | Self::Manage => RUN_REQUEST_BYTES_MAX,
             Self::Audit | Self::Why => 32 << 20,
         }
     }
@@ -82,6 +87,10 @@ impl Route {
             Self::Audit => json(
                 self.read(request)
                     .and_then(|it| listing::Request::audit(&it)),
+            ),
+            Self::Manage => json(
+                self.read(request)
+                    .and_then(|it| manager::Request::answer(&it)),
             ),
             Self::Why => json(
                 self.read(request)

@@ -57,6 +57,12 @@ pub extern "C" fn why() {
     answer(Route::Why);
 }
 
+/// Answers the request as [`Route::Manage`].
+#[unsafe(no_mangle)]
+pub extern "C" fn manage() {
+    answer(Route::Manage);
+}
+
 /// Returns the address of the answer.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer_at() -> *const u8 {

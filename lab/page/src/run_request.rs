@@ -180,7 +180,7 @@ impl RequestedAct {
             }
             _ => return Err("an act has one of `fault`, `step` and `offer`".to_owned()),
         };
-        let step = task::by_hand(kind, text);
+        let step = file::model::Step::manual(kind, text);
         Ok(Act { at, step })
     }
 }

@@ -3,7 +3,7 @@
 //! command the run waits for the task's goal, up to the goal's timeout.
 
 use file::Position;
-use file::model::{Action, Answer, Backends, Ending, Expectation, Lab, Step, StepKind};
+use file::model::{Action, Answer, Ending, Expectation, Lab, Step, StepKind};
 use play::report::{RunReport, StepType, Verdict};
 use serde::Serialize;
 use sim::Options;
@@ -73,7 +73,7 @@ pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Re
     let kinds = actions
         .into_iter()
         .flat_map(|it| [StepKind::Do(it, Ending::Accepted), goal.clone()]);
-    let steps: Vec<Step> = kinds.map(|kind| by_hand(kind, "")).collect();
+    let steps: Vec<Step> = kinds.map(|kind| Step::manual(kind, "")).collect();
     let mut lab = lab.clone();
     // The goal is checked after each command, but only has to hold after the last.
     lab.stops_at_failure = false;
@@ -105,19 +105,6 @@ pub fn braced(words: &str) -> String {
     match words.starts_with('{') {
         true => words.to_owned(),
         false => format!("{{ {words} }}"),
-    }
-}
-
-/// Returns a step for a manual action, which has no position in a lab file.
-pub(crate) fn by_hand(kind: StepKind, text: &str) -> Step {
-    Step {
-        name: None,
-        position: Position::default(),
-        text: text.to_owned(),
-        explain: None,
-        backends: Backends::All,
-        by: None,
-        kind,
     }
 }
 

@@ -18,7 +18,7 @@ const command = (label, keys, shell) => ({ label, step: `{ do: ${keys} }`, shell
  * The name of a role or resource, as lab files and PowerShell both take it.
  * @param {string} name
  */
-const quoted = (name) => (/^[A-Za-z][\w/-]*$/.test(name) ? name : `'${name.replaceAll("'", "''")}'`);
+export const quoted = (name) => (/^[A-Za-z][\w/-]*$/.test(name) ? name : `'${name.replaceAll("'", "''")}'`);
 
 /** @type {(name: string) => Action[]} */
 const waysToStart = (name) => [

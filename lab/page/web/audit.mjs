@@ -3,12 +3,12 @@
 /** @import { Audit, Finding } from "./types.js" */
 import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
-import { Download, closeDialog, openDialog, showError } from "./dialogs.mjs";
+import { Download, closeDialog, showError } from "./dialogs.mjs";
 import { editLab } from "./editing.mjs";
 import { encoded, filesOf } from "./files.mjs";
 import { go } from "./player.mjs";
 import { openLab } from "./runs.mjs";
-import { busy, data, state } from "./store.mjs";
+import { busy, data, state, update } from "./store.mjs";
 import { Verdict, html, submitted } from "./ui.mjs";
 import { explainFiles } from "./why.mjs";
 
@@ -52,7 +52,9 @@ export async function openDropped(event) {
   if (error) showError(error);
 }
 
-function AuditForm() {
+export const auditSample = () => auditFiles([new File([data.offers?.listing ?? ""], "sample.txt")]);
+
+export function AuditForm() {
   const [said, say] = useState("");
   const start = submitted(async ({ pasted, generation }, form) => {
     say("Every failure is simulated …");
@@ -72,7 +74,7 @@ function AuditForm() {
   </form>`;
 }
 
-export const openAuditForm = () => openDialog("Audit a real cluster", html`<${AuditForm} />`);
+export const openAuditForm = () => update({ view: "audit" });
 
 /** @param {{ audit: Audit, finding: Finding, at: number }} props */
 function FindingItem({ audit, finding: { fails, fix, change, lab }, at }) {

@@ -101,7 +101,7 @@ export const request = module ? inPage(module)
  */
 export async function warmUp() {
   for (const { text } of module && data.teach ? data.labs : []) {
-    if (state.busy) return;
+    if (state.busy || state.view === "manager") return;
     await request("play", { lab: text, acts: [], until: 0 });
   }
 }

@@ -24,7 +24,7 @@ export function Dialog() {
     if (!dialog) return ref.current?.close();
     if (!ref.current?.open) ref.current?.showModal();
     // What the dialog is for gets the keyboard, not the way out.
-    find("dialog :is(.act:enabled, textarea, input)")?.focus();
+    find("dialog :is(.act:enabled, textarea, input, select)")?.focus();
   }, [dialog]);
   const outside = (/** @type {Event} */ event) => event.target === ref.current && closeDialog();
   // The event comes later than the closing, when another dialog may be open already.

@@ -1,6 +1,7 @@
 // The title of the lab, and the tools at the top.
 
 /** @import { Card, Run } from "./types.js" */
+import { openManager } from "./administered.mjs";
 import { openAuditForm } from "./audit.mjs";
 import { canSimulate } from "./backend.mjs";
 import { Download, closeDialog, exportText, openDialog } from "./dialogs.mjs";
@@ -11,7 +12,7 @@ import { answersTo, handIn, notebook } from "./notebook.mjs";
 import { hiddenTime } from "./player.mjs";
 import { openLab } from "./runs.mjs";
 import { sheet } from "./sheet.mjs";
-import { course, data, state } from "./store.mjs";
+import { course, data, state, update } from "./store.mjs";
 import { OneLine, find, html } from "./ui.mjs";
 import { openLogsForm } from "./why.mjs";
 
@@ -47,7 +48,10 @@ function saveDrawings(run) {
 
 /** @type {(run?: Run) => [isThere: unknown, text: string, run: () => unknown][]} */
 const tools = (run) => [
-  [canSimulate && data.labs.length > 1, LABS, chooseLab],
+  [data.offers && state.view !== "start", "Home", () => update({ view: "start" })],
+  [canSimulate && data.labs.length > 1 && !state.view, LABS, chooseLab],
+  [state.view && state.run, "Back to the picture", () => update({ view: undefined })],
+  [run && (canSimulate || data.live), "Administer", () => run && openManager(title(), run.lab.text)],
   [canSimulate && run && !state.draft, "Build", openBuilder],
   [run && state.draft, "Close the builder", closeBuilder],
   [canSimulate, "Audit a cluster", openAuditForm],
@@ -55,7 +59,7 @@ const tools = (run) => [
   [run?.report, "Link to this moment", async () => exportText("Link to this moment", await currentLink())],
   [run?.copy, "Copy as lab file", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
   [run, "Save as SVG", () => run && saveDrawings(run)],
-  [data.teach, "Hand in answers", handInAnswers],
+  [data.teach || (state.manager?.ticket && !data.live), "Hand in answers", handInAnswers],
   [true, "Help", showHelp],
 ];
 
@@ -65,10 +69,14 @@ function about({ lab, report, generation, backend, seed }) {
   return [lab.name, `Windows Server ${report?.generation ?? generation}`, how, lab.level].filter(Boolean).join(" · ");
 }
 
-export const title = () => state.run?.lab.title ?? state.run?.lab.name ?? (state.draft ? "A new cluster" : "looksalive");
+const TITLES = { start: "looksalive", audit: "Audit a real cluster", why: "Why did it happen?" };
+
+export const title = () => (state.view === "manager" ? state.manager?.title : state.view && TITLES[state.view]) ??
+  state.run?.lab.title ?? state.run?.lab.name ?? (state.draft ? "A new cluster" : "looksalive");
 
 export function Header() {
-  const { run, projector, note } = state;
+  const { projector, note } = state;
+  const run = state.view ? undefined : state.run;
   const shown = projector ? [[true, "Leave projector mode", toggleProjector]] : tools(run);
   return html`<header>
     <div class="heading"><h1>${title()}</h1><p id="about">${run && about(run)}</p></div>

@@ -87,7 +87,7 @@ export function onKey(event) {
   const isTyped = target.closest("input, textarea, select, dialog");
   const isPressed = event.key === " " && target.closest("button, a, summary");
   const key = KEYS[(state.projector && REMOTE[event.key]) || event.key];
-  if (!key || isTyped || isPressed || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (!key || (state.view && !"pt?".includes(event.key)) || isTyped || isPressed || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
   key[2]();
 }

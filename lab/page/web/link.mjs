@@ -1,6 +1,7 @@
 // The address of the page, which holds lab, seed, actions and moment for whoever gets it.
 
 /** @import { Place, Run } from "./types.js" */
+import { openTicket } from "./administered.mjs";
 import { openAuditForm } from "./audit.mjs";
 import { canSimulate } from "./backend.mjs";
 import { openBuilder, startEmpty } from "./editing.mjs";
@@ -44,7 +45,8 @@ function currentPlace({ lab, report, seed }) {
 
 /** Brings the address up to date, and returns it. */
 export async function currentLink() {
-  if (!state.run) return location.href;
+  if (state.view) history.replaceState(null, "", `#${state.view === "manager" ? "start" : state.view}`);
+  if (!state.run || state.view) return location.href;
   const packed = through(JSON.stringify(currentPlace(state.run)), new CompressionStream("deflate-raw"));
   const text = toBase64(new Uint8Array(await packed.arrayBuffer()));
   history.replaceState(null, "", `#${text.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "")}`);
@@ -86,16 +88,19 @@ async function openPlace(place) {
   if (build && canSimulate) await openBuilder();
 }
 
-/** Opens what the address says, or else the first lab of the page. */
+/** Opens what the address says, or else the lab of the page, or its start screen. */
 export async function followLink() {
   const { hash } = location;
   if (hash === "#build" && canSimulate) return startEmpty();
   const place = await linkedPlace();
   if (place) await openPlace(place);
-  const first = data.film?.lab ?? data.labs.find((it) => it.name === data.open) ?? data.labs[0];
-  if (!state.run && !state.draft) await openLab(first.text);
+  const named = (/** @type {import("./types.js").Card} */ it) => hash === `#${it.name}`;
+  const ticket = data.offers?.tickets.find(named) ?? (data.ticket && !place ? data.labs[0] : undefined);
+  const first = data.labs.find(named) ?? data.film?.lab ?? data.labs.find((it) => it.name === data.open);
   if (hash === "#audit" && canSimulate) openAuditForm();
-  if (hash === "#why" && canSimulate) openLogsForm();
+  else if (hash === "#why" && canSimulate) openLogsForm();
+  else if (ticket) await openTicket(ticket);
+  else if (!state.run && !state.draft) await (first ? openLab(first.text) : update({ view: "start" }));
   if (place?.name && !data.labs.some((it) => it.name === place.name)) {
     update({ note: `The link leads to the lab ${place.name}, which this page does not have.` });
   }

@@ -2,7 +2,8 @@
 
 /** @import { Draft, Run } from "./types.js" */
 import { render } from "preact";
-import { AuditResult, openDropped } from "./audit.mjs";
+import { askLive, openManager } from "./administered.mjs";
+import { AuditForm, AuditResult, openDropped } from "./audit.mjs";
 import { canSimulate, warmUp } from "./backend.mjs";
 import { Builder } from "./builder.mjs";
 import { Dialog } from "./dialogs.mjs";
@@ -13,18 +14,21 @@ import { onKey } from "./keys.mjs";
 import { shownQuestion } from "./lesson.mjs";
 import { currentLink, followLink } from "./link.mjs";
 import { watchLive } from "./live.mjs";
+import { ManagerView } from "./manager.mjs";
 import { LabMap } from "./map.mjs";
 import { Mechanism } from "./mechanism.mjs";
 import { openQuestion } from "./notebook.mjs";
 import { QuestionBox } from "./question.mjs";
 import { RunReport, VerdictBanner } from "./report.mjs";
 import { Scrubber } from "./scrubber.mjs";
+import { Start } from "./start.mjs";
 import { data, state, subscribe, update } from "./store.mjs";
 import { Story, Transport } from "./story.mjs";
 import { Tables } from "./tables.mjs";
 import { Timeline } from "./timeline.mjs";
 import { html } from "./ui.mjs";
 import { Votes } from "./votes.mjs";
+import { LogsView } from "./why.mjs";
 
 /** Milliseconds without a change after which the address is brought up to date. */
 const LINK_DELAY = 300;
@@ -64,27 +68,38 @@ function Columns() {
 function Details({ run }) {
   const { frame, request, teach } = state;
   const givesAnswerAway = request.deed || (teach && openQuestion());
-  // That run only forms the audited cluster; its verdict would stand beside the audit's.
-  const isAsListed = state.audit?.lab === state.request.lab;
   return html`<${Scrubber} run=${run} />
     <${Tables} run=${run} now=${run.snapshots[frame]} />
     <${Timeline} run=${run} frame=${frame} />
-    ${run.report && !givesAnswerAway && !isAsListed && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
+    ${run.report && !givesAnswerAway  && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
 }
 
-function App() {
+/** What fills the page in place of a run, if anything does. */
+function wholeView() {
+  const { view, manager, audit, run, frame, draft } = state;
+  if (view === "start") return html`<${Start} />`;
+  if (view === "manager") return html`<${ManagerView} key=${manager?.lab} manager=${manager} />`;
+  if (view === "audit") return html`<section class="whole" aria-label="Listings to audit"><${AuditForm} /></section>`;
+  if (view === "why") return html`<${LogsView} />`;
+  // That run only forms the audited cluster, so its story and its verdict say nothing.
+  return run && !draft && audit?.lab === state.request.lab && !state.request.acts.length &&
+    html`<div id="answer"><${AuditResult} audit=${audit} /><${LabMap} run=${run} now=${run.snapshots[frame]} /></div>`;
+}
+
+const App = () => html`<${Header} /><main>${wholeView() || html`<${RunView} />`}</main><${Dialog} />`;
+
+function RunView() {
   const { run, request, teach, audit, draft, projector } = state;
   // After an action the scenario has ended, and its verdict says nothing.
   const isOwnRun = run && !teach && !audit && !request.acts.length && !request.deed;
   // A lab that is being built has no expectations yet, which is no news.
   const hasVerdict = isOwnRun && (!draft || run.report?.verdict === "failed");
-  return html`<${Header} /><main>
+  return html`
     ${hasVerdict && html`<${VerdictBanner} run=${run} />`}
     <${Columns} />
     ${run && projector && html`<${Votes} run=${run} frame=${state.frame} />`}
     ${run && html`<${Transport} run=${run} />`}
-    ${run && !projector && html`<${Details} run=${run} />`}
-  </main><${Dialog} />`;
+    ${run && !projector && html`<${Details} run=${run} />`}`;
 }
 
 function draw() {
@@ -109,7 +124,7 @@ if (canSimulate) {
   addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
   addEventListener("drop", openDropped);
 }
-if (data.live) watchLive();
+if (data.live) askLive({ do: "ticket" }).then(({ ticket }) => (ticket ? openManager("A running ticket", "") : watchLive()));
 else {
   keepLinkCurrent();
   followLink().then(warmUp);

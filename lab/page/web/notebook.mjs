@@ -1,11 +1,12 @@
 // The answers to all lessons, which outlive the tab.
 
 /** @import { Answer, Question } from "./types.js" */
+/** @import { Click, Managed } from "./api.js" */
 import { data, state, update } from "./store.mjs";
 
 const KEY = "looksalive answers";
 
-/** @type {Map<string, { seed?: string, answers: Answer[] }>} By the name of the lab. */
+/** @type {Map<string, { seed?: string, answers: Answer[], history?: Click[], isSolved?: boolean }>} By the name of the lab. */
 export let notebook = new Map();
 
 function read() {
@@ -56,6 +57,13 @@ export function record({ line, text }, given, right) {
   write();
 }
 
+/** @type {(name: string, managed: Managed, isSolved?: boolean) => void} */
+export function recordTicket(name, { seed, history }, isSolved) {
+  const old = notebook.get(name);
+  notebook.set(name, { seed: String(seed), answers: [], history, isSolved: isSolved ?? (old?.history === history && old.isSolved) });
+  write();
+}
+
 /** @param {string} lab */
 export function forget(lab) {
   notebook.delete(lab);
@@ -66,6 +74,6 @@ export function forget(lab) {
  * The file for `looksalive lessons grade`, which grades for itself.
  * @param {string} name the student's
  */
-export const handIn = (name) => JSON.stringify([...notebook].map(([lab, { seed, answers }]) => ({
-  version: 1, name, lab, seed, answers: answers.map(({ line, question, given }) => ({ line, question, given })),
+export const handIn = (name) => JSON.stringify([...notebook].map(([lab, { seed, answers, history }]) => ({
+  version: history ? 2 : 1, name, lab, seed, history, answers: answers.map(({ line, question, given }) => ({ line, question, given })),
 })), null, 2);

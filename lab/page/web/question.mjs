@@ -20,7 +20,8 @@ function SomeNodes({ question }) {
   const toggle = (/** @type {string} */ name) => choose(question.options.filter((it) => chosen.includes(it) !== (it === name)));
   return html`<p class="small">Choose one node, several or none.</p><div class="options">
     ${question.options.map((it) => html`<button class="option" aria-pressed=${chosen.includes(it)} onClick=${() => toggle(it)}>${it}</button>`)}
-    ${choice(`Answer: ${listed(chosen) || "none"}`, () => lesson.answer(question, chosen.join(", ") || "none"), "main")}
+    ${choice(chosen.length ? `Answer: ${listed(chosen)}` : "None of them", () => lesson.answer(question, chosen.join(", ") || "none"),
+      chosen.length ? "main" : "option")}
   </div>`;
 }
 

@@ -30,7 +30,7 @@ export async function simulate(wanted, label = "Running the lab") {
 export function show(run, changes) {
   pause();
   const note = run?.cut_short ? "The run is too long to record: this is its beginning." : "";
-  update({ run, previous: undefined, frame: 0, time: 0, sentence: -1, note, ...changes });
+  update({ run, view: undefined, previous: undefined, frame: 0, time: 0, sentence: -1, note, ...changes });
 }
 
 /** The undo stack with the version that is shown on top. */
@@ -118,14 +118,16 @@ function goToPlace(run, place, time) {
 }
 
 /**
- * Goes to the open question, or to what failed, or to the first fault, or to the end.
+ * Goes to the open question, or to what failed, or to the first fault, or to the end. A demo opens
+ * just before that fault.
  * @param {Run} run
  */
 function goToOpening(run) {
   const question = state.teach && (openQuestion() ?? run.asks.at(-1));
   const failed = state.audit ? undefined : firstFailure(run)?.at;
   const broken = run.snapshots.findIndex((it) => it.faults.length);
+  const isDemo = Boolean(data.offers?.demos.some((it) => it.text === run.lab.text));
   if (question) go(question.frame);
   else if (failed !== undefined) goToTime(failed);
-  else go(broken < 0 ? Infinity : broken);
+  else go(broken < 0 ? Infinity : broken - Number(isDemo));
 }

@@ -1,5 +1,6 @@
 // The JSON that lab/page/src writes, and what the page derives from it. Times are milliseconds.
 
+import type { Manager, Reply } from "./api.js";
 export type View = import("preact").ComponentChildren;
 export type ByName<T> = Record<string, T>;
 
@@ -21,6 +22,10 @@ export interface PageData {
   api: boolean;
   live: boolean;
   collector: string;
+  ticket: boolean;
+  offers?: { tickets: Card[]; demos: Card[]; listing: string; log: string };
+  errors: Record<number, string>;
+  events: Record<number, [meaning: string, advice?: [causes: string, checks: string]]>;
   questions: ByName<{ line: number; text: string; released?: [number, string[]] }[]>;
 }
 
@@ -429,7 +434,8 @@ export interface Answers {
   edit: Draft;
   audit: Audit;
   why: Explained;
-  live: Omit<Recording, "asks">;
+  live: Omit<Recording, "asks"> & Reply;
+  manage: { outcomes: Reply[]; responses: Reply[] };
 }
 export type Failure = { error: string };
 export type Backend =
@@ -462,5 +468,9 @@ export interface State extends Version {
   /** The running lab is gone. */
   ended: boolean;
   audit?: Audit;
+  /** What is shown in place of the run. */
+  view?: "start" | "manager" | "audit" | "why";
+  manager?: Manager;
+  explained?: Explained;
   dialog?: { title: string; content: View };
 }

@@ -3,14 +3,11 @@
 /** @import { Explained, Incident } from "./types.js" */
 import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
-import { Download, closeDialog, openDialog } from "./dialogs.mjs";
+import { Download, closeDialog } from "./dialogs.mjs";
 import { encoded, filesOf } from "./files.mjs";
 import { openLab } from "./runs.mjs";
-import { busy, data } from "./store.mjs";
+import { busy, data, state, update } from "./store.mjs";
 import { html, submitted } from "./ui.mjs";
-
-/** The last result, which the reader can come back to after a replay. @type {Explained | undefined} */
-let last;
 
 /** @param {{ incident: Incident, heading: string, outages: string[] }} props */
 function IncidentItem({ incident: { summary, details, checks, replays }, heading, outages }) {
@@ -24,14 +21,14 @@ function IncidentItem({ incident: { summary, details, checks, replays }, heading
 }
 
 /** @param {Explained} explained */
-function showIncidents({ report, headings, text }) {
-  openDialog("What happened", html`<section id="incidents">
+function Incidents({ report, headings, text }) {
+  return html`<section id="incidents" aria-label="What happened"><h2>What happened</h2>
     <ol>${report.incidents.map((incident, at) =>
       html`<${IncidentItem} incident=${incident} heading=${headings[at][0]} outages=${headings[at][1]} />`)}</ol>
     ${report.notes.map((it) => html`<p class="small">${it}</p>`)}
     <details><summary>The whole report, with timelines and what was assumed</summary><pre tabindex="0">${text}</pre></details>
     <div class="options"><${Download} text=${text} file="why.txt" /></div>
-  </section>`);
+  </section>`;
 }
 
 /**
@@ -44,8 +41,9 @@ export const explainFiles = (files) => busy("Reading the logs …", async () => 
   if (typeof read === "string") return read;
   const explained = await request("why", { files: read });
   if ("error" in explained) return explained.error;
-  last = explained;
-  showIncidents(explained);
+  closeDialog();
+  update({ view: "why", explained });
+  scrollTo(0, 0);
 });
 
 function LogsForm() {
@@ -60,10 +58,11 @@ function LogsForm() {
     <pre class="code">Get-ClusterLog -TimeSpan 60 -Destination .</pre>
     <textarea name="pasted" rows="10" wrap="off" aria-label="Rows of a log" />
     <div class="options"><input name="files" type="file" multiple aria-label="Files with logs" />
-      <button class="main">Read</button>
-      ${last && html`<button type="button" onClick=${() => last && showIncidents(last)}>Show the last result</button>`}</div>
+      <button class="main">Read</button></div>
     <pre role="status">${status}</pre>
   </form>`;
 }
 
-export const openLogsForm = () => openDialog("Why did it happen?", html`<${LogsForm} />`);
+export const LogsView = () => html`${state.explained && Incidents(state.explained)}<section class="whole" aria-label="Logs to read"><${LogsForm} /></section>`;
+export const openLogsForm = () => update({ view: "why" });
+export const explainSample = () => explainFiles([new File([data.offers?.log ?? ""], "sample.log")]);

@@ -67,14 +67,28 @@ internal sealed class Lab
     static string Root =>
         Setting("LOOKSALIVE_STATE") ?? Path.Combine(Path.GetTempPath(), "looksalive-" + getuid());
 
+    /// On Windows the daemon's "socket" is a file with its port on loopback and a secret.
+    Socket Connect()
+    {
+        var file = new FileInfo(Path.Combine(Folder, "lab.sock"));
+        if (file.Length > 0 && File.ReadAllText(file.FullName).Split(' ') is [var port, var secret])
+        {
+            var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            client.Connect(System.Net.IPAddress.Loopback, int.Parse(port));
+            client.Send(Encoding.UTF8.GetBytes(secret + "\n"));
+            return client;
+        }
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Connect(new UnixDomainSocketEndPoint(file.FullName));
+        return socket;
+    }
+
     /// The response, or nothing if the daemon closes the connection without one.
     Response Exchange(Request request)
     {
-        using var socket = new Socket(
-            AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            socket.Connect(new UnixDomainSocketEndPoint(Path.Combine(Folder, "lab.sock")));
+            using var socket = Connect();
             socket.Send(Encoding.UTF8.GetBytes(request.Json.ToJsonString() + "\n"));
             using var reader = new StreamReader(new NetworkStream(socket));
             return reader.ReadLine() is { } line ? new Response(JsonNode.Parse(line)) : null;

@@ -107,7 +107,7 @@ public class NewClusterCommand : ReportingCommand
         {
             // JSON is YAML.
             File.WriteAllText(file, Description(nodes).ToJsonString());
-            Program.Run("up", file, "--backend", "local", "--format", "json");
+            Program.Run("up", file, "--format", "json");
         }
         finally { File.Delete(file); }
         var here = nodes.FirstOrDefault(it => Lab.Same(it, own)) ?? nodes[0];
@@ -154,6 +154,19 @@ public class NewClusterCommand : ReportingCommand
         return lab;
     }
 
+    /// The servers that Add-ClusterNode can add, since a running lab gets no new machines: the first
+    /// four free numbers of the first node's series, such as srv1, srv3, srv4 and srv5 for srv2.
+    static IEnumerable<string> Spares(string[] nodes)
+    {
+        var stem = nodes[0].TrimEnd([.. "0123456789"]);
+        var digits = nodes[0][stem.Length..];
+        if (!int.TryParse(digits, out var own) || nodes.Length > 60) { return []; }
+        return Enumerable.Range(Math.Max(1, own - 2), nodes.Length + 4)
+            .Select(it => stem + it.ToString($"D{digits.Length}"))
+            .Where(it => !nodes.Any(node => Lab.Same(node, it)) && Lab.Machine(it).Node == null)
+            .Take(4);
+    }
+
     /// A lab with these nodes, and with disks unless nobody wants any.
     JsonObject Description(string[] nodes)
     {
@@ -173,10 +186,15 @@ public class NewClusterCommand : ReportingCommand
         {
             lab["cluster"]["access-point"] = "dns";
         }
+        lab["cluster"]["members"] = List(nodes);
+        foreach (var spare in Spares(nodes))
+        {
+            lab["nodes"][spare] = lab["nodes"][nodes[0]].DeepClone();
+        }
         if (!NoStorage)
         {
             var disks = Enumerable.Range(1, 3).Select(it =>
-                new KeyValuePair<string, JsonNode>("disk" + it, "64MiB"));
+                new KeyValuePair<string, JsonNode>("disk" + it, "1GiB"));
             var array = new JsonObject { ["kind"] = "iscsi", ["luns"] = new JsonObject(disks) };
             lab["storage"] = new JsonObject { ["san"] = array };
         }

@@ -1,17 +1,25 @@
 # A drill of a role that has only a file share.
 lab: 5
 name: share
-include: [../../../../topologies/applications/failovers.yaml]
-vars: { image: { default: none } }
-defaults: { image: null }
-storage: { san: { luns: { files: 128MiB } } }
+backend: { default: local }
+networks: { lan: { subnet: 10.10.1.0/24 } }
+defaults: { networks: [lan] }
+nodes: { "n[1-3]": {}, cli: { kind: client } }
+storage:
+  san: { kind: iscsi, luns: { data: 128MiB } }
 cluster:
+  name: CLU1
+  address: 10.10.1.100
+  members: ["n[1-3]"]
+  heartbeat: { same-subnet: { every: 250ms, missed: 8 } }
+  regroup: { tick: 100ms, opening: 1s, halt: 500ms }
+  disk-arbitration: { every: 1s }
   roles:
     files:
       resources:
         ip: { type: ip-address, address: 10.10.1.102 }
         name: { type: network-name, name: FILES, depends: ip }
-        disk: { type: physical-disk, lun: san/files }
+        disk: { type: physical-disk, lun: san/data }
         share: { type: file-share, path: 'D:\share', depends: name and disk }
 workload:
   - name: files

@@ -128,6 +128,7 @@ impl Run {
             Ok(()) => self.watch(&mut main),
             Err(why) => self.set(Stage::Broken(why)),
         }
+        self.set_health_file(false);
         let _reaped = main.map(|mut it| it.wait());
     }
 
@@ -202,23 +203,27 @@ impl Run {
 
     /// Runs the health check; returns the pause before the next one.
     fn check(&self, check: &Healthcheck, began: Instant, failures: &mut u32) -> Duration {
-        let result = self.execute(&check.argv, check.timeout, false);
+        let grace = check
+            .start_period
+            .saturating_add(check.interval.saturating_mul(check.retries));
+        let is_starting = *self.stage.lock() == Stage::Starting;
+        // Only a check that can make the machine unhealthy has its output kept.
+        let decides = if is_starting {
+            began.elapsed() >= grace
+        } else {
+            failures.saturating_add(1) == check.retries
+        };
+        let result = self.execute(&check.argv, check.timeout, decides);
         self.set_health_file(result.is_ok());
         *failures = if result.is_ok() {
             0
         } else {
             failures.saturating_add(1)
         };
-        let grace = check
-            .start_period
-            .saturating_add(check.interval.saturating_mul(check.retries));
-        let is_starting = *self.stage.lock() == Stage::Starting;
         match result {
             Ok(()) => self.set(Stage::Healthy),
-            Err(_) if is_starting && began.elapsed() < grace => return Duration::ZERO,
-            Err(why) if is_starting || *failures == check.retries => {
-                self.set(Stage::Unhealthy(format!("is unhealthy: {why}")))
-            }
+            Err(_) if is_starting && !decides => return Duration::ZERO,
+            Err(why) if decides => self.set(Stage::Unhealthy(format!("is unhealthy: {why}"))),
             Err(_) => {}
         }
         check.interval

@@ -11,10 +11,6 @@ use crate::LabFolder;
 /// This program is cluster.exe when it is started under one of these names.
 pub const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
 
-/// The environment variable with the id of the lab that cluster.exe connects to. It is not
-/// LOOKSALIVE_LAB, because processes that have LOOKSALIVE_LAB set are killed with the lab.
-pub const LAB_VARIABLE: &str = "LOOKSALIVE_SHELL_LAB";
-
 /// Links `program` under [`NAMES`] below a folder, and returns the directory for the PATH.
 ///
 /// # Errors
@@ -33,18 +29,6 @@ pub fn install(program: &Path, below: &Path) -> io::Result<PathBuf> {
     Ok(directory)
 }
 
-/// Returns the environment variables that give cluster.exe its lab and its node.
-#[must_use]
-pub fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
-    let root = lab.path().parent().unwrap_or(lab.path());
-    [
-        ("LOOKSALIVE_STATE", root.display().to_string()),
-        (LAB_VARIABLE, lab.uid().to_string()),
-        ("COMPUTERNAME", node.to_owned()),
-    ]
-    .map(|(name, value)| (name.to_owned(), value))
-}
-
 /// Adds cluster.exe to the PATH of a command that runs on a node of backend `local`, and sets the
 /// environment variables that cluster.exe needs.
 ///
@@ -54,7 +38,7 @@ pub fn provide(launch: &mut Launch, program: &Path, lab: &LabFolder, node: &str)
     let path = launch.environment.entry("PATH".to_owned());
     let path = path.or_insert_with(|| env::var("PATH").unwrap_or_default());
     *path += &format!(":{}", install(program, lab.path())?.display());
-    for (name, value) in environment(lab, node) {
+    for (name, value) in lab.environment(node) {
         launch.environment.entry(name).or_insert(value);
     }
     Ok(())

@@ -1,9 +1,9 @@
-//! The state folders of labs: one for each lab, below one root for each user.
+//! The files in the folder of a lab of processes or containers.
 
-use std::env;
-use std::fs;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
+use administration::access::Folder;
 use base::NodeId;
 use rhs::launch::Launch;
 
@@ -12,25 +12,15 @@ use crate::{LabError, Uid};
 /// The longest path of a Unix socket that the system accepts.
 const SOCKET_PATH_MAX: usize = 107;
 
-/// Returns the root folder of this user's labs: `LOOKSALIVE_STATE`, or a per-user folder in the
-/// system's temporary folder, since labs do not survive a reboot and socket paths must be short.
-/// The path is absolute, because a lab's processes are recognised by their paths.
-#[must_use]
-pub fn root() -> PathBuf {
-    match env::var_os("LOOKSALIVE_STATE") {
-        Some(root) if !root.is_empty() => std::path::absolute(&root).unwrap_or(root.into()),
-        _ => {
-            let user = rustix::process::getuid().as_raw();
-            env::temp_dir().join(format!("looksalive-{user}"))
-        }
-    }
-}
-
-/// The folder of one lab.
+/// The folder of a lab of processes or containers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LabFolder {
-    uid: Uid,
-    path: PathBuf,
+pub struct LabFolder(pub Folder);
+
+impl Deref for LabFolder {
+    type Target = Folder;
+    fn deref(&self) -> &Folder {
+        &self.0
+    }
 }
 
 impl LabFolder {
@@ -40,73 +30,32 @@ impl LabFolder {
     /// When the system gives no random bytes for its unique id.
     pub fn new(root: &Path) -> Result<Self, LabError> {
         let uid = Uid::new().map_err(LabError::system("cannot draw the lab's id"))?;
-        Ok(Self::of(root, uid))
-    }
-
-    /// Returns the folder of the lab with this id, which need not exist.
-    #[must_use]
-    pub fn of(root: &Path, uid: Uid) -> Self {
-        let path = root.join(uid.as_str());
-        Self { uid, path }
-    }
-
-    /// Returns the folders of all labs below a root, oldest first.
-    #[must_use]
-    pub fn all(root: &Path) -> Vec<Self> {
-        let entries = fs::read_dir(root).into_iter().flatten();
-        let uid = |entry: fs::DirEntry| entry.file_name().to_str()?.parse().ok();
-        let mut uids: Vec<Uid> = entries.filter_map(|entry| uid(entry.ok()?)).collect();
-        uids.sort();
-        uids.into_iter().map(|uid| Self::of(root, uid)).collect()
-    }
-
-    /// Returns the lab's unique id.
-    #[must_use]
-    pub fn uid(&self) -> &Uid {
-        &self.uid
-    }
-
-    /// Returns the folder's path.
-    #[must_use]
-    pub fn path(&self) -> &Path {
-        &self.path
-    }
-
-    /// Returns the path of the copy of the lab file that the lab was built from.
-    #[must_use]
-    pub fn lab_file(&self) -> PathBuf {
-        self.path.join("lab.yaml")
+        Ok(Self(Folder::of(root, uid)))
     }
 
     /// Returns the path of the lab's CHAP secret, which exists only if an array requires it.
     #[must_use]
     pub fn chap_file(&self) -> PathBuf {
-        self.path.join("chap.yaml")
+        self.path().join("chap.yaml")
     }
 
     /// Returns the folder for external arrays, whose iSCSI targets the lab does not run. It has
     /// their CHAP accounts, and a record of each LUN that the lab uses.
     #[must_use]
     pub fn external(&self) -> PathBuf {
-        self.path.join(crate::chap::EXTERNAL_FOLDER)
-    }
-
-    /// Returns the file that the lab's daemon keeps locked while it runs.
-    #[must_use]
-    pub fn lock(&self) -> PathBuf {
-        self.path.join("lock")
+        self.path().join(crate::chap::EXTERNAL_FOLDER)
     }
 
     /// Returns the path of the ledger, which lists all that must be removed with the lab.
     #[must_use]
     pub fn ledger(&self) -> PathBuf {
-        self.path.join("ledger.ndjson")
+        self.path().join("ledger.ndjson")
     }
 
     /// Returns the folder of a node's database.
     #[must_use]
     pub fn node(&self, name: &str) -> PathBuf {
-        self.path.join("nodes").join(name)
+        self.path().join("nodes").join(name)
     }
 
     /// Prepares a command to run as a process of a machine, whether or not that is a cluster
@@ -123,43 +72,43 @@ impl LabFolder {
 
     /// Returns the file with the settings for starting commands on a machine.
     pub(crate) fn launch_file(&self, machine: &str) -> PathBuf {
-        self.path.join("machines").join(format!("{machine}.json"))
+        self.path().join("machines").join(format!("{machine}.json"))
     }
 
     /// Returns the directory that is mounted into containers of users' images, to provide our
     /// program there.
     pub(crate) fn injected(&self) -> PathBuf {
-        self.path.join("injected")
+        self.path().join("injected")
     }
 
     /// Returns the value of the environment variable [`rhs::family::NODE`] that marks the processes
     /// of a machine.
     pub(crate) fn mark(&self, machine: &str) -> String {
-        format!("{}/{machine}", self.uid)
+        format!("{}/{machine}", self.uid())
     }
 
     /// Returns the path of a machine's network namespace, which exists only if it has its own.
     #[must_use]
     pub fn namespace(&self, machine: &str) -> PathBuf {
-        self.path.join("networks").join(machine)
+        self.path().join("networks").join(machine)
     }
 
     /// Returns the folder of an array's disks.
     #[must_use]
     pub fn array(&self, name: &str) -> PathBuf {
-        self.path.join("arrays").join(name)
+        self.path().join("arrays").join(name)
     }
 
     /// Returns the folder with the state of the lab's Active Directory and its client
     /// configuration.
     #[must_use]
     pub fn directory(&self) -> PathBuf {
-        self.path.join("directory")
+        self.path().join("directory")
     }
 
     /// Returns the keytab with the keys of the domain's users.
     pub(crate) fn keytab(&self) -> PathBuf {
-        self.path.join("directory.keytab")
+        self.path().join("directory.keytab")
     }
 
     /// Returns the file that exists while a machine's health check succeeds.
@@ -180,13 +129,13 @@ impl LabFolder {
     /// cluster events and its programs' output.
     #[must_use]
     pub fn log(&self, part: &str) -> PathBuf {
-        self.path.join("logs").join(format!("{part}.log"))
+        self.path().join("logs").join(format!("{part}.log"))
     }
 
     /// Returns the folder of the sockets between the parts of the lab.
     #[must_use]
     pub fn sockets(&self) -> PathBuf {
-        self.path.join("sockets")
+        self.path().join("sockets")
     }
 
     /// Returns the path of a socket between parts of the lab.
@@ -210,7 +159,7 @@ impl LabFolder {
     /// # Errors
     /// When the root is so deep that no socket fits below it.
     pub fn socket(&self, name: &str) -> Result<PathBuf, LabError> {
-        let path = self.path.join(name);
+        let path = self.path().join(name);
         if path.as_os_str().len() > SOCKET_PATH_MAX {
             let why = "its path is too long for a socket; set LOOKSALIVE_STATE to a shorter one";
             let error = std::io::Error::other(why);

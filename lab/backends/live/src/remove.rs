@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use administration::access::Folder;
 use rhs::family;
 
 use crate::client::is_kept;
@@ -85,7 +86,7 @@ pub struct Collected {
 #[must_use]
 pub fn collect(root: &Path) -> Collected {
     let found = docker::collect(root);
-    let mut uids: Vec<Uid> = LabFolder::all(root)
+    let mut uids: Vec<Uid> = Folder::all(root)
         .iter()
         .map(|it| it.uid().clone())
         .collect();
@@ -94,7 +95,7 @@ pub fn collect(root: &Path) -> Collected {
     uids.extend(found.labs.iter().cloned());
     uids.sort();
     uids.dedup();
-    let folders = uids.into_iter().map(|uid| LabFolder::of(root, uid));
+    let folders = uids.into_iter().map(|uid| LabFolder(Folder::of(root, uid)));
     let mut removed = Vec::new();
     for folder in folders {
         // Skip labs that are running, or that belong to another root.

@@ -5,7 +5,7 @@ use clap::{Arg, Command};
 use page::course;
 
 use crate::built_in;
-use crate::real::live;
+use crate::running::live;
 
 /// A partly typed command line.
 struct Line<'l> {

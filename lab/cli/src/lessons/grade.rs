@@ -59,7 +59,9 @@ impl Grade {
         let Some(own) = own else {
             return Ok(Exit::Usage);
         };
-        let lessons = course::labs().collect();
+        let lessons = course::labs()
+            .chain(page::shipped::labs(&page::shipped::TICKETS))
+            .collect();
         let (labs, mut rows) = (Labs { own, lessons }, Vec::new());
         for path in &self.answers {
             if let Err(why) = grade(path, &labs, &mut rows) {
@@ -94,8 +96,12 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
         .iter()
         .for_each(|it| left_out(&format!("{it}; it is left out")));
     for mut student in students {
-        let mut session = sim::open(student.lab.clone(), Options::new(student.seed))?;
-        let _verdict_of_the_lab = play::play_lesson(&mut session, student.seed, &mut student);
+        if student.lab.ticket.is_some() {
+            student.grade_ticket();
+        } else {
+            let mut session = sim::open(student.lab.clone(), Options::new(student.seed))?;
+            let _verdict_of_the_lab = play::play_lesson(&mut session, student.seed, &mut student);
+        }
         student.unused().for_each(|it| left_out(&it));
         output::error_text(&student.score());
         rows.extend(student.rows);
@@ -124,6 +130,7 @@ fn students<'a>(
             all.len() - 1
         });
         all[at].left.extend(hand_in.answers);
+        all[at].history = hand_in.history;
     }
     all
 }
@@ -176,6 +183,7 @@ struct Student<'a> {
     seed: u64,
     /// Answers whose question has not been asked yet.
     left: Vec<Given>,
+    history: Vec<page::manager::Action>,
     /// The questions that were asked and are not graded yet. For a task, which is answered with
     /// commands, the entry also has the outcome of those commands.
     open: Vec<(String, Option<Result<Outcome, String>>)>,
@@ -189,6 +197,7 @@ impl<'a> Student<'a> {
             lab,
             seed,
             left: Vec::new(),
+            history: Vec::new(),
             open: Vec::new(),
             rows: Vec::new(),
         }
@@ -202,6 +211,30 @@ impl<'a> Student<'a> {
                 "{place} is left out: {lesson} does not ask {question:?}, or it was answered before"
             )
         })
+    }
+
+    /// Replays the student's actions, and adds one row with the result of the ticket's test.
+    fn grade_ticket(&mut self) {
+        let given = Vec::from_iter(self.history.iter().map(|it| it.text.as_str())).join("; ");
+        let grade = u32::try_from(self.seed)
+            .map_err(|why| why.to_string())
+            .and_then(|seed| page::manager::grade(&self.lab.text, seed, self.history.clone()));
+        self.rows.push(Row {
+            name: self.name.clone(),
+            lesson: self.lab.name.clone(),
+            question: self.lab.about.title.clone().unwrap_or_default(),
+            given: Some(given),
+            answer: grade
+                .as_ref()
+                .map(|it| it.cause.clone())
+                .unwrap_or_default(),
+            right: grade.as_ref().is_ok_and(|it| it.failure.is_none()),
+            review: grade.is_err(),
+            reason: Some(grade.map_or_else(
+                |why| why,
+                |it| Vec::from_iter(it.failure.into_iter().chain(it.harm)).join("; "),
+            )),
+        });
     }
 
     fn score(&self) -> String {

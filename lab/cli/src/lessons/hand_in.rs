@@ -9,7 +9,8 @@ use serde::Deserialize;
 
 use super::csv;
 
-const VERSION: u32 = 1;
+/// Version 2 adds `history`, and is written only for tickets.
+const VERSION: u32 = 2;
 const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
 /// The last line on which the header is looked for.
 const HEADER_LINE_MAX: usize = 50;
@@ -33,6 +34,9 @@ pub(super) struct HandIn {
     pub(super) lab: String,
     pub(super) seed: Option<String>,
     pub(super) answers: Vec<Given>,
+    /// The student's actions in a ticket.
+    #[serde(default)]
+    pub(super) history: Vec<page::manager::Action>,
 }
 
 /// One answer.
@@ -61,7 +65,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
         _ => return table(text),
     };
     let all = all.context("it is not a file that a page has saved with \"Hand in answers\"")?;
-    let is_known = all.iter().all(|it| it.version == VERSION);
+    let is_known = all.iter().all(|it| (1..=VERSION).contains(&it.version));
     ensure!(is_known, "it is of a newer version than this program");
     Ok(Class {
         hand_ins: all,
@@ -151,6 +155,7 @@ fn of_row(line: usize, head: &[String], cells: &[String]) -> anyhow::Result<Hand
         name: needed("name")?,
         lab: needed("lesson")?,
         seed: cell("seed"),
+        history: Vec::new(),
         answers: vec![Given {
             question: needed("question")?,
             given: cell("given"),

@@ -4,6 +4,8 @@
 
 pub(crate) mod real;
 #[cfg(not(feature = "suite"))]
+pub(crate) mod running;
+#[cfg(not(feature = "suite"))]
 pub(crate) mod suite;
 
 use std::ffi::OsString;

@@ -12,7 +12,9 @@ use super::lacks;
 use crate::backend::{Backend, Expose};
 
 #[cfg(feature = "suite")]
-pub(crate) use for_suite::{allow_many_files, conformance, doctor, gc, inspect};
+pub(crate) use for_suite::{
+    allow_many_files, chap, conformance, control, daemon, doctor, gc, shell,
+};
 
 /// Does nothing, because this build starts no processes or containers that could outlast it.
 pub(crate) fn take_all_down() {}
@@ -46,19 +48,4 @@ pub(crate) fn play(
     _: Option<&mut Option<Vec<u8>>>,
 ) -> anyhow::Result<(RunReport, Option<Recording>)> {
     bail!(lacks(&format!("the backend `{}`", backend.label())))
-}
-
-/// Stubs that find no running lab.
-pub(crate) mod live {
-    pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {
-        anyhow::bail!(super::lacks("the page of a running lab"))
-    }
-
-    pub(crate) fn names() -> Vec<String> {
-        Vec::new()
-    }
-
-    pub(crate) fn status(_: Option<&str>) -> Option<admin::Status> {
-        None
-    }
 }

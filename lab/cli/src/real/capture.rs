@@ -12,7 +12,7 @@ use clap::Args;
 
 use crate::exit::Exit;
 use crate::output;
-use crate::real::local;
+use crate::running::requests;
 
 /// Stream a running lab's frames to Wireshark, or as pcapng to a pipe or file
 #[derive(Debug, Args)]
@@ -26,7 +26,7 @@ pub(crate) struct Capture {
 
 impl Capture {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let folder = match local::find(self.lab.as_deref()) {
+        let folder = match requests::find(self.lab.as_deref()).map(lab::LabFolder) {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };

@@ -9,13 +9,13 @@ use std::process::ExitCode;
 use std::{env, fs};
 
 use admin::{Kind, Operation, Refusal, Request, Response, Snapshot, Target, Value};
+use administration::access::{Folder, LAB_VARIABLE};
 use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NOT_FOUND};
-use lab::LabFolder;
 use lab::client::{self, NotFound};
-use lab::cluster_exe::{LAB_VARIABLE, NAMES};
+use lab::cluster_exe::NAMES;
 
-use super::local;
 use crate::output;
+use crate::running::requests;
 use objects::Object;
 use syntax::{Given, Line, Switch};
 
@@ -67,7 +67,7 @@ fn run(arguments: &[String]) -> Result<(), Refusal> {
 
 /// Finds the lab of the shell or scenario step that called cluster.exe. That lab may be one that is
 /// playing a scenario, rather than one started by `looksalive up`.
-fn own_lab() -> Result<LabFolder, NotFound> {
+fn own_lab() -> Result<Folder, NotFound> {
     let (root, id) = (lab::root(), env::var(LAB_VARIABLE).ok());
     let is_own =
         |it: &client::Found| it.is_running && id.as_deref() == Some(it.folder.uid().as_str());
@@ -78,13 +78,13 @@ fn own_lab() -> Result<LabFolder, NotFound> {
 }
 
 struct Client {
-    lab: LabFolder,
+    lab: Folder,
     line: Line,
 }
 
 impl Client {
     fn ask(&self, request: &Request) -> Result<Response, Refusal> {
-        match local::ask(&self.lab, request).map_err(|why| error(NO_SERVICE, why))? {
+        match requests::ask(&self.lab, request).map_err(|why| error(NO_SERVICE, why))? {
             Response::Refused { refusal }
             | Response::Snapshot {
                 failure: Some(refusal),
@@ -261,8 +261,7 @@ impl Client {
     fn on_drive(&self, node: &str, path: &str) -> PathBuf {
         let path = path.replace('\\', "/");
         match path.split_once(":/") {
-            Some(("C" | "c", rest)) => self
-                .lab
+            Some(("C" | "c", rest)) => lab::LabFolder(self.lab.clone())
                 .node(node)
                 .join("C")
                 .join(rest.trim_start_matches('/')),

@@ -7,8 +7,8 @@ use file::Position;
 use file::model::Lab;
 use resdll::{Tools, Width};
 
-use super::pwsh::module::caches;
 use crate::backend::Backend;
+use crate::running::pwsh::module::caches;
 
 /// Returns the user's cache directory.
 pub(super) fn cache() -> anyhow::Result<PathBuf> {

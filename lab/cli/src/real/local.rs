@@ -2,17 +2,16 @@
 
 use std::time::Duration;
 
-use admin::{Request, Response, Status};
-use anyhow::{Context, bail};
+use anyhow::Context;
 use conformance::{BackendSubject, Factory, Refusal, Subject};
 use file::model::Lab;
-use lab::client::{self, NotFound};
-use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
+
+use lab::{Backend, Capture, LabError, Live, LiveOptions};
 use plan::Plan;
 use play::Session;
 
 use crate::backend::{self, Expose};
-use crate::exit::Exit;
+
 use crate::output;
 
 impl backend::Backend {
@@ -155,59 +154,5 @@ impl Factory for Subjects {
             Ok(Session::on(lab, live, SEED))
         };
         Ok(Box::new(BackendSubject::new(build)))
-    }
-}
-
-/// Finds the named lab, or the only lab that is up; prints why if there is none.
-pub(crate) fn find(name: Option<&str>) -> Result<LabFolder, Exit> {
-    client::find(&lab::root(), name).map_err(|why: NotFound| {
-        output::error(&why.to_string());
-        Exit::Usage
-    })
-}
-
-/// Sends a request to the named lab, or to the only lab that is up. If there is no such lab, or it
-/// refuses, prints why and returns the exit code.
-pub(crate) fn send(
-    name: Option<&str>,
-    request: &Request,
-) -> anyhow::Result<Result<Response, Exit>> {
-    let response = match find(name) {
-        Ok(folder) => ask(&folder, request)?,
-        Err(exit) => return Ok(Err(exit)),
-    };
-    if let Response::Refused { refusal } = response {
-        output::error(&refusal.to_string());
-        return Ok(Err(Exit::Usage));
-    }
-    Ok(Ok(response))
-}
-
-/// Sends a request like [`send`], and says `done` instead of the response.
-pub(crate) fn send_request(
-    name: Option<&str>,
-    request: &Request,
-    done: &str,
-) -> anyhow::Result<Exit> {
-    Ok(send(name, request)?
-        .map(|_| output::error(done))
-        .err()
-        .unwrap_or(Exit::Good))
-}
-
-/// Sends a request and returns its first response.
-pub(crate) fn ask(folder: &LabFolder, request: &Request) -> anyhow::Result<Response> {
-    let mut response = None;
-    client::ask(folder, request, |it| {
-        response = Some(it);
-        false
-    })?;
-    response.with_context(|| format!("the lab in {} did not answer", folder.path().display()))
-}
-
-pub(crate) fn status(folder: &LabFolder) -> anyhow::Result<Status> {
-    match ask(folder, &Request::Show)? {
-        Response::Status { status } => Ok(*status),
-        other => bail!("unexpected response from the lab: {other:?}"),
     }
 }

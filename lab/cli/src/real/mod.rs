@@ -5,33 +5,28 @@
 
 mod bench;
 mod capture;
-mod cluster;
 pub(crate) mod cluster_exe;
 pub(crate) mod conformance;
+pub(crate) mod control;
+pub(crate) mod daemon;
 mod descriptors;
 mod directory;
 mod dlls;
 mod doctor;
-mod down;
-mod events;
-mod expect;
-mod fault;
+mod exec;
+mod gc;
 mod image;
 mod job;
-pub(crate) mod live;
 mod local;
 mod machine;
-mod machine_table;
 mod nic;
 mod node;
 mod parity;
-mod pwsh;
 mod rhs;
 mod shares;
-mod show;
+pub(crate) mod shell;
 mod supervise;
 mod target;
-mod up;
 
 use anyhow::Context;
 use clap::Subcommand;
@@ -47,10 +42,9 @@ use crate::run;
 pub(crate) use descriptors::allow_many as allow_many_files;
 pub(crate) use dlls::unloadable;
 pub(crate) use doctor::{doctor, enters_containers, missing};
-pub(crate) use down::gc;
+pub(crate) use gc::gc;
 pub(crate) use lab::docker::processors;
 pub(crate) use lab::take_all_down;
-pub(crate) use show::inspect;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -58,18 +52,9 @@ pub(crate) enum Command {
     Image(image::Image),
     Parity(parity::Parity),
     Bench(bench::Bench),
-    Up(up::Up),
-    Ps(show::Ps),
-    Events(events::Events),
-    Logs(events::Logs),
-    Exec(events::Exec),
+    Logs(exec::Logs),
+    Exec(exec::Exec),
     Capture(capture::Capture),
-    Cluster(cluster::Cluster),
-    Pwsh(pwsh::Pwsh),
-    Fault(fault::Fault),
-    Heal(fault::Heal),
-    Expect(expect::Expect),
-    Down(down::Down),
     Target(target::Target),
     Directory(directory::Directory),
     Shares(shares::Shares),
@@ -88,18 +73,9 @@ impl Command {
             Self::Image(command) => command.run(),
             Self::Parity(command) => command.run(),
             Self::Bench(command) => command.run(),
-            Self::Up(command) => command.run(),
-            Self::Ps(command) => command.run(),
-            Self::Events(command) => command.run(),
             Self::Logs(command) => command.run(),
             Self::Exec(command) => command.run(),
             Self::Capture(command) => command.run(),
-            Self::Cluster(command) => command.run(),
-            Self::Pwsh(command) => command.run(),
-            Self::Fault(command) => command.run(),
-            Self::Heal(command) => command.run(),
-            Self::Expect(command) => command.run(),
-            Self::Down(command) => command.run(),
             Self::Target(command) => command.run(),
             Self::Directory(command) => command.run(),
             Self::Shares(command) => command.run(),
@@ -144,4 +120,10 @@ pub(crate) fn play(
         }
     }
     Ok(played)
+}
+
+/// Returns the user and the secret of a lab's arrays.
+pub(crate) fn chap(folder: &administration::access::Folder) -> anyhow::Result<(String, String)> {
+    let account = lab::chap::read(&lab::LabFolder(folder.clone()).chap_file())?;
+    Ok((account.name, account.secret))
 }

@@ -15,7 +15,7 @@ use surroundings::flags::ShareFlags;
 
 use crate::exit::Exit;
 use crate::format::Format;
-use crate::real::local;
+use crate::running::requests;
 use crate::{check, output};
 
 /// List or change the SMB shares of a node
@@ -128,7 +128,7 @@ impl Shares {
             [node] => (None, node),
             [name, node, ..] => (Some(name.as_str()), node),
         };
-        let folder = match local::find(name) {
+        let folder = match requests::find(name).map(lab::LabFolder) {
             Ok(folder) => folder,
             Err(exit) => return Ok(Err(exit)),
         };

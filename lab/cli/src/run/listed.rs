@@ -1,18 +1,19 @@
 //! Lists the built-in labs, for `looksalive run` without a file.
 
 use file::model::Lab;
+use page::shipped;
 use serde_json::json;
 
 use crate::exit::Exit;
 use crate::format::Format;
-use crate::{built_in, output};
+use crate::output;
 
 /// Version of the JSON.
 const FORMAT_VERSION: u32 = 1;
 
 /// Prints the built-in labs.
 pub(super) fn print(format: Format) -> anyhow::Result<Exit> {
-    let labs = built_in::labs();
+    let labs = shipped::labs(&shipped::FILES);
     output::print(&match format {
         Format::Text => text(&labs),
         Format::Json => json(&labs),
@@ -24,7 +25,10 @@ fn text(labs: &[Lab]) -> String {
     let width = labs.iter().map(|lab| lab.name.len()).max().unwrap_or(0);
     let row = |lab: &Lab| format!("  {:<width$}  {}\n", lab.name, title(lab));
     let rows: String = labs.iter().map(row).collect();
-    let applications: String = built_in::applications().iter().map(row).collect();
+    let applications: String = shipped::labs(&shipped::APPLICATIONS)
+        .iter()
+        .map(row)
+        .collect();
     format!(
         "Built-in labs, easy ones first:\n\n{rows}\n\
          With real servers, on Linux:\n\n{applications}\n\
@@ -43,7 +47,10 @@ fn json(labs: &[Lab]) -> String {
         json!({ "name": lab.name, "title": title(lab), "level": level })
     };
     let labs: Vec<_> = labs.iter().map(entry).collect();
-    let applications: Vec<_> = built_in::applications().iter().map(entry).collect();
+    let applications: Vec<_> = shipped::labs(&shipped::APPLICATIONS)
+        .iter()
+        .map(entry)
+        .collect();
     format!(
         "{:#}\n",
         json!({ "version": FORMAT_VERSION, "labs": labs, "applications": applications })

@@ -60,7 +60,7 @@ impl Inspect {
         let default = ClusterName::by_default().filter(|_| self.lab.is_none());
         match self.cluster.name().or(default) {
             Some(name) => subject::with(&name, |it| subject::show(it, None, self.format)),
-            None => real::inspect(self.lab.as_deref(), self.format),
+            None => crate::running::inspect(self.lab.as_deref(), self.format),
         }
     }
 }

@@ -4,3 +4,4 @@ mod builder;
 mod course;
 mod limits;
 mod spellings;
+mod tickets;

@@ -32,7 +32,7 @@ pub use operation::{
 pub use request::Request;
 pub use response::{
     Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, ProcessInfo, Refusal, Response,
-    RoleDowntime,
+    RoleDowntime, TicketGrade, TicketInfo,
 };
 pub use snapshot::Snapshot;
 pub use states::{

@@ -88,6 +88,12 @@ api! {
             /// Only frames after this many milliseconds since the lab started.
             since: f64,
         },
+        /// The ticket that a student works on in this lab. Answered by `ticket`.
+        Ticket {
+            /// Also play its test, on a copy of the lab.
+            #[serde(default)]
+            grade: bool,
+        },
         /// Takes the lab down. There is no answer: the connection closes when everything is gone.
         Down,
     }

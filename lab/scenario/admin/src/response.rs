@@ -56,8 +56,30 @@ api! {
             /// The invariants that were violated since the lab started.
             violations: Vec<String>,
         },
+        /// The lab's ticket, if it has one.
+        Ticket { ticket: Option<TicketInfo> },
         /// Frames for the page of this version; their format is not part of the API.
         Recording { recording: serde_json::Value },
+    }
+
+    /// An exercise in which a student repairs a cluster.
+    pub struct TicketInfo {
+        /// What the users report.
+        pub complaint: String,
+        /// Hints, the weakest first.
+        pub hints: Vec<String>,
+        /// The result of its test, if that was asked for.
+        pub grade: Option<TicketGrade>,
+    }
+
+    /// The result of a ticket's test.
+    pub struct TicketGrade {
+        /// Why the test did not pass; absent if the ticket is solved.
+        pub failure: Option<String>,
+        /// The outages and lost writes since the student began.
+        pub harm: Vec<String>,
+        /// What had happened, and how to repair it. It gives the ticket away.
+        pub cause: String,
     }
 
     /// The outcome of a check.

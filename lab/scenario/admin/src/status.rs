@@ -161,6 +161,9 @@ api! {
         pub owner: Option<String>,
         /// Its resources.
         pub resources: Vec<ResourceStatus>,
+        /// Whether its clients get answers.
+        #[serde(default)]
+        pub is_served: bool,
         /// The addresses of its IP Address resources.
         #[serde(default)]
         pub addresses: Vec<String>,

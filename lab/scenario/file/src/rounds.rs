@@ -81,7 +81,15 @@ impl<'a> Rounds<'a> {
         let movable = self.role.filter(|it| owners(it) > 1);
         let (has, what) = match round {
             Round::PowerOff | Round::AllPowerOff | Round::Freeze | Round::Stall => (true, ""),
-            Round::KillService => (self.machines.is_empty(), "a role"),
+            Round::KillService | Round::Move | Round::KillProgram | Round::SecondCrash
+                if !self.machines.is_empty() =>
+            {
+                (
+                    false,
+                    "`role`; `nodes` takes power-off, all-power-off, partition, freeze and stall",
+                )
+            }
+            Round::KillService => (true, ""),
             Round::Partition => (members > 1, "a second node"),
             Round::Move => (
                 movable.is_some_and(|it| !it.locked),
@@ -245,7 +253,7 @@ impl<'a> Rounds<'a> {
     fn burst(&self, lasts: Duration) -> Step {
         let clients = self.clients;
         let text = format!(
-            "{}, writing without a pause, {clients} at once",
+            "{}, writing without a pause, up to {clients} at once",
             span_text(lasts)
         );
         match self.has_clients() {

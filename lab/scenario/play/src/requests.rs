@@ -29,9 +29,14 @@ pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> Reque
     request
 }
 
-/// Drops a request whose reply is not needed. The simulator keeps it for its checkers.
+/// Drops a request whose reply is not needed. The simulator keeps it for its checkers, except for
+/// the descriptions that a page asks for all the time.
 pub fn forget(lab: &mut dyn Backend, request: RequestId) {
-    if !lab.info.is_simulated {
+    if !lab.info.is_simulated
+        || lab.asked(request).is_some_and(|it| {
+            it.reply.is_some() && matches!(it.command, AdminCommand::Describe { .. })
+        })
+    {
         lab.state_mut().asked.remove(&request);
     }
 }

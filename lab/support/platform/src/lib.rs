@@ -18,7 +18,8 @@ use windows as system;
 
 pub use system::{
     IS_WINDOWS, arguments, browser, create_private_folder, create_script, enable_colours,
-    ignore_interrupt, is_double_click, kill_this_process, kill_tree, shell, windows_powershell,
+    ignore_interrupt, is_double_click, kill_this_process, kill_tree, local, shell,
+    windows_powershell,
 };
 
 /// Returns the folder for state that must survive a restart of this machine.

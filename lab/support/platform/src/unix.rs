@@ -1,5 +1,7 @@
 //! Linux, including WSL, and other Unix systems.
 
+pub mod local;
+
 use std::ffi::OsString;
 use std::fs::DirBuilder;
 use std::io;

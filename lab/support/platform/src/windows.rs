@@ -1,5 +1,7 @@
 //! Windows 10, Windows Server 2016 and later.
 
+pub mod local;
+
 use std::ffi::OsString;
 use std::io;
 use std::os::windows::process::CommandExt;

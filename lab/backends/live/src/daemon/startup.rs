@@ -58,7 +58,7 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
             return false;
         }
         let ready_for = lab.now().since(*ready_since.get_or_insert(lab.now()));
-        let steady = STEADY * lab.speed();
+        let steady = STEADY * lab.clock_speed();
         let is_checked = |it: &&ResourceSettings| {
             let intervals = lab.plan.model.intervals(it, &lab.plan.defaults);
             ready_for >= intervals.looks_alive_interval.saturating_add(steady)

@@ -1,5 +1,7 @@
 //! Removes the containers and images of labs.
 
+use administration::access::Folder;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -83,7 +85,7 @@ pub(crate) fn collect(root: &Path) -> Found {
 /// Removes the images that labs have recorded as their own, except the image of this build of the
 /// program; returns how many were removed.
 fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
-    let labs = LabFolder::all(root).into_iter();
+    let labs = Folder::all(root).into_iter().map(LabFolder);
     let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));
     let mut recorded = image_ledger::names();
     recorded.extend(entries.filter_map(|entry| match entry {
@@ -126,6 +128,7 @@ fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
     let uid = lab_of(listed)?;
     let of = listed.label(ROOT_LABEL).map(PathBuf::from);
     let elsewhere = of.filter(|it| it != root);
-    let is_running = elsewhere.is_some_and(|it| LabFolder::of(&it, uid.clone()).path().exists());
+    let is_running =
+        elsewhere.is_some_and(|it| LabFolder(Folder::of(&it, uid.clone())).path().exists());
     (!is_running).then_some(uid)
 }

@@ -13,6 +13,7 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
+use administration::access::Folder;
 use base::{DiskFence, DiskId, NodeId};
 use bottom::clusdisk;
 use file::model::{External, Secret};
@@ -172,8 +173,8 @@ impl Array {
         let Login { portal, target, .. } = self.login.clone();
         let name = format!("{}.json", hash(format!("{target}/{lun}").as_bytes()));
         // Delete earlier labs' claims of this LUN, or their clean-up would remove this lab's keys.
-        for other in LabFolder::all(folder.path().parent().unwrap_or(Path::new("."))) {
-            let _absent = fs::remove_file(other.external().join(&name));
+        for other in Folder::all(folder.path().parent().unwrap_or(Path::new("."))) {
+            let _absent = fs::remove_file(LabFolder(other).external().join(&name));
         }
         let (array, path) = (self.name.clone(), folder.external().join(name));
         let record = serde_json::to_vec(&Claim {

@@ -90,7 +90,10 @@ impl Applications for Live {
     }
 
     fn last_output(&self, machine: &str) -> Vec<String> {
-        crate::part_logs::output_tail(&self.folder.log(machine))
+        let mut lines = crate::part_logs::output_tail(&self.folder.log(machine));
+        // Checks fail during every start; those that matter are among the failures.
+        lines.retain(|it| !it.contains(": health check `"));
+        lines
     }
 
     fn own_files(&self) -> Result<play::OwnFiles, String> {

@@ -8,6 +8,8 @@ use std::io::ErrorKind;
 use std::thread;
 use std::time::Duration;
 
+use administration::WAIT_MAX;
+use administration::regroup::{REGROUP_MAX, should_wait_for_regroup};
 use base::code::{CALL_FAILED, NO_QUORUM, NODE_DOWN};
 use base::{NodeId, NodeSet, RequestId};
 use play::Backend;
@@ -20,16 +22,12 @@ use super::administered::SHOWN_MAX;
 use super::catch_up::Heard;
 use super::input::Input;
 use super::time::Later;
-use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};
 
 /// How long an administrator waits for a node's answer before the outcome counts as unknown.
 const ANSWER_MAX: Duration = Duration::from_secs(600);
 /// The timeout of a read in a lab with a daemon. It is short because another node can answer a read
 /// as well.
 const READ_MAX: Duration = Duration::from_secs(5);
-/// The timeout of `AwaitTask`, the request that waits for a cluster operation to finish; no client
-/// waits longer.
-pub(crate) const WAIT_MAX: Duration = Duration::from_secs(86_400);
 /// The delay before a request is retried.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 

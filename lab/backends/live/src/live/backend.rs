@@ -194,6 +194,14 @@ impl Backend for Live {
         Some(&mut self.mounts.as_mut()?.states)
     }
 
+    fn is_starting(&self) -> bool {
+        self.has_scheduled_start()
+    }
+
+    fn clock_speed(&self) -> u32 {
+        self.clock.speed()
+    }
+
     fn flush_own_disk(&mut self, station: usize) {
         self.own_disks.shutting_down.insert(station);
     }

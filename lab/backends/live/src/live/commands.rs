@@ -12,6 +12,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
+use administration::{Server, access};
 use base::{LAB_DIRECTORY, Timestamp};
 use plan::command_line::{is_relative_path, programs_in};
 use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
@@ -22,7 +23,6 @@ use surroundings::net::Station;
 
 use super::Live;
 use super::input::Input;
-use crate::daemon::steps;
 
 /// The commands of a lab.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ pub(super) struct Commands {
     /// The pending requests from runs of the cluster's tool cluster.exe in these commands. `None`
     /// until a lab without a daemon runs its first command outside a container; in a lab with a
     /// daemon, the daemon serves these requests.
-    pub(super) requests: Option<steps::Requests>,
+    pub(super) requests: Option<Server>,
 }
 
 /// The reason why the wait for a command ends before its timeout.
@@ -83,16 +83,16 @@ impl Live {
         }
     }
 
-    pub(crate) fn step_requests(&mut self) -> &mut Option<steps::Requests> {
+    pub(crate) fn step_requests(&mut self) -> &mut Option<Server> {
         &mut self.commands.requests
     }
 
     /// Listens for requests from cluster.exe, unless this lab or its daemon already does.
     fn listen_for_steps(&mut self) -> Result<(), String> {
         if !self.is_kept && self.commands.requests.is_none() {
-            self.listen_at(steps::SOCKET)
+            self.listen_at(access::STEPS_SOCKET)
                 .map_err(|why| why.to_string())?;
-            self.commands.requests = Some(steps::Requests::default());
+            self.commands.requests = Some(Server::default());
         }
         Ok(())
     }

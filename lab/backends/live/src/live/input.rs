@@ -62,7 +62,7 @@ pub(crate) enum Input {
     /// holder.
     Reserved { place: usize, logged: Reserved },
     /// A client has sent a request to the lab's daemon.
-    Call(crate::daemon::Call),
+    Call(administration::Call),
     /// A machine has lost or regained power, and the lab did not cause that.
     Power(MachineId, bool),
     /// The process that provides a machine's virtual NICs has ended.

@@ -130,13 +130,8 @@ impl Live {
         })
     }
 
-    /// Returns whether a cluster service was asked to stop and has not ended yet.
-    pub(crate) fn is_stopping(&self) -> bool {
-        self.state.machines.iter().any(|machine| machine.stopping)
-    }
-
     /// Returns whether the start of a cluster service is scheduled.
-    pub(crate) fn is_starting(&self) -> bool {
+    pub(crate) fn has_scheduled_start(&self) -> bool {
         let starts = |it: &Later| matches!(it, Later::Due(_, Due::Start { .. }));
         self.later.iter().any(|(_, it)| starts(it))
     }

@@ -48,6 +48,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
 
+use administration::{Call, access};
 use assembly::{connect, machines, mount_log, state};
 use base::{DiskId, NodeId, RequestId, Timestamp};
 use checkers::Checks;
@@ -63,7 +64,6 @@ use server::Server;
 use setup::{begin, make_folder};
 use targets::Target;
 
-use crate::daemon::{self, Call};
 use crate::gate::{self, Gate};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Machine, Machines};
@@ -303,11 +303,6 @@ impl Live {
         self.start_all()
     }
 
-    /// Returns the speed of the lab's clock, as a multiple of real time.
-    pub(crate) fn speed(&self) -> u32 {
-        self.clock.speed()
-    }
-
     /// Returns the lab's folder.
     #[must_use]
     pub fn folder(&self) -> &LabFolder {
@@ -321,14 +316,14 @@ impl Live {
     pub fn listen(&mut self) -> Result<(), LabError> {
         self.is_kept = true;
         self.serve_captures()?;
-        self.listen_at("lab.sock")
+        self.listen_at(access::SOCKET)
     }
 
     fn listen_at(&self, socket: &str) -> Result<(), LabError> {
         let socket = self.folder.socket(socket)?;
         let sender = self.sender.clone();
         let accept = move |call| sender.send(Input::Call(call)).is_ok();
-        daemon::listen(&socket, accept).map_err(LabError::path("listen at", &socket))
+        access::listen(&socket, accept).map_err(LabError::path("listen at", &socket))
     }
 
     /// Takes the oldest request that has not been handled.

@@ -5,7 +5,6 @@ use std::net::Ipv4Addr;
 use admin::status::PortStatus;
 use base::{GroupId, GroupState};
 use play::observation::Observer;
-use top::rcm::ResourceParameters;
 
 use super::{Backend, Live};
 use crate::ports::{Destination, Network, Published};
@@ -58,7 +57,7 @@ impl Live {
                 let is_early = is_udp && seen.state == Some(GroupState::Pending);
                 (
                     seen.owner().filter(|_| !is_early)?.index(),
-                    self.addresses_of_role(role),
+                    administration::status::addresses_of_role(&self.state.plan, role),
                 )
             }
         };
@@ -88,18 +87,6 @@ impl Live {
             network,
             addresses,
         })
-    }
-
-    pub(crate) fn addresses_of_role(&self, role: GroupId) -> Vec<Ipv4Addr> {
-        self.state
-            .plan
-            .model
-            .of_group(role)
-            .filter_map(|(_, it)| match &it.parameters {
-                ResourceParameters::IpAddress { address, .. } => address.parse().ok(),
-                _ => None,
-            })
-            .collect()
     }
 
     pub(crate) fn port_status(&self) -> Vec<PortStatus> {

@@ -2,9 +2,6 @@
 //! remove with the lab) and its first files.
 
 use std::fs;
-use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::Path;
 
 use plan::Plan;
 
@@ -21,56 +18,27 @@ pub(super) fn begin(
     gate: Gate,
 ) -> Result<(fs::File, Ledger), LabError> {
     let at = folder.lock();
-    let lock = lock(&at).map_err(LabError::path("lock", &at))?;
+    let lock = folder
+        .claim(&plan.lab, text)
+        .map_err(LabError::path("lock", &at))?;
     let at = folder.ledger();
     let mut ledger = Ledger::create(&at, gate).map_err(LabError::path("write to", &at))?;
-    let files = || write_files(plan, text, folder).map_err(std::io::Error::other);
+    let files = || write_files(plan, folder).map_err(std::io::Error::other);
     ledger
         .enter(&LedgerEntry::Folder, files)
         .map_err(LabError::system("cannot make the lab"))?;
     Ok((lock, ledger))
 }
 
-/// Creates the folder of a new lab, accessible only to this user.
+/// Creates the folder of a new lab.
 pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabError> {
     let _open = gate.enter();
-    let root = folder.path().parent().unwrap_or(Path::new("."));
-    let mut builder = fs::DirBuilder::new();
-    builder.mode(0o700);
-    if !root.exists() {
-        builder
-            .recursive(true)
-            .create(root)
-            .map_err(LabError::path("make", root))?;
-    }
-    let owner = fs::metadata(root)
-        .map_err(LabError::path("look at", root))?
-        .uid();
-    if owner != rustix::process::getuid().as_raw() {
-        let error = std::io::Error::other("it belongs to another user; set LOOKSALIVE_STATE");
-        return Err(LabError::path("use", root)(error));
-    }
-    let path = folder.path();
-    builder
-        .recursive(false)
-        .create(path)
-        .map_err(LabError::path("make", path))?;
-    Ok(())
+    folder
+        .create()
+        .map_err(LabError::path("make", folder.path()))
 }
 
-/// Locks a file for as long as this process lives, and writes the process id into it.
-fn lock(path: &Path) -> std::io::Result<fs::File> {
-    let mut file = fs::File::create(path)?;
-    file.try_lock()?;
-    write!(file, "{}", std::process::id())?;
-    Ok(file)
-}
-
-fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabError> {
-    let file = folder.lab_file();
-    fs::write(&file, text).map_err(LabError::path("write to", &file))?;
-    let name = folder.path().join("name");
-    fs::write(&name, &plan.lab).map_err(LabError::path("write to", &name))?;
+fn write_files(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {
     for folder in [folder.path().join("logs"), folder.sockets()] {
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }

@@ -1,5 +1,7 @@
 //! Stubs of the parts of `real` that the commands of `suite` use.
 
+use administration::access::{Folder, client, root};
+
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
@@ -13,16 +15,88 @@ fn refuse(what: &str) -> anyhow::Result<Exit> {
 
 pub(crate) fn allow_many_files() {}
 
-pub(crate) fn inspect(_: Option<&str>, _: Format) -> anyhow::Result<Exit> {
-    refuse("a running lab")
-}
-
 pub(crate) fn doctor(_: Option<Backend>, _: Format) -> anyhow::Result<Exit> {
     refuse("the simulator needs nothing, but `doctor --backend`")
 }
 
-pub(crate) fn gc(_: Format) -> anyhow::Result<Exit> {
-    refuse("`gc` of labs")
+pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
+    let mut removed = Vec::new();
+    for dead in client::labs(&root()).iter().filter(|it| !it.is_running) {
+        std::fs::remove_dir_all(dead.folder.path())?;
+        removed.push(serde_json::json!({ "uid": dead.folder.uid().as_str() }));
+    }
+    output::print(&match format {
+        Format::Json => output::json(serde_json::json!({ "version": 1, "removed": removed }))?,
+        Format::Text => format!("dead labs removed: {}\n", removed.len()),
+    })?;
+    Ok(Exit::Good)
+}
+
+pub(crate) fn chap(_: &Folder) -> anyhow::Result<(String, String)> {
+    anyhow::bail!(lacks("an array"))
+}
+
+pub(crate) mod control {
+    pub(crate) fn help() -> String {
+        String::new()
+    }
+
+    pub(crate) fn send(
+        _: &std::path::Path,
+        _: &[file::words::Field],
+        _: &str,
+    ) -> anyhow::Result<super::Exit> {
+        super::refuse("--control")
+    }
+}
+
+pub(crate) mod daemon {
+    /// Does nothing: the daemon was started without a console.
+    pub(crate) fn detach() -> std::io::Result<()> {
+        Ok(())
+    }
+
+    pub(crate) fn terminate(daemon: u32) {
+        let _ended = platform::kill_tree(daemon).output();
+    }
+
+    pub(crate) fn keep(
+        _: &crate::running::up::Up,
+        _: file::model::Lab,
+        backend: super::Backend,
+    ) -> anyhow::Result<super::Exit> {
+        super::refuse(backend.label())
+    }
+}
+
+pub(crate) mod shell {
+    use std::io;
+    use std::path::Path;
+    use std::process::Command;
+
+    pub(crate) fn attempt(_: &Path, _: Option<&str>) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    /// Limits the shell to the cluster's cmdlets; the rest of it is the real computer's.
+    pub(crate) fn prepare(
+        shell: &mut Command,
+        _: &Path,
+        _: Option<&str>,
+        _: bool,
+    ) -> anyhow::Result<()> {
+        shell.env("LOOKSALIVE_CLUSTER_ONLY", "1");
+        // Ctrl-C is for the shell.
+        Ok(ctrlc::set_handler(|| {})?)
+    }
+
+    /// Runs the shell and exits with its code, or returns why it cannot.
+    pub(crate) fn exec(shell: &mut Command) -> io::Error {
+        match shell.status() {
+            Ok(status) => std::process::exit(status.code().unwrap_or(1)),
+            Err(error) => error,
+        }
+    }
 }
 
 pub(crate) mod conformance {

@@ -26,6 +26,7 @@ mod setting_notes;
 mod software;
 mod storage;
 mod support;
+mod ticket;
 mod times;
 mod workload;
 
@@ -76,6 +77,7 @@ pub use storage::{
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
 pub use support::Unsupported;
+pub use ticket::Ticket;
 pub use times::AssumedTimes;
 pub use workload::{Anomaly, Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
@@ -130,6 +132,8 @@ pub struct Lab {
     pub needs_measurements: bool,
     /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
+    /// Its exercise in repair.
+    pub ticket: Option<Ticket>,
     /// The effect on the verdict of an expectation that the backend cannot check.
     pub skipped: Skipped,
     /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.

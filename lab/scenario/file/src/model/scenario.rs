@@ -77,6 +77,22 @@ pub enum StepKind {
     },
 }
 
+impl Step {
+    /// Returns a step for a manual action, which has no position in a lab file.
+    #[must_use]
+    pub fn manual(kind: StepKind, text: &str) -> Self {
+        Self {
+            name: None,
+            position: Position::default(),
+            text: text.to_owned(),
+            explain: None,
+            backends: Backends::All,
+            by: None,
+            kind,
+        }
+    }
+}
+
 impl StepKind {
     /// Returns whether this step or one inside it injects a fault or acts on the cluster.
     #[must_use]

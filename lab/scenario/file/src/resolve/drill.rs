@@ -35,8 +35,7 @@ const ROUNDS: [Round; 9] = [
     Round::SecondCrash,
 ];
 const CLIENTS: u32 = 4;
-const CRASH_STATES: u32 = 50;
-const CRASH_STATES_OF_LAB_4: u32 = 40;
+const CRASH_STATES: u32 = 40;
 /// The default and the largest value of `record`.
 const RECORD: Duration = Duration::from_secs(4);
 const RECORD_MAX: Duration = Duration::from_secs(3_600);
@@ -223,12 +222,8 @@ impl<'a> Drill<'a> {
 
     fn crash_states(&self, server: &Rounds<'_>, decoder: &mut Decoder<'_>) -> Vec<Step> {
         let spec = self.spec;
-        let default = if server.lab.has_whole_machines {
-            CRASH_STATES
-        } else {
-            CRASH_STATES_OF_LAB_4
-        };
-        let count = number(spec.crash_states.as_ref(), 0..=10_000, decoder).unwrap_or(default);
+
+        let count = number(spec.crash_states.as_ref(), 0..=10_000, decoder).unwrap_or(CRASH_STATES);
         if count == 0 {
             return Vec::new();
         }

@@ -54,6 +54,7 @@ mod software;
 mod start;
 mod storage;
 mod structure;
+mod ticket;
 mod times;
 mod timing;
 mod updates;
@@ -94,6 +95,7 @@ pub(crate) use selector::Selecting;
 pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     let (mut lab, scope) = without_scenario(file, decoder);
     lab.scenario = scenario::steps(file, &lab, &scope, decoder);
+    ticket::add(file, &mut lab, &scope, decoder);
     if lab.drill_steps().next().is_some() {
         crate::rounds::lift_limits(&mut lab);
     }
@@ -118,6 +120,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         included: Vec::new(),
         file_directory: None,
         scripts: Vec::new(),
+        ticket: None,
         name: file
             .name
             .as_ref()

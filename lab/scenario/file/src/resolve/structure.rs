@@ -23,6 +23,14 @@ impl Scope {
     /// Adds the names that the scenario's steps create.
     pub(super) fn add_made(&mut self, file: &LabFile) {
         self.add_of(file.scenario.as_deref().unwrap_or_default());
+        for steps in file
+            .ticket
+            .iter()
+            .flat_map(|it| [&it.repair, &it.test])
+            .flatten()
+        {
+            self.add_of(steps);
+        }
     }
 
     /// Returns whether any step of the scenario has this value for `do`.

@@ -77,6 +77,8 @@ record! {
         optional start: At<Start>,
         /// The steps, in order.
         optional scenario: Vec<StepSpec>,
+        /// Makes the lab an exercise in repair.
+        optional ticket: super::ticket::TicketSpec,
         /// More steps, added to those of included files.
         optional plus_scenario as "+scenario": Vec<StepSpec>,
         /// The effect on the verdict of an expectation that the backend cannot check; default

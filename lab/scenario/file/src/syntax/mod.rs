@@ -35,6 +35,7 @@ mod services;
 mod software;
 mod storage;
 mod subject;
+mod ticket;
 pub(crate) mod unknown_key;
 mod words;
 mod workload;

@@ -189,6 +189,18 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn crash_disks(&mut self) -> Option<&mut dyn CrashDisks> {
         None
     }
+    /// Returns whether the start of a cluster service is still to come, as while a machine boots.
+    fn is_starting(&self) -> bool {
+        self.machines
+            .iter()
+            .any(|it| it.powered && it.booted_at > Some(self.now()))
+    }
+
+    /// Returns the speed of the lab's clock, as a multiple of the time that real programs take.
+    fn clock_speed(&self) -> u32 {
+        1
+    }
+
     /// Writes out the files of a machine that is about to shut down gracefully.
     fn flush_own_disk(&mut self, _station: usize) {}
 

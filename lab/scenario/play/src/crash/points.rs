@@ -68,6 +68,35 @@ pub(crate) fn choose(
     chosen.states.into_iter().collect()
 }
 
+/// Returns states of the time up to `until`, and the number of flushes in it. Nothing repeats in a
+/// first start, so each flush gets a state, up to `count`; some more have torn writes.
+pub(crate) fn of_first_start(
+    recording: &Recording,
+    until: Timestamp,
+    count: usize,
+    seed: u64,
+) -> (BTreeSet<DiskState>, usize) {
+    let mut points = points(recording, &[]);
+    points.retain(|it| recording.events[it.flush].at <= until);
+    let mut chosen = Chosen {
+        recording,
+        rng: Rng::new(seed, STREAM),
+        states: BTreeSet::new(),
+    };
+    for group in by_file(recording, &points).iter().take(count / 2) {
+        chosen.add(group, true);
+    }
+    let mut shuffled = Vec::from_iter(&points);
+    shuffled.sort_by_cached_key(|_| chosen.rng.below(u64::MAX));
+    for point in shuffled {
+        if chosen.states.len() < count {
+            chosen.add(&[point], true);
+        }
+    }
+    chosen.fill(points.iter(), chosen.states.len() * 5 / 4);
+    (chosen.states, points.len())
+}
+
 struct Chosen<'a> {
     recording: &'a Recording,
     rng: Rng,
@@ -237,6 +266,23 @@ mod tests {
                 "{flushes:?}"
             );
         }
+    }
+
+    #[test]
+    fn each_flush_of_a_first_start_has_a_state() {
+        let (states, flushes) = of_first_start(
+            &recording([(0, 8), (0, 0)].repeat(99)),
+            Timestamp(30),
+            20,
+            1,
+        );
+        assert_eq!(
+            (
+                BTreeSet::from_iter(states.iter().map(|it| it.events)).len(),
+                flushes
+            ),
+            (15, 15)
+        );
     }
 
     #[test]

@@ -25,6 +25,12 @@ use task::TaskWait;
 /// How long a step waits for the end of an operation. The PowerShell cmdlets have the same default.
 pub const OPERATION_MAX: Duration = Duration::from_secs(3_600);
 
+/// ERROR_GROUP_NOT_AVAILABLE, with which the cluster also refuses a role that it is just placing.
+const NOT_AVAILABLE: u32 = 5_012;
+/// How often, and after which pause, a request with that refusal is sent again.
+const RETRIES: u32 = 10;
+const RETRY_AFTER: Duration = Duration::from_millis(200);
+
 /// The outcome of an operation, or of one part of it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Outcome {
@@ -70,6 +76,8 @@ pub struct Underway {
     /// The first refusal or failure so far.
     outcome: Outcome,
     before: Before,
+    /// The number of requests that were sent again, and when the next one is due.
+    retry: (u32, Option<Timestamp>),
 }
 
 impl Underway {
@@ -81,6 +89,7 @@ impl Underway {
             requests,
             outcome: Outcome::Succeeded,
             before: Before::default(),
+            retry: (0, None),
         }
     }
 
@@ -144,10 +153,41 @@ impl Underway {
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         match self.left.front()? {
-            Part::Reply(_) => None,
+            Part::Reply(_) => self.retry.1,
             Part::Task(task) => task.deadline(),
             Part::Service(service) => service.deadline(),
         }
+    }
+
+    /// Sends its only request again if that has met a role between two owners, as happens right
+    /// after a change of its possible owners. Returns whether the reply is to be ignored for that
+    /// reason.
+    pub fn retries(&mut self, world: &mut dyn Backend) -> bool {
+        let ([request], ..RETRIES) = (&self.requests[..], self.retry.0) else {
+            return false;
+        };
+        let Some(asked) = world.asked(*request).filter(|it| {
+            matches!(
+                it.reply,
+                Some(AdminReply::Refused {
+                    code: NOT_AVAILABLE,
+                    definite: true,
+                    ..
+                })
+            )
+        }) else {
+            return false;
+        };
+        if world.now() >= *self.retry.1.get_or_insert(world.now() + RETRY_AFTER) {
+            let (node, command) = (asked.node, asked.command.clone());
+            let again = requests::call(world, node, command);
+            (self.requests, self.left, self.retry) = (
+                vec![again],
+                [Part::Reply(again)].into(),
+                (self.retry.0 + 1, None),
+            );
+        }
+        true
     }
 
     /// Advances the operation, and returns its outcome once all parts have ended.

@@ -95,6 +95,15 @@ impl<'s> Answers<'s> {
                 Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
             }
         }
+        if matches!(self.ending, Ending::Succeeds | Ending::Accepted)
+            && self
+                .underway
+                .as_mut()
+                .zip(target.world_mut())
+                .is_some_and(|(it, world)| it.retries(world))
+        {
+            return None;
+        }
         if !matches!(self.ending, Ending::Fails(_)) {
             let replied = self.by_replies(target)?;
             if replied.0 != Verdict::Passed || !self.waits_for_end() {

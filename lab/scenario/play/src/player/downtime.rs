@@ -28,7 +28,7 @@ pub(super) struct Outage {
 }
 
 /// The outages of a run that are longer than a limit.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Downtime {
     limit: Duration,
     /// Whether a role that an administrator keeps offline counts as down.

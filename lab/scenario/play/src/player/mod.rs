@@ -11,6 +11,7 @@ mod drill_command;
 mod drill_parts;
 mod polled;
 mod rows;
+mod ticket;
 
 mod answers;
 mod check;
@@ -67,6 +68,7 @@ use step_limit::StepLimit;
 pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
+pub use ticket::OpenTicket;
 use watch::Facts;
 
 /// How long a lab without a scenario is watched.

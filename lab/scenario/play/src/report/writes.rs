@@ -227,7 +227,10 @@ impl Display for LostWrites {
         match (&self.failover, &self.next_fault) {
             (Some(failover), Some(cause)) => write!(f, ", before {cause} caused {failover}")?,
             (Some(failover), None) => write!(f, ", before {failover}")?,
-            (None, _) => match self.first_missed {
+            (None, Some(fault)) => {
+                write!(f, ", before {fault}, with no failover or restart of a role")?
+            }
+            (None, None) => match self.first_missed {
                 Some(missed) => write!(
                     f,
                     ", with no failover or restart between {:.3} s and the read at {:.3} s",
@@ -237,9 +240,7 @@ impl Display for LostWrites {
                 None => f.write_str(", with no failover or restart after that")?,
             },
         }
-        if let (None, Some(fault)) = (&self.failover, &self.next_fault) {
-            write!(f, "; the next fault was {fault}")?;
-        }
+
         match self.output.as_str() {
             "" => Ok(()),
             output => write!(f, "; write {} printed `{output}`", self.first),

@@ -1,6 +1,7 @@
 //! The crash states (disk contents as a power loss could leave them) that a step tests: drawn from
 //! a recording of disk writes, or saved by an earlier run.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use base::Timestamp;
@@ -15,8 +16,8 @@ use crate::report::crash::{CrashState, Unflushed, VERSION};
 use crate::report::{Millis, Verdict};
 use crate::workload::Record;
 
-/// One in this many states is from the first start.
-const FIRST_START_SHARE: usize = 5;
+/// This many flushes of the first start are tested even by a drill with fewer states.
+const FIRST_FLUSHES_MIN: usize = 30;
 
 pub(super) struct Source<'s> {
     wanted: &'s CrashStates,
@@ -25,6 +26,8 @@ pub(super) struct Source<'s> {
     states: Vec<(usize, DiskState)>,
     /// How many states were mounted.
     mounted: usize,
+    /// The number of further states for the first start, and how many of its flushes have none.
+    first_start: (usize, usize),
 }
 
 impl<'s> Source<'s> {
@@ -34,6 +37,7 @@ impl<'s> Source<'s> {
             recordings: Vec::new(),
             states: Vec::new(),
             mounted: 0,
+            first_start: (0, 0),
         }
     }
 
@@ -84,7 +88,13 @@ impl<'s> Source<'s> {
 
     /// Returns the verdict after all states have passed, with the time that they cover.
     pub(super) fn conclusion(&self, passed: usize) -> (Verdict, String) {
-        let text = format!("{passed} states were tested");
+        let text = match self.first_start.0 {
+            0 => format!("{passed} states were tested"),
+            first => format!(
+                "{} states were tested, and {first} of the first start",
+                passed - first
+            ),
+        };
         let Some(covered) = self.covered() else {
             return (Verdict::Passed, text);
         };
@@ -105,9 +115,15 @@ impl<'s> Source<'s> {
             let [from, to] = [it.time.start, it.time.end].map(|it| Millis::from(it).seconds());
             format!("{from:.1} s to {to:.1} s")
         }));
+        let untested = match self.first_start.1 {
+            0 => String::new(),
+            count => {
+                format!("; raise `crash-states` to test {count} more flushes of the first start")
+            }
+        };
         (!times.is_empty()).then(|| {
             format!(
-                "the recording covers {}",
+                "the recording covers {}{untested}",
                 times.join(" (the first start) and ")
             )
         })
@@ -130,34 +146,36 @@ impl<'s> Source<'s> {
         let served = times.first().copied().unwrap_or(Timestamp::ZERO);
         let has_first_start =
             has_first_start.unwrap_or_else(|| !player.target.lab().has_setup_commands());
-        let (world, of_first) = (world_of(player.target)?, count / FIRST_START_SHARE);
+        let world = world_of(player.target)?;
         self.recordings = disks(world)?.take_recordings(
             server.owner,
             &server.disks,
-            (has_first_start && of_first > 0).then_some(served),
+            has_first_start.then_some(served),
         )?;
-        let all = self.recordings.len();
-        for (place, recording) in self.recordings.iter_mut().enumerate() {
-            if !has_first_start {
-                recording.time.start = recording.time.start.max(served);
-            }
-            recording.checkpoint = player.drill.checkpoint.clone();
-            let is_last = place + 1 == all;
-            let states = crash::choose(
-                recording,
-                &times,
-                if is_last {
-                    count - self.states.len()
-                } else {
-                    of_first
-                },
-                player.seed,
-            );
-            if is_last && states.is_empty() {
-                return Err("the disks were never flushed while they were recorded".to_owned());
-            }
-            self.states.extend(states.into_iter().map(|it| (place, it)));
+        let (place, latest) = self
+            .recordings
+            .iter_mut()
+            .enumerate()
+            .next_back()
+            .ok_or("no disk was recorded")?;
+        if !has_first_start {
+            latest.time.start = latest.time.start.max(served);
         }
+        latest.checkpoint = player.drill.checkpoint.clone();
+        let mut states = BTreeSet::from_iter(
+            crash::choose(latest, &times, count, player.seed)
+                .into_iter()
+                .map(|it| (place, it)),
+        );
+        let drawn @ 1.. = states.len() else {
+            return Err("the disks were never flushed while they were recorded".to_owned());
+        };
+        let most = count.max(FIRST_FLUSHES_MIN);
+        let (first, flushes) =
+            crash::of_first_start(&self.recordings[0], served, most, player.seed);
+        states.extend(first.into_iter().map(|it| (0, it)));
+        self.first_start = (states.len() - drawn, flushes.saturating_sub(most));
+        self.states = states.into_iter().collect();
         world.note_step(&self.covered().unwrap_or_default());
         Ok(())
     }

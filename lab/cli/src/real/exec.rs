@@ -1,0 +1,156 @@
+//! `looksalive logs` and `exec`: the logs of a lab's machines, and commands on them.
+
+use std::io::IsTerminal;
+use std::os::unix::process::CommandExt;
+
+use anyhow::Context;
+use clap::Args;
+use lab::cluster_exe;
+
+use crate::exit::Exit;
+
+use crate::output;
+use crate::running::requests;
+
+/// Print a node's log and the output of its programs
+#[derive(Debug, Args)]
+pub(crate) struct Logs {
+    /// The lab, and the node or `owner-of(ROLE)`; the lab is optional if only one is running
+    #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
+    argv: Vec<String>,
+    /// Keep printing new lines
+    #[arg(long, short)]
+    follow: bool,
+}
+
+/// Run a command on a node, in its directory
+#[derive(Debug, Args)]
+pub(crate) struct Exec {
+    /// The lab, and the node or `owner-of(ROLE)`; the lab is optional if only one is running
+    #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
+    argv: Vec<String>,
+    /// The command
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+}
+
+impl Logs {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let (folder, node) = match of_node(&self.argv) {
+            Ok(found) => found,
+            Err(exit) => return Ok(exit),
+        };
+        let log = folder.log(&node);
+        let to = &mut std::io::stdout().lock();
+        let copied = if self.follow {
+            lab::follow_log(&log, 0, to)
+        } else {
+            lab::copy_log(&log, to)
+        };
+        match copied {
+            // A machine that has run nothing has no log yet.
+            Err(_) if !log.exists() => Ok(Exit::Good),
+            Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+                Err(error).with_context(|| format!("cannot show {}", log.display()))
+            }
+            _ => Ok(Exit::Good),
+        }
+    }
+}
+
+impl Exec {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let (folder, node) = match of_node(&self.argv) {
+            Ok(found) => found,
+            Err(exit) => return Ok(exit),
+        };
+        let ours = std::env::current_exe().context("cannot find the looksalive executable")?;
+        // Run cluster.exe here, not on the node. A container must not reach the lab's API, which
+        // could start programs outside the container.
+        if let [name, arguments @ ..] = self.command.as_slice()
+            && name == cluster_exe::NAMES[0]
+        {
+            let mut client = std::process::Command::new(ours);
+            client
+                .arg0(name)
+                .args(arguments)
+                .envs(folder.environment(&node))
+                .current_dir(folder.node(&node));
+            return Err(client.exec()).context("cannot run cluster.exe");
+        }
+        // The container of a machine outside the cluster outlives its power.
+        let is_off = requests::status(&folder)?
+            .machines
+            .iter()
+            .any(|it| it.name == node && it.state == admin::MachineState::Off);
+        let mut launch = folder.launch(&node, self.command)?;
+        anyhow::ensure!(!is_off || launch.container.is_none(), "{node} has no power");
+        if launch.container.is_none() {
+            cluster_exe::provide(&mut launch, &ours, &folder, &node)?;
+            launch.check(&ours)?;
+        } else if std::io::stdin().is_terminal()
+            && std::io::stdout().is_terminal()
+            && is_foreground()
+        {
+            launch.has_terminal = true;
+            // Images seldom describe the caller's terminal; container engines set the same.
+            launch
+                .environment
+                .entry("TERM".to_owned())
+                .or_insert("xterm".to_owned());
+        }
+        // Replace this process, so that a signal to it reaches the command.
+        Err(launch.command(&ours).exec()).context("cannot run the command")
+    }
+}
+
+/// Returns whether this process may read its terminal, which would stop a background job.
+fn is_foreground() -> bool {
+    rustix::termios::tcgetpgrp(std::io::stdin()) == Ok(rustix::process::getpgrp())
+}
+
+fn owner_of(role: &str, folder: &lab::LabFolder) -> anyhow::Result<String> {
+    let found = requests::status(folder)?
+        .groups
+        .into_iter()
+        .find(|it| it.name.eq_ignore_ascii_case(role));
+    let found = found.with_context(|| {
+        format!("the lab has no role `{role}`; `looksalive inspect` shows its roles")
+    })?;
+    found
+        .owner
+        .with_context(|| format!("{role} has no owner now"))
+}
+
+/// Finds the lab and the node that the arguments name.
+fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
+    let (name, node) = match argv {
+        [name, node] => (Some(name.as_str()), node),
+        [node] => (None, node),
+        _ => return Err(Exit::Usage),
+    };
+    let folder = requests::find(name).map(lab::LabFolder)?;
+    if !folder.ledger().exists() {
+        output::error(
+            "a simulated lab runs no programs; use `cluster log`, or `up --backend local`",
+        );
+        return Err(Exit::Usage);
+    }
+    if let Some(role) = node
+        .strip_prefix("owner-of(")
+        .and_then(|it| it.strip_suffix(')'))
+    {
+        let owner =
+            owner_of(role.trim(), &folder).inspect_err(|why| output::error(&why.to_string()));
+        return owner.map(|it| (folder, it)).map_err(|_| Exit::Usage);
+    }
+    // Accept only a plain name, not a path that leads elsewhere.
+    let named = folder.node(node);
+    if named.file_name() == Some(node.as_ref()) && named.is_dir() {
+        return Ok((folder, node.clone()));
+    }
+    output::error(&format!(
+        "the lab has no node `{node}`; `looksalive inspect` shows its nodes"
+    ));
+    Err(Exit::Usage)
+}

@@ -1,0 +1,55 @@
+//! `looksalive gc`: removes the leftovers of killed labs.
+
+use lab::Collected;
+use serde_json::{Value, json};
+
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+
+/// Removes what killed labs have left behind.
+pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
+    let collected = lab::collect(&lab::root());
+    let text = match format {
+        Format::Json => format!("{:#}\n", document(&collected)),
+        Format::Text => render(&collected),
+    };
+    output::print(&text)?;
+    let kept = collected.labs.iter().any(|it| it.kept.is_some());
+    collected.errors.iter().for_each(|it| output::error(it));
+    let kept = kept || !collected.errors.is_empty();
+    Ok(if kept { Exit::NotBuilt } else { Exit::Good })
+}
+
+fn document(collected: &Collected) -> Value {
+    let labs = collected.labs.iter().map(|it| {
+        json!({
+            "uid": it.uid.as_str(),
+            "processes": it.processes,
+            "folder": it.folder,
+            "kept": it.kept,
+        })
+    });
+    let labs: Vec<_> = labs.collect();
+    json!({ "version": 1, "removed": labs, "images": collected.images, "errors": collected.errors })
+}
+
+fn render(collected: &Collected) -> String {
+    let line = |it: &lab::Removed| {
+        if let Some(why) = &it.kept {
+            return format!("{} stays: {why}\n", it.uid);
+        }
+        let folder = if it.folder { " and its folder" } else { "" };
+        format!("removed {}: {} processes{folder}\n", it.uid, it.processes)
+    };
+    let mut lines: String = collected.labs.iter().map(line).collect();
+    match collected.images {
+        0 => {}
+        1 => lines.push_str("removed 1 image\n"),
+        images => lines.push_str(&format!("removed {images} images\n")),
+    }
+    if lines.is_empty() && collected.errors.is_empty() {
+        lines.push_str("nothing was left behind\n");
+    }
+    lines
+}

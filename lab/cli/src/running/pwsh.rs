@@ -1,0 +1,184 @@
+//! `looksalive pwsh`: PowerShell with the cmdlets of the module FailoverClusters, for a lab.
+
+mod arguments;
+mod downtime;
+pub(crate) mod module;
+
+use std::env;
+use std::io::{self, Write};
+
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use admin::{MachineState, Status};
+use administration::access::client::{self, NotFound};
+use administration::access::{Folder, root};
+use anyhow::Context;
+use clap::Args;
+
+use super::requests;
+use crate::exit::Exit;
+use crate::output;
+use crate::real::shell as system;
+
+/// Start PowerShell with the FailoverClusters module for a running lab
+#[derive(Debug, Args)]
+pub(crate) struct Pwsh {
+    /// The lab; optional if only one lab is running
+    lab: Option<String>,
+    /// The node that the shell runs on; default: the first running one
+    #[arg(long)]
+    node: Option<String>,
+    /// Print the folder of the module, for `Import-Module` in a shell of your own
+    #[arg(long, conflicts_with_all = ["lab", "node", "arguments"])]
+    path: bool,
+    /// Keep the host name and the name resolution of this computer, for a script that needs sudo
+    #[arg(long)]
+    no_namespaces: bool,
+    /// When the shell has ended, print how long each role was down; exit with 1 if one still is
+    #[arg(long, conflicts_with = "path")]
+    downtime: bool,
+    /// Also write the downtime as JSON to this file
+    #[arg(long, value_name = "FILE", requires = "downtime")]
+    report: Option<PathBuf>,
+    /// Internal: only find out whether namespaces are allowed
+    #[arg(long, hide = true)]
+    try_namespaces: bool,
+    /// Arguments for PowerShell, such as `-NoProfile -File report.ps1`
+    #[arg(last = true)]
+    arguments: Vec<String>,
+}
+
+impl Pwsh {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let modules = module::unpack()?;
+        if self.path {
+            let path = modules.join(module::NAME);
+            output::print(&format!("{}\n", path.display()))?;
+            return Ok(Exit::Good);
+        }
+        if self.try_namespaces {
+            let tried = system::attempt(&modules, None).inspect_err(|why| eprintln!("{why}"));
+            return Ok(tried.map_or(Exit::NotBuilt, |()| Exit::Good));
+        }
+        let folder = match client::find(&root(), self.lab.as_deref()) {
+            Ok(folder) => Some(folder),
+            // Start without a lab, since New-Cluster can create one.
+            Err(NotFound::None) if self.lab.is_none() && !self.downtime => None,
+            Err(why) => {
+                output::error(&why.to_string());
+                return Ok(Exit::Usage);
+            }
+        };
+        let mut shell = Command::new("pwsh");
+        let program = env::current_exe()?;
+        shell
+            .env("LOOKSALIVE", &program)
+            .env("LOOKSALIVE_STATE", root());
+        // Turn off .NET's start-up profile: shells that exit together can corrupt that shared file,
+        // and then no shell starts.
+        shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
+        shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
+
+        let mut host_name = None;
+        if let Some(folder) = &folder {
+            let shown = requests::status(folder)?;
+            if platform::IS_WINDOWS && is_imported(&std::fs::read_to_string(folder.lab_file())?) {
+                output::error(
+                    "this lab was imported, so its names are real machines, which other commands \
+                     of the shell would reach; use WSL, `cluster` or `open`",
+                );
+                return Ok(Exit::Usage);
+            }
+            let Some(node) = self.stands_for(&shown) else {
+                let name = self.node.unwrap_or_default();
+                output::error(&format!("the lab has no node `{name}`"));
+                return Ok(Exit::Usage);
+            };
+            shell.envs(folder.environment(&node));
+            shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
+            host_name = Some(node);
+        }
+        system::prepare(
+            &mut shell,
+            &modules,
+            host_name.as_deref(),
+            !self.no_namespaces,
+        )?;
+        let first = modules.join("LabWindows/shell.ps1");
+        let started = arguments::with(&first.to_string_lossy(), &self.arguments);
+        if let Some(script) = &started.script {
+            shell.env("LOOKSALIVE_SCRIPT", script);
+        }
+        if let Some(line) = &started.first_input {
+            anyhow::ensure!(
+                !platform::IS_WINDOWS,
+                "on Windows, pass a script with -File or -Command, not on standard input"
+            );
+            shell.stdin(input_after(line)?);
+        }
+        shell.args(started.arguments);
+        self.start(shell, folder.as_ref())
+    }
+
+    fn start(&self, mut shell: Command, lab: Option<&Folder>) -> anyhow::Result<Exit> {
+        let error = match lab.filter(|_| self.downtime) {
+            Some(lab) => match downtime::measure(&mut shell, lab, self.report.as_deref())? {
+                Ok(exit) => return Ok(exit),
+                Err(error) => error,
+            },
+            // This process becomes the shell, which thus gets the signals and sets the exit code.
+            None => system::exec(&mut shell),
+        };
+        output::error(&format!(
+            "cannot start `pwsh`: {error}; PowerShell 7 has to be installed and on the PATH"
+        ));
+        Ok(Exit::NotBuilt)
+    }
+
+    /// Returns the name of the node that was asked for, or of the first one that runs.
+    fn stands_for(&self, shown: &Status) -> Option<String> {
+        let nodes = &shown.nodes;
+        let runs = || nodes.iter().find(|it| it.machine == MachineState::Running);
+        let node = match &self.node {
+            Some(name) => nodes.iter().find(|it| it.name == *name)?,
+            None => runs().or(nodes.first())?,
+        };
+        Some(node.name.clone())
+    }
+}
+
+/// Returns the version of the Windows that a lab behaves like.
+fn windows(shown: &Status) -> Option<String> {
+    let generation: base::Generation = shown.generation.parse().ok()?;
+    let (major, minor, build) = generation.system_version();
+    Some(format!("{major}.{minor}.{build}"))
+}
+
+/// Returns the search path in `variable` with `folder` prepended.
+pub(crate) fn first_in(
+    variable: &str,
+    folder: &std::path::Path,
+) -> anyhow::Result<std::ffi::OsString> {
+    let others = env::var_os(variable).unwrap_or_default();
+    let others: Vec<_> = env::split_paths(&others).collect();
+    Ok(env::join_paths(
+        [folder.to_owned()].into_iter().chain(others),
+    )?)
+}
+
+/// Returns a pipe with `line` and then our standard input. A `cat` process copies the input,
+/// because this process is about to become the shell.
+fn input_after(line: &str) -> anyhow::Result<io::PipeReader> {
+    let (reader, mut writer) = io::pipe()?;
+    writeln!(writer, "{line}")?;
+    let mut copy = Command::new("cat");
+    copy.stdout(writer).stderr(Stdio::null());
+    copy.spawn().context("cannot start `cat`")?;
+    Ok(reader)
+}
+
+/// Returns whether `import` wrote a lab file: as the listed cluster, or as a test plan.
+fn is_imported(lab: &str) -> bool {
+    lab.contains(import::SETUP_STEP) || lab.contains("--cluster NAME")
+}

@@ -1,0 +1,69 @@
+//! `looksalive lessons check`: grades the ticket of a running lab.
+
+use admin::{Request, Response, TicketInfo};
+use clap::Args;
+
+use super::requests;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+
+/// Test your repair of a running ticket, on a copy of its lab
+#[derive(Debug, Args)]
+pub(crate) struct Check {
+    /// The lab; optional if only one lab is running
+    lab: Option<String>,
+    /// Also print the hints
+    #[arg(long)]
+    hints: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+impl Check {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let (grade, hints) =
+            match requests::send(self.lab.as_deref(), &Request::Ticket { grade: true })? {
+                Ok(Response::Ticket {
+                    ticket:
+                        Some(TicketInfo {
+                            grade: Some(grade),
+                            hints,
+                            ..
+                        }),
+                }) => (grade, if self.hints { hints } else { Vec::new() }),
+                Ok(_) => {
+                    output::error(
+                        "this lab has no ticket; start one with `looksalive up ticket-1`",
+                    );
+                    return Ok(Exit::Usage);
+                }
+                Err(exit) => return Ok(exit),
+            };
+        let is_solved = grade.failure.is_none();
+        output::print(&match self.format {
+            Format::Json => output::json(serde_json::json!({
+                "version": 1,
+                "solved": is_solved,
+                "failure": grade.failure,
+                "harm": grade.harm,
+                "hints": hints,
+                "cause": is_solved.then_some(grade.cause),
+            }))?,
+            Format::Text => {
+                let first = grade
+                    .failure
+                    .map_or(format!("solved. {}\n", grade.cause), |why| {
+                        format!("not solved. This does not hold: {why}\n")
+                    });
+                [first]
+                    .into_iter()
+                    .chain(grade.harm.iter().map(|it| format!("harm: {it}\n")))
+                    .chain(hints.iter().map(|it| format!("hint: {it}\n")))
+                    .collect()
+            }
+        })?;
+        Ok(if is_solved { Exit::Good } else { Exit::Failed })
+    }
+}

@@ -1,0 +1,224 @@
+//! `looksalive up`: starts a lab in a daemon and leaves it running.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use admin::Response;
+use anyhow::{Context, bail};
+use clap::Args;
+
+use parking_lot::Mutex;
+
+use super::{show, simulated};
+use crate::backend::Backend;
+use crate::backend::Expose;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::real::daemon;
+use crate::variables::Variables;
+use crate::{built_in, check, output, units};
+
+const DEFAULT_BACKEND: Backend = if cfg!(live) {
+    Backend::Local
+} else {
+    Backend::Sim
+};
+
+/// Start a lab and leave it running; returns when the cluster has quorum
+#[derive(Debug, Args)]
+pub(crate) struct Up {
+    /// The lab file, or the name of a built-in lab
+    file: PathBuf,
+    #[command(flatten)]
+    variables: Variables,
+    /// Also wait until all nodes are up and the roles that start with the cluster are online
+    #[arg(long)]
+    pub(crate) wait: bool,
+    /// Take the lab down and fail if it is not ready after this time
+    #[arg(long, alias = "wait-timeout", value_name = "TIME", requires = "wait")]
+    #[arg(default_value = "2m", value_parser = units::duration)]
+    pub(crate) timeout: Duration,
+    /// Also play the step `as-listed` of an imported lab, which leads to the listed state
+    #[arg(long)]
+    pub(crate) as_listed: bool,
+    /// Where the lab runs; overrides the lab file
+    #[arg(long, value_enum)]
+    backend: Option<Backend>,
+    /// Give machines virtual NICs, on `local` or `docker`; overrides the lab file
+    #[arg(long, value_enum)]
+    pub(crate) expose: Option<Expose>,
+    /// The seed of packet loss and delay; overrides the lab file
+    #[arg(long, value_name = "N")]
+    pub(crate) seed: Option<u64>,
+    /// Run the clocks of the lab N times faster
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+    pub(crate) speed: u32,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+    /// Run as the lab's daemon in this process
+    #[arg(long, hide = true)]
+    keep: bool,
+}
+
+impl Up {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        // With `--keep` this is the daemon, whose parent has already printed the diagnostics.
+        let lab = match self.keep {
+            true => built_in::read(&self.file, &self.variables)?.lab,
+            false => check::load_for(&self.file, &self.variables, self.backend, DEFAULT_BACKEND),
+        };
+        let Some(mut lab) = lab else {
+            return Ok(Exit::Usage);
+        };
+        if self.as_listed {
+            lab.scenario.truncate(1);
+            if lab
+                .scenario
+                .iter()
+                .all(|it| it.name.as_deref() != Some(import::SETUP_STEP))
+            {
+                output::error(
+                    "the first step of this lab is not `as-listed`; `looksalive import` writes one",
+                );
+                return Ok(Exit::Usage);
+            }
+        }
+        let backend = Backend::of(
+            &lab,
+            self.backend,
+            if lab.ticket.is_some() {
+                Backend::Sim
+            } else {
+                DEFAULT_BACKEND
+            },
+        );
+        if backend != Backend::Sim && (lab.ticket.is_some() || cfg!(not(live))) {
+            output::error(&format!(
+                "backend `{}` needs Linux or WSL, and cannot grade tickets; use --backend sim",
+                backend.label()
+            ));
+            return Ok(Exit::Usage);
+        }
+        if self.keep {
+            daemon::detach()?;
+            return match backend {
+                Backend::Sim => Ok(simulated::keep(&self, lab)),
+                _ => daemon::keep(&self, lab, backend),
+            };
+        }
+        self.launch(lab, backend)
+    }
+
+    /// Starts the daemon, and reports its lab once that is ready.
+    fn launch(&self, lab: file::model::Lab, backend: Backend) -> anyhow::Result<Exit> {
+        let seed = crate::run::seed(&lab, self.seed);
+        let began = Instant::now();
+        let interrupts = Interrupts::listen()?;
+        let mut daemon = self.start_daemon(backend)?;
+        interrupts.pass_on_to(&daemon);
+        let first_line = wait(&mut daemon);
+        if interrupts.has_arrived() {
+            // The daemon takes the lab down before it exits.
+            let _ended = daemon.wait();
+            return Ok(Exit::Interrupted);
+        }
+        match first_line {
+            Some(Response::Refused { refusal }) => {
+                // Wait for the daemon to finish taking the lab down, because the message says that
+                // it was.
+                let _ended = daemon.wait();
+                bail!("{refusal}")
+            }
+            Some(Response::Status { status }) => {
+                let took = began.elapsed();
+                match self.format {
+                    Format::Json => output::print(&output::json(status)?)?,
+                    Format::Text => output::print(&show::up(&status, took))?,
+                }
+                if let Some(ticket) = lab.varied(seed).ok().and_then(|it| it.ticket) {
+                    output::error(&format!(
+                        "{}\nRepair it with `looksalive pwsh` or `open --live`; `looksalive \
+                        lessons check` grades it.",
+                        ticket.complaint
+                    ));
+                }
+                Ok(Exit::Good)
+            }
+            _ => bail!("the lab ended before it was quorate"),
+        }
+    }
+
+    fn start_daemon(&self, backend: Backend) -> anyhow::Result<Child> {
+        let program = std::env::current_exe().context("cannot find the looksalive executable")?;
+        let mut command = Command::new(program);
+        command.arg("up").arg(&self.file).arg("--keep");
+        command.args(["--backend", backend.label()]);
+        command.args(["--speed", &self.speed.to_string()]);
+        command.args(self.variables.arguments());
+        command.args(self.as_listed.then_some("--as-listed"));
+        if self.wait {
+            command.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
+        }
+        if let Some(seed) = self.seed {
+            command.args(["--seed", &seed.to_string()]);
+        }
+        if self.expose == Some(Expose::Tun) {
+            command.args(["--expose", "tun"]);
+        }
+        command.envs(crate::logging::environment());
+        command.stdin(Stdio::null()).stdout(Stdio::piped());
+        platform::local::spawn_daemon(&mut command).context("cannot start the lab daemon")
+    }
+}
+
+pub(crate) fn report(response: &Response) {
+    // The command that started the daemon may have ended.
+    let _gone = output::print(&format!("{}\n", serde_json::json!(response)));
+}
+
+/// Waits for the daemon's first line, which it prints once it has quorum or has given up.
+fn wait(daemon: &mut Child) -> Option<Response> {
+    let mut line = String::new();
+    BufReader::new(daemon.stdout.take()?)
+        .read_line(&mut line)
+        .ok()?;
+    serde_json::from_str(&line).ok()
+}
+
+/// Forwards Ctrl-C to the daemon. Holds whether a Ctrl-C has arrived, and the daemon's process ID
+/// once that is known.
+#[derive(Clone, Default)]
+struct Interrupts(Arc<Mutex<(bool, Option<u32>)>>);
+
+impl Interrupts {
+    fn listen() -> anyhow::Result<Self> {
+        let interrupts = Self::default();
+        let told = interrupts.clone();
+        ctrlc::set_handler(move || {
+            let mut state = told.0.lock();
+            state.0 = true;
+            let _untold = writeln!(std::io::stderr(), "taking the lab down");
+            if let Some(pid) = state.1 {
+                daemon::terminate(pid);
+            }
+        })?;
+        Ok(interrupts)
+    }
+
+    fn pass_on_to(&self, daemon: &Child) {
+        let mut state = self.0.lock();
+        state.1 = Some(daemon.id());
+        if let (true, Some(pid)) = *state {
+            daemon::terminate(pid);
+        }
+    }
+
+    fn has_arrived(&self) -> bool {
+        self.0.lock().0
+    }
+}
