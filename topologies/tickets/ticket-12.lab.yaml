@@ -16,13 +16,13 @@ ticket:
     - You know that the other nodes are dead. How do you tell the cluster?
   cause: >-
     n3 had no quorum. Start-ClusterNode -ForceQuorum starts it alone, which is safe only because the
-    others cannot run. Then start the roles.
+    others cannot run. Roles first wait 2 minutes for their last owner
+    (ClusterGroupWaitDelay), unless you start them.
   repair:
     - { do: start, node: n3, force-quorum: true }
-    - run: 20m
   test:
     - name: FS1 serves its files
-      expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
+      expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 4m }
     - name: FS1 comes back after a failure of its server
       fault: { resource: FS1/server, do: fail }
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

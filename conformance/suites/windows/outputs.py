@@ -96,7 +96,8 @@ def habits(folder):
     code, printed, _ = run("check", r"all\two-*.lab.yaml", "--format", "json", folder=folder)
     wanted = [it.name for it in (folder / "all").glob("two-*.lab.yaml")]
     yield "wildcards and includes", code == 0 and all(it in printed for it in wanted)
-    for command in ["up real-time", "run real-time --backend local", "inspect some-lab",
+    for command in ["up real-time --backend local", "run real-time --backend local",
+                    "exec n1 true",
                     "conformance run --subject docker", "conformance run --subject /dev/sdx"]:
         code, _, errors = run(*command.split())
         yield command, code in (3, 64) and "needs Linux or WSL" in errors.splitlines()[-1]

@@ -141,13 +141,16 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
     github::tell(&findings, &path.display().to_string(), &text)
 }
 
-/// Reads a lab file for a command that runs it; its diagnostics go to standard error.
+/// Reads a lab file for a process of a running lab. Warnings are left out: the user has seen them,
+/// and in a machine's log they would read as output of its server.
 #[cfg(live)]
 pub(crate) fn load(path: &Path) -> Option<Lab> {
-    load_with(path, &Variables::default())
+    let variables = Variables::default();
+    let valid = built_in::read(path, &variables).ok().and_then(|it| it.lab);
+    valid.or_else(|| load_with(path, &variables))
 }
 
-/// Reads a lab file like [`load`], with the values of `--var`.
+/// Reads a lab file for a command that runs it; its diagnostics go to standard error.
 pub(crate) fn load_with(path: &Path, variables: &Variables) -> Option<Lab> {
     read(path, variables)?.lab
 }

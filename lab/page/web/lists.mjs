@@ -12,7 +12,7 @@ import { newRoles, newShare } from "./wizards.mjs";
 
 /** @type {(state?: string) => View} */
 function health(state = "") {
-  const [kind, sign] = /^(Up|Online|served)$/.test(state) ? ["good", "✓"] : /Down|Failed|Offline|not/.test(state) ? ["bad", "✕"] : ["unsure", "!"];
+  const [kind, sign] = /^(Up|Online|served)$/.test(state) ? ["good", "✓"] : /Down|Failed|not/.test(state) ? ["bad", "✕"] : ["unsure", "!"];
   return state && html`<b class=${kind}>${sign} ${state}</b>`;
 }
 

@@ -153,8 +153,9 @@ impl Run {
                 .launch(&argv)
                 .check(program)
                 .and_then(|()| self.spawn(&argv, true));
-            *main =
-                Some(started.map_err(|why| format!("cannot start `{}`: {why}", argv.join(" ")))?);
+            *main = Some(
+                started.map_err(|why| format!("cannot start `{}`: {why}", command_line(&argv)))?,
+            );
         }
         for argv in &boot.exec {
             match self
@@ -230,7 +231,7 @@ impl Run {
     }
 
     fn execute(&self, argv: &[String], timeout: Duration, is_logged: bool) -> Result<(), String> {
-        let (line, began) = (argv.join(" "), Instant::now());
+        let (line, began) = (command_line(argv), Instant::now());
         let mut child = self
             .spawn(argv, is_logged)
             .map_err(|why| format!("`{line}`: {why}"))?;
@@ -259,7 +260,7 @@ impl Run {
             .map(|it| format!(", after printing: {it}"));
         format!(
             "`{}` exited with {code}{}",
-            argv.join(" "),
+            command_line(argv),
             printed.unwrap_or_default()
         )
     }
@@ -318,4 +319,9 @@ impl Run {
             fs::remove_file(path)
         };
     }
+}
+
+/// Returns a command as it would be typed in a shell.
+fn command_line(argv: &[String]) -> String {
+    shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_else(|_| argv.join(" "))
 }

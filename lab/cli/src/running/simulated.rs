@@ -74,7 +74,7 @@ fn check_start(up: &Up, session: &mut Session) -> anyhow::Result<()> {
     }
     let status = administration::status::of(session);
     ensure!(
-        status.quorate,
+        status.quorate || session.lab().cluster.members.is_empty(),
         "the lab did not become quorate; `run` shows its timeline"
     );
     for role in status.groups.iter().filter(|_| up.wait) {

@@ -274,6 +274,7 @@ fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> O
     spelling::use_keys(&mut root, spelling::Reader::of(decoder));
     spelling::declare_witnesses(&mut root, decoder);
     spelling::declare_agent(&mut root);
+    spelling::declare_empty_cluster(&mut root);
     let mut file = LabFile::decode(&root, decoder)?;
     resolve::leave_out(&mut file, decoder);
     Some(file)

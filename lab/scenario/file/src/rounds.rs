@@ -191,7 +191,8 @@ impl<'a> Rounds<'a> {
             self.expect(&format!("role: {}, is: online", role.name), claim, None)
         };
         let roles = roles.into_iter().map(online);
-        [nodes]
+        (!self.lab.cluster.members.is_empty())
+            .then_some(nodes)
             .into_iter()
             .chain(roles)
             .chain(self.await_machines())

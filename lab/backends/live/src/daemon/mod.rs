@@ -77,7 +77,8 @@ impl Daemon {
         let roles = roles.map(|it| it.saturating_mul(self.session.world().clock_speed()));
         let until = self.now() + roles.unwrap_or(quorum);
         let is_quorate = |it: &Session<Live>| !it.observe().quorate().is_empty();
-        if !self.wait(until, &capacity, is_quorate) {
+        let has_members = !self.session.lab().cluster.members.is_empty();
+        if has_members && !self.wait(until, &capacity, is_quorate) {
             return Err(NotStarted::NoQuorum(capacity.lacks()));
         }
         tracing::info!("the lab has quorum");

@@ -117,7 +117,11 @@ fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
         let seen = seen.groups.get(id);
         !seen.is_some_and(|it| it.resources == 0 || it.state == Some(GroupState::Online))
     };
-    groups.chain([play::CORE_GROUP]).filter(is_late).collect()
+    let has_members = !session.lab().cluster.members.is_empty();
+    groups
+        .chain(has_members.then_some(play::CORE_GROUP))
+        .filter(is_late)
+        .collect()
 }
 
 fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {

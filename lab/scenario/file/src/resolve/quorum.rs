@@ -154,6 +154,9 @@ fn check_quorum_generation(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<
 }
 
 fn check_votes(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
+    if lab.cluster.members.is_empty() {
+        return;
+    }
     let votes: u32 = lab
         .cluster
         .members
@@ -163,7 +166,7 @@ fn check_votes(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
         .sum();
     let span = spec.quorum.as_ref().map_or(spec.span, |quorum| quorum.span);
     let disk_only = lab.cluster.quorum.model == QuorumModel::DiskOnly;
-    if votes == 0 && !disk_only && !lab.cluster.members.is_empty() {
+    if votes == 0 && !disk_only {
         decoder
             .sink
             .error(Rule::NoVotes, span, "no member has a vote");

@@ -139,9 +139,16 @@ pub(crate) fn drops_zeros(root: &Node) -> bool {
 /// from version 4. The function takes the undecoded YAML tree, because decoding depends on the
 /// result.
 pub(crate) fn validates_settings(root: &Node) -> bool {
-    let version = root.child("lab").and_then(Node::text);
-    let version = version.and_then(crate::syntax::whole_number);
-    version.is_none_or(|it| it >= 4)
+    declared(root).is_none_or(|it| it >= 4)
+}
+
+/// Returns whether the lab may leave out `cluster`, as it may from version 5.
+pub(crate) fn has_optional_cluster(root: &Node) -> bool {
+    declared(root).is_some_and(|it| it >= 5)
+}
+
+fn declared(root: &Node) -> Option<u64> {
+    crate::syntax::whole_number(root.child("lab")?.text()?)
 }
 
 /// Reports a version that this program does not read.

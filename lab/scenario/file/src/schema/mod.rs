@@ -87,6 +87,12 @@ fn with_patterns(mut schema: Json) -> Json {
 fn with_parts(mut whole: Json) -> Json {
     let definitions = take(&mut whole, "$defs");
     let dialect = take(&mut whole, "$schema");
+    // `cluster` is optional from version 5.
+    if let Some(required) = whole["required"].as_array_mut() {
+        required.retain(|it| it != "cluster");
+    }
+    whole["if"] = json!({ "properties": { "lab": { "enum": [1, 2, 3, 4] } } });
+    whole["then"] = json!({ "required": ["cluster"] });
     let mut all = Map::new();
     for (name, definition) in [("Lab".to_owned(), whole)]
         .into_iter()

@@ -8,6 +8,7 @@ mod guess;
 mod overlay;
 mod properties;
 mod share;
+mod standalone;
 mod steps;
 
 pub(crate) use agent::{AGENT, declare_agent};
@@ -17,6 +18,7 @@ pub(crate) use properties::{
     Reader, as_other_property, instead_of_property, private_names, use_keys, use_keys_in_steps,
 };
 pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};
+pub(crate) use standalone::declare_empty_cluster;
 pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
 
 use crate::source::Span;

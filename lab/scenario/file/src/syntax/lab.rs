@@ -63,7 +63,7 @@ record! {
         optional endpoints: Named<EndpointSpec>,
         /// The directory services that network names register with, or `none`.
         optional directory: DirectoryOrNone,
-        /// The cluster.
+        /// The cluster. From `lab: 5` a lab of standalone servers may leave it out.
         required cluster: ClusterSpec,
         /// Clients that use the cluster all the time; the report says what they saw.
         optional workload: Vec<WorkloadSpec>,
