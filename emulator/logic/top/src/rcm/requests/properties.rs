@@ -5,7 +5,10 @@
 
 use std::net::Ipv4Addr;
 
-use base::{Generation, InterfaceState, NetworkId, NetworkState, NodeId, NodeStanding, ResourceId};
+use base::{
+    Generation, GroupState, InterfaceState, NetworkId, NetworkState, NodeId, NodeStanding,
+    ResourceId, ResourceState,
+};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::settings::NetworkRole;
 use middle::topology;
@@ -336,25 +339,37 @@ pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
 
 fn groups_and_resources(turn: &Turn<'_, '_>) -> Vec<Entry> {
     let objects = &turn.middle().objects;
-    let state = |id| turn.reported_state(id);
+    // The table keeps what a lost owner reported last, until another node takes the group.
+    let is_orphaned = |group| {
+        let row = objects.groups.get(&group);
+        row.is_some_and(|it| !members(turn).contains(it.owner)) && !is_unmonitored(turn, group)
+    };
     let mut entries = Vec::new();
     for (group, settings) in &turn.model.groups {
+        let state = match is_orphaned(*group) {
+            true => GroupState::Offline,
+            false => shown_state(turn, *group),
+        };
         entries.push(Entry {
             object: Object::Group { group: *group },
             name: settings.name.clone(),
             owner: objects.groups.get(group).map(|row| row.owner),
-            state: shown_state(turn, *group).label().to_owned(),
+            state: state.label().to_owned(),
         });
     }
     for (resource, settings) in &turn.model.resources {
         let group = turn.model.group_name(settings.group);
+        let state = match is_orphaned(settings.group) {
+            true => ResourceState::Offline,
+            false => turn.reported_state(*resource),
+        };
         entries.push(Entry {
             object: Object::Resource {
                 resource: *resource,
             },
             name: format!("{group}/{}", settings.name),
             owner: objects.groups.get(&settings.group).map(|row| row.owner),
-            state: state(*resource).label().to_owned(),
+            state: state.label().to_owned(),
         });
     }
     entries

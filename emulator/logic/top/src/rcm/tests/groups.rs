@@ -296,6 +296,10 @@ fn an_orphan_that_nobody_may_own_is_reported_so_and_placed_when_somebody_may() {
         world.count(|n| matches!(n, Notice::NoOwnerAvailable { .. })),
         1
     );
+    let AdminReply::Objects { entries } = world.admin(2, AdminCommand::ListObjects) else {
+        panic!("no list")
+    };
+    assert!(entries.iter().all(|it| it.state != "Online"), "{entries:?}");
     world.boot(1);
     world.install(&[1, 2], false);
     world.run(seconds(1));
