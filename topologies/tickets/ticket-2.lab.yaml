@@ -23,6 +23,7 @@ ticket:
   test:
     - name: FS1 serves its files
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
+    - run: 6h  # The failure of the set-up no longer counts.
     - name: FS1 comes back after a failure of its server
       fault: { resource: FS1/server, do: fail }
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

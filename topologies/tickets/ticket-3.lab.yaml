@@ -21,10 +21,10 @@ ticket:
   test:
     - name: FS1 serves its files
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
-    - name: FS1 stays on its node during a snapshot
+    - name: no node is removed during a snapshot
       fault: { node: owner-of(FS1), do: freeze, for: 12s }
-      run: 1m
-      expect: { role: FS1, node: unchanged }
+      run: 30s
+      expect: [{ node: all, is: up, within: 35s }, { role: FS1, node: unchanged }]
     - name: FS1 survives the loss of its node
       fault: { node: owner-of(FS1), do: power-off }
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

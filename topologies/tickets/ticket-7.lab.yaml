@@ -13,9 +13,10 @@ ticket:
   hints:
     - Which resource fails first, and what does its event say?
     - A network name has a computer account in the domain.
+    - Use Repair in its menu, or Update-ClusterNetworkNameResource.
   cause: >-
     The clean-up disabled the computer account of FS1. Repair, in the menu of the network name,
-    enables it.
+    enables it; in a lab, so does Update-ClusterNetworkNameResource.
   repair:
     - { do: repair, resource: FS1/fs-name }
     - { do: online, role: FS1 }

@@ -29,6 +29,7 @@ ticket:
   test:
     - name: FS1 serves its files
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
+    - { name: FS1 can be moved without an error, do: move, role: FS1 }
     - name: FS1 survives the loss of its node
       fault: { node: owner-of(FS1), do: power-off }
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

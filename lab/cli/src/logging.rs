@@ -45,7 +45,7 @@ fn targets(filter: &str) -> Targets {
 }
 
 /// Returns the environment that makes another process of this program log as this one does.
-#[cfg(live)]
+#[cfg(feature = "suite")]
 pub(crate) fn environment() -> Vec<(&'static str, String)> {
     let filter = FILTER.get().filter(|it| !it.is_empty());
     filter

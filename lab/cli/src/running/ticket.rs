@@ -55,7 +55,7 @@ impl Check {
                 let first = grade
                     .failure
                     .map_or(format!("solved. {}\n", grade.cause), |why| {
-                        format!("not solved. This does not hold: {why}\n")
+                        format!("not solved. On a copy of the cluster, this did not hold: {why}\n")
                     });
                 [first]
                     .into_iter()

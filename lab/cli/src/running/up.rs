@@ -50,7 +50,7 @@ pub(crate) struct Up {
     /// Give machines virtual NICs, on `local` or `docker`; overrides the lab file
     #[arg(long, value_enum)]
     pub(crate) expose: Option<Expose>,
-    /// The seed of packet loss and delay; overrides the lab file
+    /// The seed of packet loss, delay and a ticket's broken node; overrides the lab file
     #[arg(long, value_name = "N")]
     pub(crate) seed: Option<u64>,
     /// Run the clocks of the lab N times faster

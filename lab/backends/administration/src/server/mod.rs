@@ -24,7 +24,7 @@ use watch::Watch;
 pub const WAIT_MAX: Duration = Duration::from_secs(86_400);
 
 const HIDDEN: &str =
-    "a ticket has only what an administrator has: the cluster's commands, events and logs";
+    "a ticket has only what an administrator has: cmdlets, Get-WinEvent and Get-ClusterLog";
 
 /// A request with its client.
 #[derive(Debug)]
