@@ -69,6 +69,8 @@ part_rounds() {
 }
 
 part_own() {
+    check "a replica that does not recover fails" exits 1 'replica is unhealthy' \
+        run "$labs/replica.lab.yaml" --backend "$backend"
     check "synced writes survive on a node's own disk" ends 0 ' 0 lost' run own-disk register none
     check "unsynced ones do not" ends 1 '^  lost [0-9]' run own-disk register no-sync
     check "nor in a named directory" \

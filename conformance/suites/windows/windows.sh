@@ -2,7 +2,8 @@
 # looksalive.exe under Wine: it prints what the program for Linux does, Chromium works its page, and
 # it tests a cluster by remoting.
 #
-#   conformance/suites/windows/windows.sh PROGRAM EXE [outputs|page|ticket|remoting|failover:PART]...
+#   conformance/suites/windows/windows.sh PROGRAM EXE
+# [outputs|page|ticket|remoting|failover:PART]...
 #
 # Needs Wine and mingw-w64, and what page.sh and subject-remoting.sh say.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.

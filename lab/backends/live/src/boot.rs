@@ -24,6 +24,10 @@ const WATCH: Duration = Duration::from_millis(200);
 /// How long a command of `exec` may run.
 const EXEC_MAX: Duration = Duration::from_secs(300);
 
+/// How long a health check must succeed to confirm a recovery. A replica takes a moment to notice
+/// that its peer was restarted.
+const STEADY: Duration = Duration::from_secs(2);
+
 /// How far a machine has come since it got power.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) enum Stage {
@@ -80,9 +84,32 @@ pub(crate) struct BootCommands {
     pub(crate) health_file: PathBuf,
 }
 
+impl BootCommands {
+    fn healthcheck(&self) -> Option<&Healthcheck> {
+        self.boot
+            .healthcheck
+            .as_ref()
+            .filter(|it| !it.argv.is_empty())
+    }
+}
+
+/// Extra runs of the health check, whose last regular result may be older than a fault.
+#[derive(Debug, Default)]
+struct Probes {
+    is_wanted: bool,
+    /// When the last successful run began.
+    success: Option<Instant>,
+    /// When the last failed run ended, and why.
+    failure: Option<(Instant, String)>,
+}
+
 /// One boot of a machine. Once it is dropped, no more command is started.
 #[derive(Debug)]
-pub(crate) struct Booted(Arc<Mutex<Stage>>);
+pub(crate) struct Booted {
+    stage: Arc<Mutex<Stage>>,
+    probes: Arc<Mutex<Probes>>,
+    has_check: bool,
+}
 
 impl Booted {
     /// Runs the commands in the background; `report` gets a phrase for each change of health.
@@ -92,24 +119,50 @@ impl Booted {
         report: impl Fn(&str) + Send + 'static,
     ) -> Self {
         let stage = Arc::new(Mutex::new(Stage::Booting));
+        let has_check = commands.healthcheck().is_some();
+        let probes = Arc::default();
         let run = Run {
+            probes: Arc::clone(&probes),
             commands,
             is_first,
             stage: Arc::clone(&stage),
             report: Box::new(report),
         };
         thread::spawn(move || run.run());
-        Self(stage)
+        Self {
+            stage,
+            probes,
+            has_check,
+        }
     }
 
     pub(crate) fn stage(&self) -> Stage {
-        self.0.lock().clone()
+        self.stage.lock().clone()
+    }
+
+    /// Asks for another run of the health check. Returns a phrase unless the check has succeeded
+    /// for [`STEADY`] within the last `age`.
+    pub(crate) fn confirm(&self, age: Duration) -> Option<String> {
+        let mut probes = self.probes.lock();
+        probes.is_wanted = true;
+        let failure = probes.failure.as_ref().filter(|it| it.0.elapsed() < age);
+        let age = failure.map_or(age, |it| it.0.elapsed());
+        let is_steady = probes
+            .success
+            .is_some_and(|it| it.elapsed() + STEADY <= age);
+        (self.has_check && !is_steady).then(|| match failure {
+            Some((_, why)) => format!("is unhealthy: {why}"),
+            None => format!(
+                "has not passed its health check for {}",
+                file::span_text(STEADY)
+            ),
+        })
     }
 }
 
 impl Drop for Booted {
     fn drop(&mut self) {
-        *self.0.lock() = Stage::Off;
+        *self.stage.lock() = Stage::Off;
     }
 }
 
@@ -117,6 +170,7 @@ struct Run {
     commands: Arc<BootCommands>,
     is_first: bool,
     stage: Arc<Mutex<Stage>>,
+    probes: Arc<Mutex<Probes>>,
     report: Box<dyn Fn(&str) + Send>,
 }
 
@@ -172,12 +226,7 @@ impl Run {
 
     /// Follows the main command and the health check until the machine loses power.
     fn watch(&self, main: &mut Option<Child>) {
-        let check = self
-            .commands
-            .boot
-            .healthcheck
-            .as_ref()
-            .filter(|it| !it.argv.is_empty());
+        let check = self.commands.healthcheck();
         self.set(check.map_or(Stage::Healthy, |_| Stage::Starting));
         let (began, mut failures) = (Instant::now(), 0);
         let mut next = began;
@@ -198,7 +247,24 @@ impl Run {
                 let pause = self.check(check, began, &mut failures);
                 next = Instant::now() + pause;
             }
+            let is_wanted = std::mem::take(&mut self.probes.lock().is_wanted);
+            if let Some(check) = check.filter(|_| is_wanted) {
+                self.probe(check);
+            }
             thread::sleep(WATCH);
+        }
+    }
+
+    /// Runs the health check without counting a failure against its `retries`.
+    fn probe(&self, check: &Healthcheck) {
+        let began = Instant::now();
+        match self.execute(&check.argv, check.timeout, false) {
+            Ok(()) => {
+                self.probes.lock().success = Some(began);
+                self.set_health_file(true);
+                self.set(Stage::Healthy);
+            }
+            Err(why) => self.probes.lock().failure = Some((Instant::now(), why)),
         }
     }
 
@@ -212,7 +278,7 @@ impl Run {
         let decides = if is_starting {
             began.elapsed() >= grace
         } else {
-            failures.saturating_add(1) == check.retries
+            failures.saturating_add(1) >= check.retries && *self.stage.lock() == Stage::Healthy
         };
         let result = self.execute(&check.argv, check.timeout, decides);
         self.set_health_file(result.is_ok());
@@ -224,6 +290,10 @@ impl Run {
         match result {
             Ok(()) => self.set(Stage::Healthy),
             Err(_) if is_starting && !decides => return Duration::ZERO,
+            Err(why) if is_starting => self.set(Stage::Unhealthy(format!(
+                "is unhealthy after {} (a slow start needs a longer `start-period`): {why}",
+                file::span_text(grace)
+            ))),
             Err(why) if decides => self.set(Stage::Unhealthy(format!("is unhealthy: {why}"))),
             Err(_) => {}
         }
@@ -257,7 +327,7 @@ impl Run {
     fn failure(&self, argv: &[String], code: u8) -> String {
         let printed = part_logs::output_tail(&self.commands.log)
             .pop()
-            .map(|it| format!(", after printing: {it}"));
+            .map(|it| format!("; the machine's last output: {it}"));
         format!(
             "`{}` exited with {code}{}",
             command_line(argv),

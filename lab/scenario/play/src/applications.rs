@@ -1,5 +1,7 @@
 //! Access to the failures, logs and files of the user's programs, on backends that run them.
 
+use std::time::Duration;
+
 use base::{DiskId, Timestamp};
 
 use crate::report::ProgramFailure;
@@ -13,8 +15,8 @@ pub trait Applications {
     fn is_booting(&self) -> bool;
 
     /// Returns why a machine's own commands do not work, as a sentence, and whether they have
-    /// ended.
-    fn machine_problem(&self, machine: &str) -> Option<(String, bool)>;
+    /// ended. Only health checks that are younger than `age` count; the call asks for another.
+    fn machine_problem(&self, machine: &str, age: Duration) -> Option<(String, bool)>;
 
     /// Returns the last lines that the programs of a machine have printed.
     fn last_output(&self, machine: &str) -> Vec<String>;

@@ -1,5 +1,6 @@
 //! The failures, output and files of the user's programs in a lab that runs in real time.
 
+use std::time::Duration;
 use std::time::SystemTime;
 
 use base::{DiskId, NodeId, ResourceId, Timestamp};
@@ -81,10 +82,15 @@ impl Applications for Live {
         self.boot_stages().any(|it| it.2.is_pending())
     }
 
-    fn machine_problem(&self, machine: &str) -> Option<(String, bool)> {
-        let (.., stage) = self.boot_stages().find(|it| it.1.name == machine)?;
+    fn machine_problem(&self, machine: &str, age: Duration) -> Option<(String, bool)> {
+        let (station, _, stage) = self.boot_stages().find(|it| it.1.name == machine)?;
+        let unconfirmed = self
+            .boots
+            .running
+            .get(&station)
+            .and_then(|it| it.confirm(age));
         Some((
-            format!("{machine} {}", stage.problem()?),
+            format!("{machine} {}", stage.problem().or(unconfirmed.as_deref())?),
             matches!(stage, Stage::Exited(_) | Stage::Broken(_)),
         ))
     }

@@ -130,7 +130,13 @@ impl Awaiting<'_> {
             DrillStep::AwaitMachines { names, .. } => {
                 let problem = names
                     .iter()
-                    .filter_map(|it| player.target.world()?.applications()?.machine_problem(it))
+                    .filter_map(|it| {
+                        player
+                            .target
+                            .world()?
+                            .applications()?
+                            .machine_problem(it, now.since(self.began))
+                    })
                     .max_by_key(|it| it.1);
                 if let Some((_, true)) = problem {
                     deadline = now;

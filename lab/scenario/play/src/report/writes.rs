@@ -227,9 +227,10 @@ impl Display for LostWrites {
         match (&self.failover, &self.next_fault) {
             (Some(failover), Some(cause)) => write!(f, ", before {cause} caused {failover}")?,
             (Some(failover), None) => write!(f, ", before {failover}")?,
-            (None, Some(fault)) => {
-                write!(f, ", before {fault}, with no failover or restart of a role")?
-            }
+            (None, Some(fault)) => write!(
+                f,
+                ", before {fault} took effect, with no failover or restart of a role"
+            )?,
             (None, None) => match self.first_missed {
                 Some(missed) => write!(
                     f,
