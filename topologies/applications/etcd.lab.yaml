@@ -27,7 +27,16 @@ nodes:
       --initial-cluster n1=http://10.10.1.1:2380,n2=http://10.10.1.2:2380,n3=http://10.10.1.3:2380
     healthcheck: { test: etcdctl endpoint health }
   cli:
+    kind: client
     env: { ETCDCTL_ENDPOINTS: "10.10.1.1:2379,10.10.1.2:2379,10.10.1.3:2379" }
+
+# etcd needs no failover cluster, so this may be left out. Its timers set the length of the faults.
+cluster:
+  name: CLU1
+  address: 10.10.1.100
+  members: ["n[1-3]"]
+  heartbeat: { same-subnet: { every: 250ms, missed: 8 } }
+  regroup: { tick: 100ms, opening: 1s, halt: 500ms }
 
 workload:
   - name: keys

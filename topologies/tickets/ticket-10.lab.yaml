@@ -13,7 +13,7 @@ ticket:
     Since the disaster recovery test, the transaction log on SQL2 only grows. The shop works. Are we
     still protected?
   hints:
-    - Look at the state of each replica.
+    - Look at the state of each replica, in the list of roles or with Get-LabAvailabilityReplica.
     - Another forced failover would lose all orders since the test.
   cause: >-
     The forced failover suspended the replica on SQL1, which has received nothing since.

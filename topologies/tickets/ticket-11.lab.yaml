@@ -17,7 +17,7 @@ scenario:
   - { do: offline, resource: Cluster Group/Cluster Name }
   - fault: { directory: ad, do: change-password, account: HVCLU }
   - { do: online, resource: Cluster Group/Cluster Name, try: true, run: 30s }
-  - { do: drain, node: HV1, fails: true }
+  - { do: drain, node: HV1, fails: true, run: 1m }
 ticket:
   vary: [HV1, HV2]
   complaint: >-

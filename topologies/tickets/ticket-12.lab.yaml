@@ -14,10 +14,11 @@ ticket:
   hints:
     - One of three votes is no majority.
     - You know that the other nodes are dead. How do you tell the cluster?
+    - A cluster that forms waits 2 minutes for the last owner of each role.
   cause: >-
     n3 had no quorum. Start-ClusterNode -ForceQuorum starts it alone, which is safe only because the
     others cannot run. Roles first wait 2 minutes for their last owner
-    (ClusterGroupWaitDelay), unless you start them.
+    (ClusterGroupWaitDelay).
   repair:
     - { do: start, node: n3, force-quorum: true }
   test:

@@ -235,8 +235,21 @@ mod tests {
     fn every_module_that_is_imported_is_in_the_page() {
         for (name, source) in MODULES {
             for rest in source.split("from \"./").skip(1) {
-                let wanted = rest.split('.').next().unwrap();
-                let is_there = wanted == "types" || MODULES.iter().any(|it| it.0 == wanted);
+                let file = rest.split('"').next().unwrap();
+                // A `.js` file stands for type declarations, which only comments import.
+                let Some(wanted) = file.strip_suffix(".mjs") else {
+                    let types = format!(
+                        "{}/web/{}",
+                        env!("CARGO_MANIFEST_DIR"),
+                        file.replace(".js", ".d.ts")
+                    );
+                    assert!(
+                        std::path::Path::new(&types).exists(),
+                        "{name} imports {file}"
+                    );
+                    continue;
+                };
+                let is_there = MODULES.iter().any(|it| it.0 == wanted);
                 assert!(is_there, "{name} imports {wanted}");
             }
         }

@@ -294,6 +294,8 @@ internal sealed class GroupStatus(JsonNode json)
     internal static GroupStatus Read(JsonNode json) => json is null ? null : new(json);
     internal string Name => (string)Json["name"];
     internal IReadOnlyList<ResourceStatus> Resources => Wire.List(Json["resources"], it0 => Api.ResourceStatus.Read(it0));
+    internal IReadOnlyList<string> Addresses => Wire.List(Json["addresses"], it0 => (string)it0);
+    internal bool IsServed => (bool?)Json["is_served"] ?? false;
     internal string Owner => (string)Json["owner"];
     internal GroupState? State => GroupStateLabels.Read(Json["state"]);
 }
@@ -467,6 +469,16 @@ internal static class MachineStateLabels
         MachineState.Unknown => "Unknown",
         _ => null,
     };
+}
+
+internal sealed class MachineStatus(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static MachineStatus Read(JsonNode json) => json is null ? null : new(json);
+    internal string Name => (string)Json["name"];
+    internal MachineState State => MachineStateLabels.Read(Json["state"]).Value;
+    internal IReadOnlyList<string> Addresses => Wire.List(Json["addresses"], it0 => (string)it0);
+    internal string Health => (string)Json["health"];
 }
 
 internal enum MigrationType
@@ -1058,6 +1070,17 @@ internal static class PoolStateLabels
     };
 }
 
+internal sealed class PortStatus(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static PortStatus Read(JsonNode json) => json is null ? null : new(json);
+    internal string Host => (string)Json["host"];
+    internal uint Port => (uint)Json["port"];
+    internal string Protocol => (string)Json["protocol"];
+    internal string Machine => (string)Json["machine"];
+    internal string Role => (string)Json["role"];
+}
+
 internal sealed class ProcessInfo(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -1267,6 +1290,13 @@ internal sealed class Request(JsonNode json)
             ["since"] = since,
         });
 
+    internal static Request Ticket(bool grade = default) =>
+        new(new JsonObject
+        {
+            ["do"] = "ticket",
+            ["grade"] = grade,
+        });
+
     internal static Request Down() =>
         new(new JsonObject
         {
@@ -1363,6 +1393,7 @@ internal sealed class Response(JsonNode json)
     internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
     internal IReadOnlyList<ExpectationResult> Expectations => Wire.List(Json["expectations"], it0 => Api.ExpectationResult.Read(it0));
     internal IReadOnlyList<string> Violations => Wire.List(Json["violations"], it0 => (string)it0);
+    internal TicketInfo Ticket => Api.TicketInfo.Read(Json["ticket"]);
     internal JsonNode Recording => Json["recording"];
 }
 
@@ -1458,6 +1489,8 @@ internal sealed class Status(JsonNode json)
     internal IReadOnlyList<GroupStatus> Groups => Wire.List(Json["groups"], it0 => Api.GroupStatus.Read(it0));
     internal IReadOnlyList<DiskStatus> Disks => Wire.List(Json["disks"], it0 => Api.DiskStatus.Read(it0));
     internal IReadOnlyList<string> Faults => Wire.List(Json["faults"], it0 => (string)it0);
+    internal IReadOnlyList<MachineStatus> Machines => Wire.List(Json["machines"], it0 => Api.MachineStatus.Read(it0));
+    internal IReadOnlyList<PortStatus> Ports => Wire.List(Json["ports"], it0 => Api.PortStatus.Read(it0));
     internal Voters Voters => Api.Voters.Read(Json["voters"]);
     internal Votes Votes => Api.Votes.Read(Json["votes"]);
     internal WitnessStatus Witness => Api.WitnessStatus.Read(Json["witness"]);
@@ -1474,6 +1507,24 @@ internal sealed class Target(JsonNode json)
             ["kind"] = kind.Label(),
             ["name"] = name,
         });
+}
+
+internal sealed class TicketGrade(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static TicketGrade Read(JsonNode json) => json is null ? null : new(json);
+    internal IReadOnlyList<string> Harm => Wire.List(Json["harm"], it0 => (string)it0);
+    internal string Cause => (string)Json["cause"];
+    internal string Failure => (string)Json["failure"];
+}
+
+internal sealed class TicketInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static TicketInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal string Complaint => (string)Json["complaint"];
+    internal IReadOnlyList<string> Hints => Wire.List(Json["hints"], it0 => (string)it0);
+    internal TicketGrade Grade => Api.TicketGrade.Read(Json["grade"]);
 }
 
 internal sealed class TypeInfo(JsonNode json)

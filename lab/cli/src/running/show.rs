@@ -145,7 +145,7 @@ fn inspected(folder: &Folder) -> anyhow::Result<Inspected> {
     Ok(Inspected { status, chap })
 }
 
-/// Formats what `up` prints when the lab has quorum.
+/// Formats what `up` prints when the lab has started.
 pub(crate) fn up(
     status @ Status {
         lab, uid, nodes, ..
@@ -153,7 +153,8 @@ pub(crate) fn up(
     took: Duration,
 ) -> String {
     let (nodes, seconds) = (nodes.len(), took.as_secs_f64());
-    format!("{lab} is up: {nodes} nodes, quorate after {seconds:.2} s ({uid})\n\n")
+    let state = if status.quorate { "quorate" } else { "started" };
+    format!("{lab} is up: {nodes} nodes, {state} after {seconds:.2} s ({uid})\n\n")
         + &machine_table::render(status)
 }
 

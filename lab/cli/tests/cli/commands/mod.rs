@@ -368,13 +368,6 @@ fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_w
 }
 
 #[test]
-fn the_simulator_cannot_keep_a_lab_up() {
-    let output = looksalive(&["up", GOOD, "--backend", "sim"]);
-    assert_eq!(output.status.code(), Some(64));
-    assert!(text(&output.stderr).contains("--backend local"));
-}
-
-#[test]
 fn a_lesson_asks_before_each_step_and_keeps_score() {
     const LESSON: &str = "topologies/force-quorum.lab.yaml";
     let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));

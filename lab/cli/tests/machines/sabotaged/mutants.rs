@@ -310,6 +310,12 @@ fn each_command_check_fails() {
     let run = play(On::Local, "honest", &text);
     fails_by("no-lost-ack", &run);
     assert_eq!(verdicts(&run)[0].1, Verdict::Failed);
+    let register = |read| {
+        let text = COMMAND_LAB.replace("no-lost-ack", "register");
+        play(On::Local, "honest", &text.replace("read: cat", read))
+    };
+    assert_eq!(register("read: tail -n 1").verdict, Verdict::Passed);
+    fails_by("no-lost-ack", &register("read: head -n 1"));
     let run = play(On::Sim, "honest", &COMMAND_LAB.replace("lab: 2", "lab: 1"));
     assert_eq!(run.verdict, Verdict::Inconclusive);
 }
@@ -347,7 +353,12 @@ fn every_keyword_is_mutated() {
     let checks: Vec<&str> = argv("Verify").collect();
     assert_eq!(
         checks,
-        [SHARE_CHECKS[0].0, SHARE_CHECKS[1].0, "linearizable"]
+        [
+            SHARE_CHECKS[0].0,
+            "register",
+            SHARE_CHECKS[1].0,
+            "linearizable"
+        ]
     );
     let workloads = [LAB, SHARE_LAB, COMMAND_LAB, PRODUCT_LAB]
         .map(|it| read(it).workloads)

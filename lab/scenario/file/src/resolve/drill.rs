@@ -51,7 +51,7 @@ pub(super) fn resolve(
     decoder: &mut Decoder<'_>,
 ) -> Option<StepKind> {
     let lab = selecting.lab;
-    let roles = items(&spec.role)
+    let roles = items(&spec.group)
         .map(|it| Some(lab.group(&selecting.group(it, decoder)?)))
         .collect::<Option<Vec<_>>>()?;
     let machines = spec
@@ -127,7 +127,7 @@ impl<'a> Drill<'a> {
                 "`drill` needs `lab: 4`",
                 "set `lab: 4` at the top of the file",
             )
-        } else if self.servers.is_empty() || spec.role.is_some() == spec.nodes.is_some() {
+        } else if self.servers.is_empty() || spec.group.is_some() == spec.nodes.is_some() {
             (
                 "a drill needs either `role` or `nodes`",
                 "name the role of the server, or the machines that run it as their `cmd`",
@@ -137,7 +137,7 @@ impl<'a> Drill<'a> {
                 "a drill of `nodes` or of several roles needs `lab: 5`",
                 "set `lab: 5`; before that, a node's own disk loses nothing",
             )
-        } else if spec.role.is_some() && !self.servers.iter().all(serves) {
+        } else if spec.group.is_some() && !self.servers.iter().all(serves) {
             (
                 "this role has no program that a drill could test",
                 "name a role that has a generic-application with `command`, or a file-share",

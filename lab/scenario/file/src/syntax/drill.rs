@@ -12,7 +12,7 @@ record! {
     /// Tries to make the server of a role lose data: rounds of faults, then crash states.
     DrillSpec {
         /// The role of the server, or the roles of servers that replicate each other.
-        optional role: OneOrMany<At<ObjectName>>,
+        optional group: OneOrMany<At<ObjectName>>,
         /// In place of `role`: the machines that run the servers as their own `cmd`.
         optional nodes: SelectorSpec,
         /// The rounds, in this order. Left out: all that apply, except stall, kill-service and

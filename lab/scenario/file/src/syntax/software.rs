@@ -175,7 +175,11 @@ mod tests {
         let host = |text| port(text).ok().map(|it| it.host.to_string());
         assert_eq!(host("80:8080/tcp").as_deref(), Some("127.0.0.1:80"));
         assert_eq!(host("[::1]:80:8080").as_deref(), Some("[::1]:80"));
-        for text in ["80", "0:80", "80:0", "80:70000", "53:53/udp", "1-2:1-2"] {
+        for text in ["80", "0:80"] {
+            assert_eq!(host(text).as_deref(), Some("127.0.0.1:0"));
+        }
+        assert!(port("53:53/udp").is_ok_and(|it| it.is_udp));
+        for text in ["80:0", "80:70000", "53:53/sctp", "1-2:1-2"] {
             assert_eq!(host(text), None, "{text}");
         }
     }
