@@ -22,6 +22,8 @@ SAY = "#story .say"
 def breaks_undoes_and_shares(suite):
     with suite.served(LAB) as address:
         page = suite.open(address)
+        page.sees(SAY, "fs1 is online on n1")
+        page.click("[data-key=next]")
         page.sees(SAY, "n1 loses power")
         page.picture("desktop")
         page.click("[data-key=next]")
