@@ -20,6 +20,7 @@ def add(page, kind, name="", **fields):
 
 def two_sites_are_built_cut_and_exported(suite, address):
     page = suite.open(address)
+    page.click("[data-lab=two-node-disk-witness]")
     page.button("Build")
     page.button("Start empty")
     page.sees("#map", "No nodes yet")
