@@ -99,6 +99,7 @@ pub(crate) fn names() -> Vec<String> {
 }
 
 /// Returns the names of the built-in simulated labs whose text satisfies `is_wanted`.
+#[cfg(feature = "suite")]
 pub(crate) fn names_with(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let wanted = FILES.iter().filter(|(_, text)| is_wanted(text));
     let names = wanted.filter_map(|(file, _)| file.strip_suffix(ENDING));
