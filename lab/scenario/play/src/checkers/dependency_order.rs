@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use base::{GroupId, ResourceId, ResourceState, SharedMap};
+use base::{GroupId, QuorumState, ResourceId, ResourceState, SharedMap};
 use node::NodeSnapshot;
 use plan::Plan;
 
@@ -47,6 +47,10 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     // False for a provider that was online and is now going offline or is offline. A provider that
     // had failed may go offline at any time.
     let stays = |id: ResourceId| was(id) != Online || !matches!(is(id), OfflinePending | Offline);
+    let is_cut_off = new.quorum != QuorumState::Held
+        || new
+            .view
+            .is_some_and(|(_, members)| members.iter().any(|it| !new.reachable.contains(it)));
     // Dependencies never cross groups, so only groups with a change need checking.
     let group = |(id, ..): (&ResourceId, _, _)| Some(model.resources.get(id)?.group);
     let groups: BTreeSet<GroupId> = old.diff(&new.running).filter_map(group).collect();
@@ -56,6 +60,8 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
         let fine = match (was(resource), now) {
             (Offline | Failed, OnlinePending | Online) => needs.satisfied(|id| is(id) == Online),
             (OnlinePending, Online) => needs.satisfied(|id| matches!(is(id), Online | Failed)),
+            // An isolated host stops all but its guests.
+            (Online, Online) if settings.kind().is_machine() && is_cut_off => true,
             (_, Online | OnlinePending) => needs.satisfied(stays),
             _ => true,
         };

@@ -117,8 +117,8 @@ pub struct LostWrites {
     pub output: String,
     /// The latest fault or disruptive action before the lost writes began.
     pub previous_fault: Option<StepRef>,
-    /// The fault that caused `failover`, if any did; without a failover, the first fault after the
-    /// lost writes began.
+    /// The fault that caused `failover`, if any did; without a failover, the first fault after
+    /// `last_seen`.
     pub next_fault: Option<StepRef>,
     /// The failover or restart that lost the writes: the first between `last_seen` and
     /// `first_missed`.

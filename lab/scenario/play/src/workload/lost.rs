@@ -54,7 +54,7 @@ impl Suspects<'_> {
 
     /// Returns the index of the first failover after the server last had a lost value and before a
     /// read first lacked it. Without such a failover, returns `Err` with the index of the first
-    /// step after the value's write began.
+    /// step after the server last had the value.
     fn suspect(self, write: &Lost<'_>) -> Result<usize, usize> {
         let place = self.failovers.partition_point(|it| it.at <= write.stored);
         match self.failovers.get(place) {
@@ -64,12 +64,13 @@ impl Suspects<'_> {
     }
 
     fn steps_before(self, write: &Lost<'_>) -> usize {
-        self.steps.partition_point(|it| it.at < write.started)
+        self.steps.partition_point(|it| it.at < write.stored)
     }
 
     fn range(self, range: &[Lost<'_>]) -> Option<LostWrites> {
         let (first, last) = (range.first()?, range.last()?);
-        let (earlier, later) = self.steps.split_at(self.steps_before(first));
+        let earlier = &self.steps[..self.steps.partition_point(|it| it.at < first.started)];
+        let later = &self.steps[self.steps_before(first)..];
         let failover = self.suspect(first).ok();
         let failover = failover.and_then(|it| self.failovers.get(it));
         Some(LostWrites {
@@ -93,4 +94,32 @@ impl Suspects<'_> {
             failover: failover.map(|it| it.failover.clone()),
         })
     }
+}
+
+#[test]
+fn without_a_failover_the_fault_after_the_last_read_is_blamed() {
+    let steps = [10, 20, 30].map(|at| Disruption {
+        at: Timestamp(at),
+        is_fault: true,
+        step: StepRef {
+            at: Timestamp(at).into(),
+            place: format!("line {at}"),
+            text: String::new(),
+        },
+    });
+    let [started, known, stored, missed] = [1, 2, 15, 25].map(Timestamp);
+    let lost = Lost {
+        number: 1,
+        started,
+        known,
+        stored,
+        missed: Some(missed),
+        output: Some(""),
+    };
+    let ranges = Suspects {
+        steps: &steps,
+        failovers: &[],
+    }
+    .ranges(&[lost]);
+    assert_eq!(ranges[0].next_fault.as_ref(), Some(&steps[1].step));
 }
