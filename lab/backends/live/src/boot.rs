@@ -84,15 +84,6 @@ pub(crate) struct BootCommands {
     pub(crate) health_file: PathBuf,
 }
 
-impl BootCommands {
-    fn healthcheck(&self) -> Option<&Healthcheck> {
-        self.boot
-            .healthcheck
-            .as_ref()
-            .filter(|it| !it.argv.is_empty())
-    }
-}
-
 /// Extra runs of the health check, whose last regular result may be older than a fault.
 #[derive(Debug, Default)]
 struct Probes {
@@ -119,7 +110,7 @@ impl Booted {
         report: impl Fn(&str) + Send + 'static,
     ) -> Self {
         let stage = Arc::new(Mutex::new(Stage::Booting));
-        let has_check = commands.healthcheck().is_some();
+        let has_check = commands.boot.active_healthcheck().is_some();
         let probes = Arc::default();
         let run = Run {
             probes: Arc::clone(&probes),
@@ -226,7 +217,7 @@ impl Run {
 
     /// Follows the main command and the health check until the machine loses power.
     fn watch(&self, main: &mut Option<Child>) {
-        let check = self.commands.healthcheck();
+        let check = self.commands.boot.active_healthcheck();
         self.set(check.map_or(Stage::Healthy, |_| Stage::Starting));
         let (began, mut failures) = (Instant::now(), 0);
         let mut next = began;

@@ -10,12 +10,7 @@ pub(super) fn of(session: &Session<Live>) -> Status {
     live.folder().identify(&mut status);
     status.ports = live.port_status();
     for (station, machine, stage) in live.boot_stages() {
-        let is_checked = machine
-            .software
-            .boot
-            .healthcheck
-            .iter()
-            .any(|it| !it.argv.is_empty());
+        let is_checked = machine.software.boot.active_healthcheck().is_some();
         status.machines[station].health = stage
             .label()
             .filter(|_| is_checked || stage.problem().is_some())

@@ -94,14 +94,7 @@ impl Spec<'_> {
     /// Returns the engine's health check. The lab runs the user's, and this one shows its result in
     /// `docker ps`.
     fn health(&self, program: &str) -> HealthConfig {
-        let Some(check) = self
-            .wanted
-            .software
-            .boot
-            .healthcheck
-            .as_ref()
-            .filter(|it| !it.argv.is_empty())
-        else {
+        let Some(check) = self.wanted.software.boot.active_healthcheck() else {
             return HealthConfig {
                 test: Some(vec!["NONE".to_owned()]),
                 ..HealthConfig::default()

@@ -13,6 +13,7 @@ pub mod core;
 mod directory;
 mod drill;
 mod fault;
+mod gaps;
 mod machines;
 mod nics;
 mod products;

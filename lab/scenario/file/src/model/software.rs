@@ -89,6 +89,12 @@ pub struct Boot {
 }
 
 impl Boot {
+    /// Returns the health check, unless there is none or it is turned off.
+    #[must_use]
+    pub fn active_healthcheck(&self) -> Option<&Healthcheck> {
+        self.healthcheck.as_ref().filter(|it| !it.argv.is_empty())
+    }
+
     /// Returns the main command; empty if there is none.
     #[must_use]
     pub fn command(&self) -> Vec<String> {

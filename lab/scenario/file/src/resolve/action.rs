@@ -45,17 +45,17 @@ forms! {
     Actions("be done in a step", BadStep, rest, cx, decoder) -> Action {
         /// Moves a group. Windows: Move-ClusterGroup.
         "move" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
             /// The target node; left out: the best possible one.
             optional to: SelectorSpec,
-            /// True queues the move when the target cannot take the group now (2012 and later).
+            /// True queues the move when the target cannot take the role now (2012 and later).
             optional queue: At<bool>,
-            /// True moves a group that is locked from moving (2012 and later).
+            /// True moves a role that is locked from moving (2012 and later).
             optional ignore_lock: At<bool>,
-            /// True moves the group back if it does not come online at its target (2012 and later).
+            /// True moves the role back if it does not come online at its target (2012 and later).
             optional return_on_error: At<bool>,
-            /// True lets the group run beside groups that it avoids, even where that is enforced
+            /// True lets the role run beside roles that it avoids, even where that is enforced
             /// (2012 and later).
             optional ignore_anti_affinity: At<bool>,
         } => {
@@ -71,7 +71,7 @@ forms! {
         "move" {
             /// The resource.
             required resource: At<ResourceName>,
-            /// The target group.
+            /// The target role.
             required group: At<ObjectName>,
         } => {
             let resource = path(&resource, cx, decoder)?;
@@ -79,7 +79,7 @@ forms! {
         };
         /// Moves a virtual machine. Windows: Move-ClusterVirtualMachineRole.
         "migrate" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
             /// The target node; left out: the best possible one.
             optional to: At<Name>,
@@ -89,7 +89,7 @@ forms! {
         /// Makes a replica the primary of an availability group. SQL Server: FAILOVER.
         /// Windows: Switch-SqlAvailabilityGroup.
         "failover" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
             /// The node of the replica.
             required to: At<Name>,
@@ -100,14 +100,14 @@ forms! {
         /// Resumes a replica after a forced failover. SQL Server: SET HADR RESUME.
         /// Windows: Resume-SqlAvailabilityDatabase.
         "resume-replica" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
             /// The node of the replica.
             required node: At<Name>,
         } => products::resume_replica(&group, node, cx, decoder);
         /// Brings a group online. Windows: Start-ClusterGroup.
         "online" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
         } => on_group(&group, cx, decoder, |group| Operation::OnlineGroup { group });
         /// Brings a resource online. Windows: Start-ClusterResource.
@@ -119,7 +119,7 @@ forms! {
         };
         /// Takes a group offline. Windows: Stop-ClusterGroup.
         "offline" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
         } => on_group(&group, cx, decoder, |group| Operation::OfflineGroup { group });
         /// Takes a resource offline. Windows: Stop-ClusterResource.
@@ -155,9 +155,9 @@ forms! {
         "resume" {
             /// The nodes.
             required node: SelectorSpec,
-            /// True moves the groups back that were drained. Windows: -Failback Immediate.
+            /// True moves the roles back that were drained. Windows: -Failback Immediate.
             optional failback: At<bool>,
-            /// True moves back only the groups whose policy allows it now. Windows: -Failback
+            /// True moves back only the roles whose policy allows it now. Windows: -Failback
             /// Policy.
             optional by_policy: At<bool>,
         } => {
@@ -228,7 +228,7 @@ forms! {
         } => Some(structure::new_group(&group, resources, cx.lab, decoder));
         /// Makes a resource, which stays offline. Windows: Add-ClusterResource.
         "create" {
-            /// Its name, as `group/resource`.
+            /// Its name, as `role/resource`.
             required resource: At<ResourceName>,
             /// Its definition, with the keys of a resource in a role.
             required as_ as "as": ResourceSpec,
@@ -238,7 +238,7 @@ forms! {
         };
         /// Deletes a group that is offline. Windows: Remove-ClusterGroup.
         "delete" {
-            /// The group.
+            /// The role.
             required group: At<ObjectName>,
             /// True deletes its resources as well. Windows: Remove-ClusterGroup -RemoveResources.
             optional with_resources: At<bool>,
@@ -256,7 +256,7 @@ forms! {
         "depend" {
             /// The resource.
             required resource: At<ResourceName>,
-            /// The resource of the same group that has to be online first.
+            /// The resource of the same role that has to be online first.
             required provider: At<ObjectName>,
             /// True removes the dependency. Windows: Remove-ClusterResourceDependency.
             optional remove: At<bool>,
@@ -353,7 +353,7 @@ forms! {
             required property: At<Text>,
             /// Its value.
             required value: At<AnyScalar>,
-            /// The group that has it.
+            /// The role that has it.
             optional group: At<ObjectName>,
             /// The resource that has it.
             optional resource: At<ResourceName>,

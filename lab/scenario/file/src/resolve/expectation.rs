@@ -105,7 +105,7 @@ forms! {
         };
         /// Groups.
         "" {
-            /// The groups.
+            /// The roles.
             required group: GroupsSpec,
             /// Their state.
             optional is: At<GroupState>,
@@ -134,7 +134,7 @@ forms! {
         };
         /// A resource.
         "" {
-            /// The resource, as `group/resource`.
+            /// The resource, as `role/resource`.
             required resource: At<ResourceName>,
             /// Its state.
             optional is: At<ResourceClaim>,
@@ -203,7 +203,7 @@ forms! {
         };
         /// A cluster shared volume.
         "" {
-            /// Its disk, as `group/resource`.
+            /// Its disk, as `role/resource`.
             required volume: At<ResourceName>,
             /// The access mode of the nodes.
             required is: At<VolumeKeyword>,
@@ -222,11 +222,11 @@ forms! {
         };
         /// Replicas of an availability group.
         "" {
-            /// The availability group, as `group/resource`.
+            /// The availability group, as `role/resource`.
             required replica: At<ResourceName>,
             /// The nodes of the replicas.
             required node: SelectorSpec,
-            /// Their role.
+            /// The roles. With `replica`: the role of the replicas.
             optional role: At<ReplicaRole>,
             /// Their synchronization state.
             optional is: At<ReplicaState>,
@@ -241,7 +241,7 @@ forms! {
         };
         /// The guest of a virtual machine.
         "" {
-            /// The virtual machine, as `group/resource`.
+            /// The virtual machine, as `role/resource`.
             required vm: At<ResourceName>,
             /// Its state.
             optional is: At<GuestState>,
@@ -341,7 +341,7 @@ forms! {
         "" {
             /// The client.
             required workload: At<Name>,
-            /// Its longest outage, measured after its target's first answer.
+            /// The limits of its longest outage.
             required pause: PauseSpec,
         } => {
             let name = workload.value.0;

@@ -22,9 +22,11 @@ record! {
     ClusterSpec {
         /// Network name of the cluster, at most 15 characters. Windows: ClusterName.
         required name: At<Text>,
-        /// The member nodes in order of joining; left out: all nodes in file order.
+        /// The member nodes in order of joining; left out: all nodes in file order. Other servers
+        /// are spares for `do: add`.
         optional members: OneOrMany<At<Name>>,
-        /// The services in which the cluster's name and its network names are registered.
+        /// The services in which the cluster's name and its network names are registered; default
+        /// ad-and-dns if the lab has a domain. The others need 2012 R2.
         optional access_point: At<AccessPoint>,
         /// Address of the cluster name.
         optional address: At<Ipv4Addr>,
@@ -50,7 +52,7 @@ record! {
         optional security: SecuritySpec,
         /// The delay before the cluster service restarts after an unplanned halt; default 60s.
         optional service_restart: At<Duration>,
-        /// A group stays offline rather than share a node with a group of its anti-affinity class
+        /// A role stays offline rather than share a node with a role of its anti-affinity class
         /// (2012 and later); default false. Windows: ClusterEnforcedAntiAffinity.
         optional enforced_anti_affinity: At<bool>,
         /// Resource types of your own, by name. Windows: Add-ClusterResourceType.
@@ -145,9 +147,8 @@ record! {
 record! {
     /// The heartbeat settings, by the relative location of two nodes.
     HeartbeatSpec {
-        /// Within one subnet; default 1s and 20 missed from 2019 (10 with `lab: 1`), 10 in 2016,
-        /// 5 before. Windows:
-        /// SameSubnetDelay, SameSubnetThreshold.
+        /// Within one subnet; default 1s and 20 missed from 2019, 10 in 2016, 5 from 2008, 6 in
+        /// 2003. Windows: SameSubnetDelay, SameSubnetThreshold.
         optional same_subnet: HeartbeatPathSpec,
         /// Across subnets; default 1s and 20 missed from 2016, 5 before. Windows:
         /// CrossSubnetDelay, CrossSubnetThreshold.
@@ -180,7 +181,7 @@ keywords! {
 record! {
     /// Node isolation and quarantine (2016 and later).
     ResiliencySpec {
-        /// special-heartbeat or always.
+        /// When a lost node is isolated; default always.
         optional level: At<ResiliencyKeyword>,
         /// The time for which a lost node keeps its virtual machines, 0s for not at all; default
         /// 4m. Windows: ResiliencyDefaultPeriod.
@@ -208,7 +209,8 @@ record! {
 record! {
     /// The protection of cluster traffic.
     SecuritySpec {
-        /// Between the cluster services of the nodes; default sign. Windows: SecurityLevel.
+        /// Between the cluster services of the nodes; default sign, changeable from 2012. Windows:
+        /// SecurityLevel.
         optional intra_cluster: At<Protection>,
     }
     later { "smb" }
@@ -233,7 +235,7 @@ record! {
         /// The timeout of the opening stage, 1s to 20s; default 5s. Windows:
         /// ClusSvcRegroupOpeningTimeout.
         optional opening: At<Duration>,
-        /// The timeout of each later stage, 2s to 30s; default 5s. Windows:
+        /// The timeout of each later stage, 2s to 30s; default 15s from 2022, 5s before. Windows:
         /// ClusSvcRegroupStageTimeout.
         optional stage: At<Duration>,
         /// The time from a service's decision to halt until it has exited, 100ms to 10s; default
@@ -243,7 +245,7 @@ record! {
         /// Server, it takes a number of ticks that grows with the surviving nodes.
         optional early: At<bool>,
         /// True delays starting a role that no disk reservation fences until its lost owner must
-        /// have stopped it. Windows Server has no such wait. Default false; true before `lab: 4`.
+        /// have stopped it. Windows Server has no such wait. Default false.
         optional wait_for_lost_owner: At<bool>,
     }
     later {}
@@ -282,7 +284,7 @@ record! {
         optional kind: TypeName,
         /// Comes online with the cluster; default true. Windows: PersistentState.
         optional start: At<bool>,
-        /// Order of starting and placing; default medium. Windows: Priority.
+        /// Order of starting and placing (2012 and later); default medium. Windows: Priority.
         optional priority: At<Priority>,
         /// Its possible and preferred owners.
         optional owners: OwnersSpec,
@@ -292,7 +294,7 @@ record! {
         /// Its anti-affinity classes: roles that share one avoid each other's nodes. Windows:
         /// AntiAffinityClassNames.
         optional anti_affinity: OneOrMany<At<Text>>,
-        /// Groups that have to be online first (2016 and later).
+        /// Roles that have to be online first (2016 and later).
         optional after: Vec<AfterSpec>,
         /// Whether it starts when the cluster forms (2016 and later); default always. Windows:
         /// ColdStartSetting.
@@ -312,9 +314,9 @@ record! {
 record! {
     /// A group that has to be online first.
     AfterSpec {
-        /// The group.
+        /// The role.
         required group: At<ObjectName>,
-        /// The delay after that group is online; default none.
+        /// The delay after that role is online; default none.
         optional delay: At<Duration>,
     }
     later {}
@@ -348,8 +350,8 @@ record! {
 record! {
     /// The limit on a group's failovers.
     FailoverSpec {
-        /// The most failovers within the window; default nodes minus one. Windows:
-        /// FailoverThreshold.
+        /// The most failovers within the window; default nodes minus one. After that the role stays
+        /// Failed until `retry-after` has passed. Windows: FailoverThreshold.
         optional limit: At<Count>,
         /// The window, in whole hours or less than one; default 6h. Windows: FailoverPeriod.
         optional within: At<Period>,
@@ -380,7 +382,7 @@ keywords! {
 record! {
     /// Whether a group goes back to its preferred owner, and when.
     FailbackSpec {
-        /// never, immediate or window.
+        /// When it fails back; default never.
         required mode: At<FailbackKeyword>,
         /// First hour of the window, 0 to 23. Windows: FailbackWindowStart.
         optional from: At<Hour>,

@@ -62,7 +62,7 @@ record! {
 record! {
     /// The domain.
     AdSpec {
-        /// Its name, below which network names are registered; default cluster.example.
+        /// Its name, below which network names are registered. Without `ad` it is cluster.example.
         required domain: At<Text>,
         /// The machines of the lab that are domain controllers. Nodes that reach none of them do
         /// not reach the directory. Changes replicate between them at once.
@@ -83,7 +83,7 @@ record! {
 record! {
     /// The name server.
     DnsSpec {
-        /// The policy for dynamic updates.
+        /// The policy for dynamic updates; default any.
         optional updates: At<UpdatesKeyword>,
         /// Its zones: the domain's, which is the only one.
         optional zones: OneOrMany<At<Text>>,

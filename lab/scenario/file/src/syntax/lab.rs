@@ -53,7 +53,7 @@ record! {
         optional sites: Named<SiteSpec>,
         /// Network segments.
         required networks: Objects<NetworkSpec>,
-        /// Routers, which connect machines that have no common network.
+        /// Routers. They connect machines on two networks of the same role.
         optional routers: Named<RouterSpec>,
         /// Permanently impaired links between machines.
         optional links: Named<LinkSpec>,
@@ -63,7 +63,7 @@ record! {
         optional endpoints: Named<EndpointSpec>,
         /// The directory services that network names register with, or `none`.
         optional directory: DirectoryOrNone,
-        /// The cluster. From `lab: 5` a lab of standalone servers may leave it out.
+        /// The cluster. Without it, all machines are standalone servers of kind `client`.
         required cluster: ClusterSpec,
         /// Clients that use the cluster all the time; the report says what they saw.
         optional workload: Vec<WorkloadSpec>,
@@ -73,7 +73,8 @@ record! {
         optional invariants: InvariantsSpec,
         /// How long machines, services, databases and guests take to start on backend `sim`.
         optional times: TimesSpec,
-        /// The state of the cluster at the first step; default settled, before `lab: 5` cold.
+        /// The state of the cluster at the first step; default settled. With cold it begins at
+        /// power-on.
         optional start: At<Start>,
         /// The steps, in order.
         optional scenario: Vec<StepSpec>,
@@ -82,7 +83,7 @@ record! {
         /// More steps, added to those of included files.
         optional plus_scenario as "+scenario": Vec<StepSpec>,
         /// The effect on the verdict of an expectation that the backend cannot check; default
-        /// inconclusive, with `lab: 1` pass.
+        /// inconclusive.
         optional skipped: At<Skipped>,
         /// The reports and artifacts to write after the run.
         optional report: ReportSpec,
@@ -192,14 +193,13 @@ record! {
 record! {
     /// The backend, clock and seed.
     BackendSpec {
-        /// The backend when no flag names one.
+        /// The backend when no flag names one; default sim.
         optional default: At<BackendKind>,
         /// The clock; `virtual` goes with `sim`.
         optional clock: At<Clock>,
-        /// The seed of all randomness, or `random`; always printed and stored.
+        /// The seed of all randomness, or `random`; default 1.
         optional seed: At<Seed>,
-        /// The working directory of programs on `local` and `docker`; default node, with `lab: 1`
-        /// inherit.
+        /// The working directory of programs on `local` and `docker`; default node.
         optional working_directory: At<WorkingDirectory>,
         /// Extra randomization on backend `sim`.
         optional sim: SimSpec,
@@ -280,7 +280,7 @@ record! {
 record! {
     /// Figures that a run must not exceed.
     LimitsSpec {
-        /// The limit for the 99th percentile of failover time, from the fault until the group is
+        /// The limit for the 99th percentile of failover time, from the fault until the role is
         /// online again.
         optional failover_p99 as "failover-p99": At<Duration>,
         /// The memory limit of a node's process. On backend `sim` all nodes are one process, and
@@ -293,7 +293,7 @@ record! {
 record! {
     /// The reports and artifacts to write after the run.
     ReportSpec {
-        /// Formats besides those that `--report` always writes.
+        /// Formats besides JSON and JUnit. A bundle is one archive with all of them and the lab.
         optional formats: OneOrMany<At<ReportFormat>>,
         /// The conditions for saving each artifact of a run.
         optional keep: KeptSpec,
@@ -308,10 +308,11 @@ record! {
         optional logs: At<Keep>,
         /// events.ndjson: everything that happened.
         optional trace: At<Keep>,
-        /// The cluster database of each node that runs at the end, as a registry file.
+        /// The cluster database of each node that runs at the end, as a registry file; default
+        /// never.
         optional db: At<Keep>,
         /// capture.pcapng: the frames of all virtual NICs. Asking for it gives the lab virtual
-        /// NICs. Default always where it has them, with `lab: 1` never.
+        /// NICs. Default always where it has them.
         optional pcap: At<Keep>,
     }
     later {}

@@ -90,7 +90,7 @@ record! {
         optional address: At<Ipv4Addr>,
         /// Its addresses by network, for a machine on several.
         optional addresses: Pairs<At<Ipv4Addr>>,
-        /// The release that it runs: that of the cluster's generation, the default, or the next.
+        /// The release that it runs: that of the cluster, the default, or the next.
         optional version: At<Generation>,
         /// Its vote, 0 or 1; default 1. Windows: NodeWeight.
         optional votes: At<Natural>,
@@ -138,7 +138,7 @@ record! {
         /// Directories that start empty and lose unsynced writes at a power-off, such as
         /// `/var/lib/etcd`. Needs root. Added to those of the profile.
         optional own_disk: OneOrMany<At<Text>>,
-        /// Machines that run before this one starts with the lab.
+        /// Machines that must be healthy before this one starts, such as `{ node: db }`.
         optional needs: OneOrMany<NeedSpec>,
         /// For a member: the health check that machines which need it wait for.
         optional health: HealthSpec,
@@ -177,7 +177,7 @@ record! {
         /// The machine.
         required node: At<Name>,
         /// Only `healthy`, the default: a member runs its cluster service, any other machine has
-        /// power.
+        /// power and passes its `healthcheck`.
         optional is: At<HealthKeyword>,
     }
     later {}

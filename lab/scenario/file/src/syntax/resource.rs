@@ -42,7 +42,7 @@ record! {
         /// default false. Windows: RegisterAllProvidersIP.
         optional register_all_ips: At<bool>,
         /// For network-name: where it is registered; default dns, plus kerberos with a domain, plus
-        /// netbios if that is the generation's default. Windows: EnableNetBIOS of its addresses,
+        /// netbios if that is the release's default. Windows: EnableNetBIOS of its addresses,
         /// RequireKerberos.
         optional publish: OneOrMany<At<PublishKeyword>>,
         /// For file-share: its name; default the name of the resource. Windows: ShareName.
@@ -82,7 +82,7 @@ record! {
         /// For programs, services, scripts and virtual machines: the memory that it needs on its
         /// node; Online fails where there is not so much left (error 1450).
         optional memory: At<ByteSize>,
-        /// For virtual-machine: the cluster shared volume with its files, as `group/resource`.
+        /// For virtual-machine: the cluster shared volume with its files, as `role/resource`.
         optional volume: At<ResourceName>,
         /// For virtual-machine: how long a live migration copies memory, at most 1m; default 0s.
         optional migration_time: At<Duration>,
@@ -107,7 +107,7 @@ record! {
         /// Availability group: whether a database that is not online fails the group; default
         /// false. SQL Server: DB_FAILOVER.
         optional db_failover: At<bool>,
-        /// In a range of groups: the groups that have it; left out: all of them.
+        /// In a range of groups: the roles that have it; left out: all of them.
         optional only_in: OneOrMany<At<ObjectName>>,
         /// Private properties by their documented names.
         optional properties: Pairs<At<AnyScalar>>,
@@ -231,12 +231,12 @@ record! {
         /// Restarts on one node within the window; default 1 (3 in 2003). Windows:
         /// RestartThreshold.
         optional limit: At<Count>,
-        /// The window; default 15m. Windows: RestartPeriod.
+        /// The window; default 10m from 2022, 15m before. Windows: RestartPeriod.
         optional within: At<Period>,
         /// Pause before a restart; default 500ms. Windows: RestartDelay.
         optional delay: At<Period>,
-        /// The delay until one more attempt after restarts have failed, or never; default 1h.
-        /// Windows: RetryPeriodOnFailure.
+        /// The delay until one more attempt after restarts have failed, or never. At least
+        /// `within`; default 10m from 2022, 1h before. Windows: RetryPeriodOnFailure.
         optional retry_after: At<Retry>,
     }
     later {}

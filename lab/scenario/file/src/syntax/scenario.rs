@@ -50,8 +50,7 @@ record! {
         /// `do` has to be refused or to fail later: with this Windows error number, or with any for
         /// true.
         optional fails: At<ErrorNumber>,
-        /// Whether the step waits for the end of `do` and fails if that fails; default true from
-        /// `lab: 3`.
+        /// Whether the step waits for the end of `do` and fails if that fails; default true.
         optional wait: At<bool>,
         /// True only attempts `fault` and `do`: the step does not wait, and passes also if the
         /// fault hits nothing or the operation is refused. Invariants are still checked.
@@ -170,7 +169,7 @@ record! {
         optional database: SelectorSpec,
         /// The path from nodes to an array.
         optional path: PathSpec,
-        /// A resource as `group/resource`.
+        /// A resource as `role/resource`.
         optional resource: Deferred<At<ResourceName>>,
         /// The witness by its name, or the nodes from which it cannot be reached.
         optional witness: WitnessFrom,

@@ -43,10 +43,11 @@ record! {
         /// Addresses under which it is reached, one path each; left out: one path that crosses no
         /// network of the lab.
         optional portals: Vec<PortalSpec>,
-        /// The kind of reservations that it offers; default scsi3.
+        /// The kind of reservations that it offers; default scsi3. With none, a disk never comes
+        /// online.
         optional reservations: At<ReservationSupport>,
         /// Whether initiators must log in with the lab's CHAP secret, which `inspect` shows, on
-        /// `local` and `docker`; default true, with `lab: 1` false.
+        /// `local` and `docker`; default true.
         optional chap: At<bool>,
         /// Its write cache.
         optional cache: CacheSpec,

@@ -49,8 +49,7 @@ record! {
         optional settle: At<Duration>,
         /// The consistency rules that its results must satisfy; default none.
         optional verify: OneOrMany<At<Verify>>,
-        /// For command: anomalies that do not fail the run, although they do by default from `lab:
-        /// 4`.
+        /// For command: anomalies that do not fail the run.
         optional allow: OneOrMany<At<Anomaly>>,
     }
     later {}
