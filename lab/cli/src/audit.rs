@@ -193,10 +193,13 @@ impl Audit {
             ),
             None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
         };
-        Ok(output::print(&match self.format {
-            Format::Text => format!("{report}{hint}"),
-            Format::Json => serde_json::to_string_pretty(report)? + "\n",
-        })?)
+        Ok(output::print_as(
+            self.format,
+            &match self.format {
+                Format::Text => format!("{report}{hint}"),
+                Format::Json => serde_json::to_string_pretty(report)? + "\n",
+            },
+        )?)
     }
 }
 

@@ -201,7 +201,7 @@ fn print_text(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow
     match outcome {
         Ok(checked) => {
             output::error_text(&file::render::render(checked, output::colour_on_error()));
-            output::print(&format!("{}: {}\n", path.display(), summary(checked)))?;
+            output::print_text(&format!("{}: {}\n", path.display(), summary(checked)))?;
         }
         Err(error) => output::error(&format!("cannot read {}: {error}", path.display())),
     }

@@ -46,7 +46,7 @@ impl Lessons {
                 };
                 let seed = run::seed(&lab, None);
                 let report = run::teach(lab, seed)?;
-                output::print(&run::lesson::score(&report))?;
+                output::print_text(&run::lesson::score(&report))?;
                 Ok(run::exit(report.verdict))
             }
             Some(What::Show { lesson }) => {

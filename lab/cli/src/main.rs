@@ -46,6 +46,7 @@ mod swarm;
 mod units;
 mod variables;
 mod why;
+mod wrapping;
 
 #[cfg(not(live))]
 use std::ffi::OsString;
@@ -227,7 +228,7 @@ fn usage(mut error: clap::Error) -> Exit {
         output::error_text(&text);
         return Exit::Usage;
     }
-    match output::print(&error.render().to_string()) {
+    match output::print_text(&error.render().to_string()) {
         Ok(()) => Exit::Good,
         Err(_) => Exit::NotBuilt,
     }

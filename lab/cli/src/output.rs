@@ -1,7 +1,12 @@
 //! Standard output and error. A closed pipe is not an error: the outcome of the command is in its
 //! exit code.
 
+use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
+
+use terminal_size::{Height, Width, terminal_size_of};
+
+use crate::format::Format;
 
 /// Writes to standard output.
 ///
@@ -14,6 +19,25 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
             .write_all(text.as_bytes())
             .and_then(|()| stdout.flush()),
     )
+}
+
+/// Writes text for people like [`print()`], fitted to the terminal. A pipe gets whole lines.
+pub(crate) fn print_text(text: &str) -> io::Result<()> {
+    print(&fitted(text, terminal_size_of(io::stdout())))
+}
+
+/// Writes a report that has this format.
+pub(crate) fn print_as(format: Format, text: &str) -> io::Result<()> {
+    match format {
+        Format::Text => print_text(text),
+        Format::Json => print(text),
+    }
+}
+
+fn fitted(text: &str, terminal: Option<(Width, Height)>) -> Cow<'_, str> {
+    terminal.map_or(text.into(), |(width, _)| {
+        crate::wrapping::wrap(text, width.0.into()).into()
+    })
 }
 
 /// Formats a value as indented JSON with sorted keys and a line end.
@@ -39,7 +63,10 @@ pub(crate) fn error_text(text: &str) {
 
 /// Writes a message of the program to standard error.
 pub(crate) fn error(message: &str) {
-    error_text(&format!("looksalive: {message}\n"));
+    error_text(&fitted(
+        &format!("looksalive: {message}\n"),
+        terminal_size_of(io::stderr()),
+    ));
 }
 
 /// Returns whether standard error may be coloured: it is a terminal, and `NO_COLOR` is not set
@@ -55,7 +82,7 @@ pub(crate) fn colour() -> bool {
 
 /// Returns the columns of the terminal on standard output; without one, `COLUMNS` or 100.
 pub(crate) fn width() -> usize {
-    let own = terminal_size::terminal_size_of(io::stdout()).map(|it| it.0.0);
+    let own = terminal_size_of(io::stdout()).map(|it| it.0.0);
     own.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok())
         .map_or(100, usize::from)
 }

@@ -11,6 +11,7 @@ mod story;
 mod tap;
 mod text;
 
+use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -180,6 +181,7 @@ impl Run {
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
         let lab = lab.varied(seed).map_err(anyhow::Error::msg)?;
+        let gaps = [false, true].map(|it| lab.emulation_gaps(it));
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
                 // The learner's answers do not affect the run, so it is recorded in a separate
@@ -200,6 +202,7 @@ impl Run {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);
         warn_of_steps(&report);
+        warn_of_gaps(&gaps[usize::from(report.verdict == Verdict::Failed)]);
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
@@ -255,13 +258,24 @@ impl Run {
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {
         let in_short = !self.timeline && io::stdout().is_terminal();
-        output::print(&match format {
-            Format::Json => json(report)?,
-            Format::Text if self.ask => lesson::score(report),
-            Format::Text if in_short => story::render(report, output::colour()),
-            Format::Text => text::render(report, self.timeline),
-        })?;
+        output::print_as(
+            format,
+            &match format {
+                Format::Json => json(report)?,
+                Format::Text if self.ask => lesson::score(report),
+                Format::Text if in_short => story::render(report, output::colour()),
+                Format::Text => text::render(report, self.timeline),
+            },
+        )?;
         Ok(())
+    }
+}
+
+fn warn_of_gaps(gaps: &BTreeSet<&str>) {
+    for gap in gaps {
+        output::error(&format!(
+            "Windows Server may differ: in the emulator, {gap}"
+        ));
     }
 }
 

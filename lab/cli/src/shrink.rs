@@ -94,7 +94,7 @@ impl Shrink {
         };
         match self.format {
             Format::Json => output::print(&self.json(&found))?,
-            Format::Text => output::print(&self.text(&found))?,
+            Format::Text => output::print_text(&self.text(&found))?,
         }
         // If the seed does not fail there is nothing to reduce, which is inconclusive.
         Ok(found.needed.map_or(Exit::Inconclusive, |_| Exit::Failed))

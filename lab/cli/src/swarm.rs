@@ -162,6 +162,13 @@ impl Swarm {
                 None => return Ok(Exit::Usage),
             },
         };
+        if lab.as_ref().is_some_and(|it| it.cluster.members.is_empty()) {
+            output::error(
+                "this lab has no cluster, so `swarm` would test nothing; use `run` with a `drill` \
+                 of its `nodes`",
+            );
+            return Ok(Exit::Usage);
+        }
         lab.iter().for_each(|it| self.attack.resolve(it));
         let shard = shard::own(self.shard);
         let (mut tally, journal) = self.before(lab.as_ref(), shard)?;
@@ -189,7 +196,7 @@ impl Swarm {
         let tally = progress.end()?;
         match self.format {
             Format::Json => output::print(&self.json(&tally, &outcomes))?,
-            Format::Text => output::print(&self.text(&seeds, &tally, &outcomes)?)?,
+            Format::Text => output::print_text(&self.text(&seeds, &tally, &outcomes)?)?,
         }
         Ok(tally.verdict())
     }

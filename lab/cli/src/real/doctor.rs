@@ -75,7 +75,7 @@ pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result
         Format::Json => format!("{:#}\n", document(&needs)),
         Format::Text => render(&needs),
     };
-    output::print(&text)?;
+    output::print_as(format, &text)?;
     // Docker counts only if it was asked for, and optional needs never fail the command.
     let named = |it: &Need| backend.is_some() || it.backend != Backend::Docker;
     let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);

@@ -73,7 +73,7 @@ impl Parity {
         }
         match self.format {
             Format::Json => output::print(&format!("{:#}\n", document(&all)))?,
-            Format::Text => output::print(&all.iter().map(render).collect::<String>())?,
+            Format::Text => output::print_text(&all.iter().map(render).collect::<String>())?,
         }
         Ok(exit(&all))
     }

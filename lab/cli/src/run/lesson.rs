@@ -42,7 +42,7 @@ impl Reader {
             about(&lab.about),
             introduction(&lab)
         );
-        let failure = output::print(&text).err();
+        let failure = output::print_text(&text).err();
         Self {
             lab,
             seed,
@@ -58,7 +58,7 @@ impl Reader {
 
     fn say(&mut self, text: &str) {
         if self.failure.is_none() {
-            self.failure = output::print(text).err();
+            self.failure = output::print_text(text).err();
         }
     }
 

@@ -14,10 +14,13 @@ const FORMAT_VERSION: u32 = 1;
 /// Prints the built-in labs.
 pub(super) fn print(format: Format) -> anyhow::Result<Exit> {
     let labs = shipped::labs(&shipped::FILES);
-    output::print(&match format {
-        Format::Text => text(&labs),
-        Format::Json => json(&labs),
-    })?;
+    output::print_as(
+        format,
+        &match format {
+            Format::Text => text(&labs),
+            Format::Json => json(&labs),
+        },
+    )?;
     Ok(Exit::Good)
 }
 

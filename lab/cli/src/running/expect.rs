@@ -43,13 +43,16 @@ impl Expect {
                 Ok(other) => bail!("unexpected response from the lab: {other:?}"),
                 Err(exit) => return Ok(exit),
             };
-        output::print(&match self.format {
-            Format::Text => text(&expectations, &violations),
-            Format::Json => output::json(json!({
-                "version": VERSION, "verdict": verdict, "expectations": expectations,
-                "violations": violations,
-            }))?,
-        })?;
+        output::print_as(
+            self.format,
+            &match self.format {
+                Format::Text => text(&expectations, &violations),
+                Format::Json => output::json(json!({
+                    "version": VERSION, "verdict": verdict, "expectations": expectations,
+                    "violations": violations,
+                }))?,
+            },
+        )?;
         Ok(run::exit(as_verdict(verdict)))
     }
 }

@@ -26,6 +26,9 @@ pub(super) fn render(status: &Status) -> String {
             roles.map(|it| it.name.clone()).collect(),
         ]);
     }
+    if status.nodes.is_empty() {
+        return aligned(&rows);
+    }
     rows.extend([
         heading([""; 5]),
         heading(["ROLE", "STATE", "ADDRESSES", "PORTS", "OWNER"]),

@@ -138,7 +138,7 @@ impl Up {
                 let took = began.elapsed();
                 match self.format {
                     Format::Json => output::print(&output::json(status)?)?,
-                    Format::Text => output::print(&show::up(&status, took))?,
+                    Format::Text => output::print_text(&show::up(&status, took))?,
                 }
                 if let Some(ticket) = lab.varied(seed).ok().and_then(|it| it.ticket) {
                     output::error(&format!(

@@ -103,7 +103,9 @@ impl Explain {
         }
         match self.format {
             Format::Json => output::print(&output::json(&found)?)?,
-            Format::Text => output::print(&found.iter().map(text).collect::<Vec<_>>().join("\n"))?,
+            Format::Text => {
+                output::print_text(&found.iter().map(text).collect::<Vec<_>>().join("\n"))?
+            }
         }
         if let Some(first) = unknown.first() {
             let names = properties().into_iter().map(|it| it.name);

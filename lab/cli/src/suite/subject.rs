@@ -249,7 +249,7 @@ fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()>
     document["version"] = json!(1);
     match format {
         Format::Json => output::print(&format!("{document:#}\n")),
-        Format::Text => output::print(text),
+        Format::Text => output::print_text(text),
     }
 }
 

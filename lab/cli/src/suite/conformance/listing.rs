@@ -51,7 +51,7 @@ pub(super) fn cases(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
                 format!("{}\n    {}\n    {about}\n", case.id, case.title)
             };
             let lines: String = cases.iter().map(line).collect();
-            output::print(&format!("{lines}{} cases\n", cases.len()))?;
+            output::print_text(&format!("{lines}{} cases\n", cases.len()))?;
         }
     }
     Ok(Exit::Good)

@@ -90,9 +90,9 @@ pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
     match style.format().printed() {
         Format::Json => output::print(&format!("{}\n", report.json()?))?,
         Format::Text if style == Style::Summary => {
-            output::print(&format!("{}\n", Summary(report)))?
+            output::print_text(&format!("{}\n", Summary(report)))?
         }
-        Format::Text => output::print(&format!("{report}\n"))?,
+        Format::Text => output::print_text(&format!("{report}\n"))?,
     }
     annotate(style, report)?;
     Ok(exit(report.exit_code()))

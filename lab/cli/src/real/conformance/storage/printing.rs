@@ -95,7 +95,7 @@ impl Printer {
     fn say(&mut self, text: &str) -> anyhow::Result<()> {
         self.text.push_str(text);
         match self.format.printed() {
-            Format::Text => Ok(output::print(text)?),
+            Format::Text => Ok(output::print_text(text)?),
             Format::Json => Ok(()),
         }
     }
