@@ -42,10 +42,12 @@ pub(crate) fn make(folder: &Path) -> Result<()> {
         fs::create_dir_all(page.parent().context("a page lies in a folder")?)?;
         fs::write(page, relink(path, text, address.as_deref()))?;
     }
-    fs::copy(
-        tree::root().join("docs/page.png"),
-        copy.join("src/page.png"),
-    )?;
+    for entry in fs::read_dir(tree::root().join("docs"))? {
+        let entry = entry?;
+        if entry.path().extension().is_some_and(|it| it == "png") {
+            fs::copy(entry.path(), copy.join("src").join(entry.file_name()))?;
+        }
+    }
     fs::write(copy.join("book.toml"), SETTINGS)?;
     let [copy, folder] = [copy.as_path(), folder].map(|it| it.display().to_string());
     let built = program::run(

@@ -18,6 +18,7 @@ mod flags;
 mod licences;
 mod links;
 mod lint;
+mod pages;
 mod program;
 #[expect(
     unreachable_pub,
@@ -52,6 +53,7 @@ cargo xtask TASK
   sabotage                          every planted fault must be caught by its checkers
   site DIR [--rust FOLDER]          the static page: lessons, builder and audit in one file
   book DIR                          the manual as a web site with search
+  pages PROGRAM [--check]           the manual's reference of keys and options
   bench [ARGS]                      the benchmarks of the program, release build
   dist [--tested|--rust FOLDER]     packages for Linux and Windows, the static page and the manual,
                                     in target/dist; or only Linux's, of the tests' program
@@ -72,6 +74,7 @@ fn main() -> ExitCode {
         "licences" => licences::command(rest),
         "lint" => lint::command(rest),
         "sim" => sim::command(rest),
+        "pages" => pages::command(rest),
         "book" => book::command(rest),
         "site" => site::command(rest),
         "sabotage" => sabotage::command(rest),

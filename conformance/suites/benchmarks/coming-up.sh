@@ -1,7 +1,7 @@
 #!/bin/sh
 # How long a lab of three nodes and an array takes from the command to quorum, on processes and on
-# containers, beside as many containers of the same image that do nothing. Figures, no verdict: they
-# belong to a machine. Ten runs take two minutes.
+# containers with virtual NICs, beside as many containers of the same image that do nothing.
+# Figures, no verdict: they belong to a machine. Ten runs take two minutes.
 #
 # Usage: coming-up.sh LOOKSALIVE [RUNS]. The last comparison needs docker, and docker-compose for
 # what people would use instead.
@@ -34,7 +34,10 @@ median_of() {
     done | median
 }
 
-lab_up() { timed "$program" up --backend "$backend" "$lab"; }
+lab_up() {
+    [ "$backend" = local ] || set -- --expose tun
+    timed "$program" up --backend "$backend" "$@" "$lab"
+}
 lab_down() { "$program" down; }
 
 run_idle() {

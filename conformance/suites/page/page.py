@@ -241,4 +241,5 @@ Suite(*sys.argv[1:5]).run([
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
     the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,
     *page_summary.CASES, *page_manager.CASES, page_manager.a_running_ticket_is_repaired,
+    page_manager.a_lab_of_processes_is_administered,
 ])

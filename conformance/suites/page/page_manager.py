@@ -230,6 +230,20 @@ def a_running_ticket_is_repaired(suite):
         suite.looksalive("down")
 
 
+def a_lab_of_processes_is_administered(suite):
+    suite.looksalive("up", "real-time", "--wait")
+    try:
+        with suite.served("--live") as address:
+            page = suite.open(address, LAPTOP)
+            page.button("Administer")
+            check(not use(page, "Roles", "app", "Move", {"To": "n3"}), "the move fails")
+            suite.looksalive("expect", "{ role: app, is: online, node: n3, within: 30s }")
+            refusal = use(page, "Roles", "app/prog", "Properties", {"CommandLine": "true"})
+            check("could start a program" in refusal, refusal)
+    finally:
+        suite.looksalive("down")
+
+
 CASES = [
     tickets_are_solved_by_clicks, a_course_is_followed, every_operation_has_a_control,
     the_new_views_are_accessible,

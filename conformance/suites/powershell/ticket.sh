@@ -35,6 +35,14 @@ fi
 "$keeper" lessons check
 "$keeper" down
 
+if [ $# != 1 ]; then
+    "$program" import "$(dirname "$0")/../../../fixtures/listings/one-possible-owner.txt" \
+        >"$folder/real.lab.yaml"
+    "$keeper" up "$folder/real.lab.yaml"
+    "$keeper" pwsh 2>&1 | grep 'this lab was imported'
+    "$keeper" down
+fi
+
 "$keeper" up two-node-disk-witness --backend sim --speed 50
 "$keeper" cluster move fs1 --to n2
 "$keeper" fault n2 power-off

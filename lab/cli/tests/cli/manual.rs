@@ -9,7 +9,9 @@ type Block = (String, String);
 
 fn pages() -> Vec<(PathBuf, Vec<Block>)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let docs = fs::read_dir(root.join("docs")).unwrap();
+    let docs = ["docs", "docs/guides"]
+        .into_iter()
+        .flat_map(|it| fs::read_dir(root.join(it)).unwrap());
     let paths = docs
         .map(|it| it.unwrap().path())
         .chain([root.join("README.md")]);
@@ -63,6 +65,24 @@ fn first_missing<'a>(shown: &'a str, printed: &str) -> Option<&'a str> {
     })
 }
 
+/// Writes a block to its file. A `diff` has one hunk, and changes the file.
+fn save(path: &Path, language: &str, text: &str) {
+    let without = |mark| {
+        String::from_iter(
+            text.split_inclusive('\n')
+                .filter(|it| !it.starts_with(mark))
+                .map(|it| &it[1..]),
+        )
+    };
+    let text = match language {
+        "diff" => fs::read_to_string(path)
+            .unwrap()
+            .replace(&without('+'), &without('-')),
+        _ => text.to_owned(),
+    };
+    fs::write(path, text).unwrap();
+}
+
 #[test]
 fn a_line_that_is_not_printed_or_out_of_order_is_found() {
     let printed = "one  two three\nfour\n";
@@ -77,6 +97,9 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
     for (page, blocks) in pages() {
         let folder = tempfile::tempdir().unwrap();
         for (language, text) in blocks {
+            if let Some((language, name)) = language.split_once(' ') {
+                save(&folder.path().join(name), language, &text);
+            }
             let is_lab = language == "yaml" && text.starts_with("lab: ");
             if is_lab {
                 let checked = file::check(&page.display().to_string(), text.as_bytes());
@@ -115,7 +138,8 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
 fn every_command_and_flag_of_an_example_exists() {
     let mut count = 0;
     for (page, blocks) in pages() {
-        for (_, text) in blocks {
+        // The examples of the help have their own test, which knows the other spellings.
+        for (_, text) in blocks.iter().filter(|_| !page.ends_with("options.md")) {
             for line in text.replace("\\\n", " ").lines() {
                 let mut words = line
                     .split_whitespace()
