@@ -13,8 +13,12 @@ use crate::exit::Exit;
 use crate::variables::Variables;
 use crate::{check, output};
 
+/// A lab that shows the most used keys, faults and expectations.
+const COMMON_KEYS: &str = include_str!("common-keys.yaml");
+
 /// Create a commented lab file to start from
 #[derive(Debug, Args)]
+#[command(after_help = format!("The common keys:\n\n{}", COMMON_KEYS.trim_end()))]
 pub(crate) struct New {
     /// The lab's name; the file is called NAME.lab.yaml
     name: String,
@@ -95,7 +99,9 @@ impl New {
                 Err(error) => return Err(error).with_context(|| format!("cannot write {script}")),
             }
         }
-        output::print(&format!("{path}: run it with `looksalive run {name}`\n"))?;
+        output::print(&format!(
+            "{path}: run it with `looksalive run {name}`; `new --help` has more keys\n"
+        ))?;
         Ok(Exit::Good)
     }
 }
@@ -108,4 +114,9 @@ fn renamed(text: &str, name: &str) -> Result<String, String> {
     let ours = |line: &&str| !line.starts_with("# yaml-language-server:");
     let lines = text.lines().filter(ours).skip_while(|line| *line == "#");
     Ok(lines.flat_map(|line| [line, "\n"]).collect())
+}
+
+#[test]
+fn the_lab_in_the_help_is_valid() {
+    assert!(file::check("help", COMMON_KEYS.as_bytes()).is_good());
 }

@@ -5,7 +5,10 @@ use std::time::Duration;
 
 /// Parses a non-zero duration such as `500ms`, `90s`, `3m`, `1h` or `7d`. A bare number is seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
+    let digits = text.len()
+        - text
+            .trim_start_matches(|c: char| c.is_ascii_digit() || c == '.')
+            .len();
     let (number, unit) = text.split_at(digits);
     let millis = match unit {
         "ms" => 1,
@@ -15,12 +18,12 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
         "d" => 86_400_000,
         _ => return Err("write a number and a unit: 500ms, 90s, 3m, 1h or 7d".to_owned()),
     };
-    let number: u64 = number
+    let number: f64 = number
         .parse()
-        .map_err(|_| "the number is missing or too large")?;
-    match number.checked_mul(millis) {
-        Some(0) => Err("it must not be zero".to_owned()),
-        Some(millis) if millis <= 366 * 86_400_000 => Ok(Duration::from_millis(millis)),
+        .map_err(|_| "the number is missing or invalid")?;
+    match Duration::try_from_secs_f64(number * f64::from(millis) / 1_000.0) {
+        Ok(time) if time.as_millis() == 0 => Err("it must not be zero".to_owned()),
+        Ok(time) if time <= Duration::from_secs(366 * 86_400) => Ok(time),
         _ => Err("it must not be longer than a year".to_owned()),
     }
 }
@@ -72,6 +75,7 @@ mod tests {
     #[test]
     fn a_duration_is_a_number_of_seconds_or_has_a_unit() {
         assert_eq!(duration("90"), duration("90s"));
+        assert_eq!(duration("1.5m"), duration("90s"));
         assert_eq!(duration("90s"), Ok(Duration::from_secs(90)));
         assert_eq!(duration("250ms"), Ok(Duration::from_millis(250)));
         for bad in [

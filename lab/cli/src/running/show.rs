@@ -194,7 +194,9 @@ fn inspected_text(Inspected { status, chap }: &Inspected) -> String {
 fn disk(disk: &DiskStatus) -> String {
     let DiskStatus { name, lun, .. } = disk;
     let held = format!("held by {}", disk.holder.as_deref().unwrap_or("nobody"));
-    let (portal, target) = (or_dash(disk.portal.as_ref()), or_dash(disk.target.as_ref()));
+    let Some((portal, target)) = disk.portal.as_ref().zip(disk.target.as_ref()) else {
+        return format!("  {name:<16} {held}\n");
+    };
     let chap = if disk.chap { " (CHAP)" } else { "" };
     format!("  {name:<16} {held:<16} iscsi://{portal}/{target}/{lun}{chap}\n")
 }

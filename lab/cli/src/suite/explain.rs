@@ -436,7 +436,7 @@ fn text(found: &Explanation) -> String {
         );
         part("", it.values.iter().map(|it| format!("  {it}")).collect());
     }
-    part("here when", found.when.iter().cloned().collect());
+    part("in a lab", found.when.iter().cloned().collect());
     part("source", found.sources.clone());
     part(
         "labs",

@@ -309,7 +309,10 @@ impl Record {
             }
             Worker::Sql(client) => {
                 let mut writes = client.assess(suspects, backend);
-                if writes.lost == Some(0) && writes.inconclusive.is_none() {
+                if writes.lost == Some(0)
+                    && writes.inconclusive.is_none()
+                    && !self.workload.verify.is_empty()
+                {
                     let has_write = |time| client.has_written_within(&time);
                     let unverified = self.failovers.unverified(&backend.plan, has_write);
                     writes.inconclusive = unverified.map(|(why, _)| why);

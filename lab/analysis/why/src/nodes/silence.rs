@@ -229,11 +229,13 @@ fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         (class(burst), Cause::NetworkLost, Certainty::Proven),
         summary,
     );
-    finding.details.extend(
-        burst
-            .loss
-            .map(|_| format!("{} was cut off.", burst.silent_words())),
-    );
+    finding.details.extend(burst.loss.map(|loss| {
+        format!(
+            "{} was cut off from {}.",
+            burst.silent_words(),
+            loss.node.as_deref().unwrap_or("the others")
+        )
+    }));
     finding.is_transient = burst.has_kept_running();
     Some(finding.check(NETWORK_CHECK).played_as(
         Fault::Partition(burst.silent_nodes()),

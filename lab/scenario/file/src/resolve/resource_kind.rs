@@ -96,6 +96,18 @@ impl Place<'_> {
             .iter()
             .filter(|it| members.contains(&it.name));
         let known = members.flat_map(|it| it.services.iter().map(|(name, _)| name.clone()));
+        let known = Vec::from_iter(known);
+        if known.is_empty() {
+            let problem = Diagnostic::error(
+                Rule::UnknownName,
+                span,
+                format!("there is no service `{service}`"),
+            );
+            let hint = format!(
+                "install it on the nodes: `defaults: {{ services: {{ {service}: COMMAND }} }}`"
+            );
+            return decoder.sink.report(problem.hint(hint));
+        }
         Names::of("service", known).check(service, span, decoder);
     }
 

@@ -88,7 +88,7 @@ impl Player<'_> {
         let stops = self.target.lab().stops_at_failure && !self.taken_over;
         let failed = self.first_failure.filter(|_| stops);
         let row = failed.and_then(|it| self.rows.get_mut(it));
-        row.map(|it| it.warning = Some("the steps after it were not run".to_owned()))
+        row.map(|it| it.warning = Some("it failed, so the steps after it were not run".to_owned()))
             .is_some()
     }
 }

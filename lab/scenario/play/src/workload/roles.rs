@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 
 use base::{DiskId, GroupId, ResourceId};
-use file::model::{Workload, WorkloadCommands};
+use file::model::{Workload, WorkloadCommands, WorkloadKind};
 use plan::Plan;
 use top::rcm::ResourceParameters;
 
 /// Returns the roles whose data a workload verifies.
 pub(super) fn of(workload: &Workload, plan: &Plan) -> BTreeSet<GroupId> {
     match (&workload.commands, &workload.target) {
-        _ if workload.verify.is_empty() => BTreeSet::new(),
+        // `sql-writes` reports its losses, with their failovers, even without `verify`.
+        _ if workload.verify.is_empty() && workload.kind != WorkloadKind::SqlWrites => {
+            BTreeSet::new()
+        }
         (Some(commands), _) => of_commands(commands, plan),
         (None, target) => {
             let role = target
