@@ -33,8 +33,10 @@ scenario:                             # each step stands for itself here
   - { do: move, role: app, to: n2 }   # without `to`: online, offline
   - { do: drain, node: n2 }           # pause, resume, stop, evict
   - { do: start, node: n3, force-quorum: true }
+  - repeat: { times: 3, steps: [{ do: move, role: app }] }
   - expect:                           # by default, once the cluster is quiet
       - { role: app, is: online, node: [n1, n3] }   # or changed, unchanged
+      - { role: app, node: { not: owner-of(Cluster Group) } }
       - { role: app, failovers: { at-most: 1 } }
       - { resource: app/svc, is: failed, once: true }   # a passing state
       - { node: n1, is: up, within: 5m }    # down, paused, quarantined

@@ -232,6 +232,14 @@ impl Binding {
             |role: Option<GroupId>| Vec::from_iter(role.and_then(|it| owners.get(&it).copied()));
         let picked = match nodes {
             Selector::OwnerOf(role) => owner(self.plan.names.group(role)),
+            Selector::Not(inner) => {
+                let excluded = self.select(inner, owners)?;
+                self.members
+                    .keys()
+                    .copied()
+                    .filter(|it| !excluded.contains(it))
+                    .collect()
+            }
             Selector::Coordinator => owner(Some(CORE_GROUP)),
             Selector::List(parts) => parts
                 .iter()

@@ -29,6 +29,8 @@ pub enum Selector {
     Site(String),
     /// The nodes of a kind; `member` picks the members of the cluster.
     Kind(String),
+    /// The members that another selector does not pick at the moment.
+    Not(Box<Self>),
 }
 
 impl Selector {
@@ -98,7 +100,11 @@ impl Selector {
         match self {
             Self::List(parts) => parts.iter().map(Self::drawn_count).max().unwrap_or(0),
             Self::Any(count) => usize::try_from(*count).unwrap_or(usize::MAX),
-            Self::Minority | Self::Majority | Self::Coordinator | Self::OwnerOf(_) => 1,
+            Self::Minority
+            | Self::Majority
+            | Self::Coordinator
+            | Self::Not(_)
+            | Self::OwnerOf(_) => 1,
             Self::Name(_) | Self::Glob(_) | Self::All | Self::Site(_) | Self::Kind(_) => 0,
         }
     }
@@ -124,6 +130,7 @@ impl Selector {
             | Self::Minority
             | Self::Majority
             | Self::Coordinator
+            | Self::Not(_)
             | Self::OwnerOf(_) => None,
         }
     }
@@ -143,6 +150,7 @@ impl fmt::Display for Selector {
             Self::Majority => formatter.write_str("majority"),
             Self::Coordinator => formatter.write_str("coordinator"),
             Self::OwnerOf(group) => write!(formatter, "owner-of({group})"),
+            Self::Not(inner) => write!(formatter, "{{ not: {inner} }}"),
             Self::Site(site) => write!(formatter, "site({site})"),
             Self::Kind(kind) => write!(formatter, "kind({kind})"),
         }

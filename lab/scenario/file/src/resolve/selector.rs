@@ -133,6 +133,10 @@ impl Selecting<'_> {
                 self.scope.groups.check(group, span, decoder);
                 self.fits(selector, span, domain == Domain::Nodes, decoder);
             }
+            Selector::Not(inner) => {
+                self.check_selector(inner, span, domain, decoder);
+                self.fits(selector, span, domain == Domain::Nodes, decoder);
+            }
             Selector::Any(count) => self.enough(*count, span, domain, decoder),
             Selector::Minority | Selector::Majority | Selector::Coordinator => {
                 self.fits(selector, span, domain == Domain::Nodes, decoder);

@@ -27,6 +27,15 @@ pub(crate) type GroupsSpec = SelectorSpec<true>;
 
 impl<const OBJECTS: bool> Decode for SelectorSpec<OBJECTS> {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
+        if let Value::Map(entries) = &node.value
+            && entries.len() == 1
+            && let Some(inner) = node.child("not")
+        {
+            return Some(Self {
+                selector: Selector::Not(Box::new(Self::decode(inner, decoder)?.selector)),
+                span: node.span,
+            });
+        }
         let Value::List(items) = &node.value else {
             let At { value, span } = At::<Single<OBJECTS>>::decode(node, decoder)?;
             return Some(Self {
@@ -60,7 +69,20 @@ impl<const OBJECTS: bool> JsonSchema for SelectorSpec<OBJECTS> {
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let word = generator.subschema_for::<At<Single<OBJECTS>>>();
         let list = json!({ "type": "array", "items": word, "minItems": 1 });
-        to_schema(json!({ "anyOf": [word, list] }))
+        let not = json!({
+            "type": "object",
+            "properties": {
+                "not": { "description": "All members but these.", "anyOf": [word, list] },
+            },
+            "required": ["not"],
+            "additionalProperties": false,
+        });
+        let forms = Vec::from_iter(
+            [json!(word), list]
+                .into_iter()
+                .chain((!OBJECTS).then_some(not)),
+        );
+        to_schema(json!({ "anyOf": forms }))
     }
 }
 

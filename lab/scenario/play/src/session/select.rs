@@ -181,6 +181,9 @@ impl Session {
                 let owner = group.and_then(|group| self.owner(group, drawn));
                 owner.ok_or_else(nothing)?
             }
+            Selector::Not(inner) => self
+                .fixed(&Selector::All)
+                .difference(self.pick(inner, drawn)?),
             Selector::Any(count) => self.drawn(Draw::Any(*count), drawn, selector)?,
             Selector::Minority => self.drawn(Draw::Minority, drawn, selector)?,
             Selector::Majority => self.drawn(Draw::Majority, drawn, selector)?,

@@ -108,7 +108,7 @@ impl Session {
                     self.settle(part, side)?;
                 }
             }
-            Selector::Coordinator | Selector::OwnerOf(_) => {
+            Selector::Coordinator | Selector::OwnerOf(_) | Selector::Not(_) => {
                 side.members = side.members.union(self.pick_nodes(selector)?);
             }
             Selector::Any(count) => side.draws.push(Draw::Any(*count)),

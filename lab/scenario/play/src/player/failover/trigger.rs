@@ -25,9 +25,33 @@ impl Move<'_> {
         (cause == StateChangeCause::Failover)
             .then(|| self.cause_of_failover())
             .flatten()
-            .or_else(|| before.iter().rposition(is_stimulus))
+            .or_else(|| {
+                let stimulus = before.iter().rposition(is_stimulus)?;
+                Some(self.start_of_failback(cause, stimulus).unwrap_or(stimulus))
+            })
             .or_else(|| before.iter().rposition(|entry| self.is_symptom(entry)))
             .unwrap_or(self.place)
+    }
+
+    /// Returns where the group began to stop, if it moves to a node that has joined since
+    /// `stimulus`. It has served until then, which may be hours later.
+    fn start_of_failback(&self, cause: StateChangeCause, stimulus: usize) -> Option<usize> {
+        let is_join = |it: &usize| match self.entries[*it].what {
+            What::Notice(node, Notice::ViewInstalled { .. }) => node == self.to,
+            _ => false,
+        };
+        let joined = (stimulus..self.place)
+            .find(is_join)
+            .filter(|_| cause == StateChangeCause::Move)?;
+        let served = (joined..self.place)
+            .rfind(|it| self.is_settled(self.entries[*it]))
+            .unwrap_or(joined);
+        (served + 1..self.place).find(|it| {
+            matches!(
+                self.entries[*it].what,
+                What::Notice(_, Notice::GroupState { .. })
+            )
+        })
     }
 
     fn cause_of_failover(&self) -> Option<usize> {
