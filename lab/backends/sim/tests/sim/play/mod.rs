@@ -6,6 +6,7 @@ mod cluster_log;
 mod entry_points;
 mod events;
 mod eviction;
+mod failover_reports;
 mod late_report;
 mod leases;
 mod lost_owners;
