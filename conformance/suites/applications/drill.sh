@@ -132,7 +132,7 @@ part_slow() {
 
 # Prints the loop devices that have a file of this suite's labs.
 loops() { grep -l "$LOOKSALIVE_STATE/" /sys/block/loop*/loop/backing_file 2>/dev/null; }
-has_state() { loops | xargs -r grep -q '\.state'; }
+has_state() { loops | xargs grep -q '\.state'; }
 has_no_loop() { ! loops; }
 
 part_stop() {

@@ -10,6 +10,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../common/with-docker.sh"
 
 export LOOKSALIVE_STATE="$folder/labs"
+# Otherwise `gc` would also find the images that other builds have left in the engine.
+export XDG_STATE_HOME="$folder/state"
 failed=0
 for lab in "$(patient "$here/../../../topologies/real-time.lab.yaml")" \
     "$here"/../../parity/node-lost.lab.yaml \
