@@ -7,6 +7,7 @@
 import difflib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -64,7 +65,9 @@ def written(folder):
         run("conformance", "run", "heartbeat/", "--shard", shard, "--report", "r", folder=folder)
     merged = run("merge", "r", folder=folder)
     svg = (folder / "a b.svg").read_text(encoding="utf-8")
-    return {"--svg": [0, svg.split("\n")], "merge": [merged[0], merged[1].split("\n")]}
+    # The two programs write their shards at different times.
+    table = re.sub(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", "TIME", merged[1])
+    return {"--svg": [0, svg.split("\n")], "merge": [merged[0], table.split("\n")]}
 
 
 def as_windows_path(path):

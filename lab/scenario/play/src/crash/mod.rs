@@ -14,7 +14,7 @@ use std::path::Path;
 use base::{DiskId, NodeId, Timestamp};
 
 use crate::report::crash::{FilePart, Images};
-pub(crate) use points::{choose, of_first_start};
+pub(crate) use points::{choose, of_start};
 
 /// A write or a flush of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -69,8 +69,8 @@ pub(crate) fn choose(
 }
 
 /// Returns states of the time up to `until`, and the number of flushes in it. Nothing repeats in a
-/// first start, so each flush gets a state, up to `count`; some more have torn writes.
-pub(crate) fn of_first_start(
+/// server's start, so each flush gets a state, up to `count`; some more have torn writes.
+pub(crate) fn of_start(
     recording: &Recording,
     until: Timestamp,
     count: usize,
@@ -270,7 +270,7 @@ mod tests {
 
     #[test]
     fn each_flush_of_a_first_start_has_a_state() {
-        let (states, flushes) = of_first_start(
+        let (states, flushes) = of_start(
             &recording([(0, 8), (0, 0)].repeat(99)),
             Timestamp(30),
             20,

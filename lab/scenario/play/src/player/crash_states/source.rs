@@ -26,7 +26,8 @@ pub(super) struct Source<'s> {
     states: Vec<(usize, DiskState)>,
     /// How many states were mounted.
     mounted: usize,
-    /// The number of further states for the first start, and how many of its flushes have none.
+    /// The number of further states for the server's starts, and how many flushes of the first
+    /// start have none.
     first_start: (usize, usize),
 }
 
@@ -91,7 +92,7 @@ impl<'s> Source<'s> {
         let text = match self.first_start.0 {
             0 => format!("{passed} states were tested"),
             first => format!(
-                "{} states were tested, and {first} of the first start",
+                "{} states were tested, and {first} more of the server's starts",
                 passed - first
             ),
         };
@@ -170,9 +171,15 @@ impl<'s> Source<'s> {
         let drawn @ 1.. = states.len() else {
             return Err("the disks were never flushed while they were recorded".to_owned());
         };
+        // The recovery from the last round happens only once, too.
+        if latest.time.start > served
+            && let Some(recovered) = times.iter().find(|it| **it > latest.time.start)
+        {
+            let (recovery, _) = crash::of_start(latest, *recovered, count, player.seed);
+            states.extend(recovery.into_iter().map(|it| (place, it)));
+        }
         let most = count.max(FIRST_FLUSHES_MIN);
-        let (first, flushes) =
-            crash::of_first_start(&self.recordings[0], served, most, player.seed);
+        let (first, flushes) = crash::of_start(&self.recordings[0], served, most, player.seed);
         states.extend(first.into_iter().map(|it| (0, it)));
         self.first_start = (states.len() - drawn, flushes.saturating_sub(most));
         self.states = states.into_iter().collect();
