@@ -20,8 +20,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 [ $# != 0 ] || set -- safe/1 safe/2 defects 2/disk/2016 4/share/2022
 timed='failover-timing looks-alive is-alive checks restart'
 
-# bring_up NODES WITNESS SPEED
-bring_up() {
+# replace_stand_in NODES WITNESS SPEED
+replace_stand_in() {
     "$program" down stand-in >/dev/null 2>&1 || true
     speed=$3
     stand_in "$1" "$2" 2
@@ -41,12 +41,12 @@ passes() {
     export RELEASE="$3"
     reports=${REPORTS:-$folder}/$1-$2-$3
     mkdir -p "$reports"
-    bring_up "$1" "$2" 1
+    replace_stand_in "$1" "$2" 1
     check "the doctor counts the cases" says 0 'cases that apply *1[0-9][0-9] of' doctor
     "$program" inspect --subject "$folder/cluster.yaml" --format json >"$reports/plan.json"
     # shellcheck disable=SC2086
     run $timed
-    bring_up "$1" "$2" "${SPEED:-5}"
+    replace_stand_in "$1" "$2" "${SPEED:-5}"
     # shellcheck disable=SC2046,SC2086
     run $(python3 "$here/enough.py" components "$reports" $timed)
     python3 "$here/enough.py" verdict "$reports" || failed=1
@@ -60,7 +60,7 @@ lose_the_witness_too() {
 
 defects() {
     late=failover-timing/a-silent-node-is-removed-in-time
-    bring_up 2 share 2
+    replace_stand_in 2 share 2
     for setting in CrossSubnetThreshold=40 SameSubnetThreshold=40 CrossSubnetDelay=2000 \
         SameSubnetDelay=1000 ClusSvcRegroupOpeningTimeout=5; do
         "$program" cluster set cluster "${setting%=*}" "${setting#*=}"
@@ -85,7 +85,7 @@ defects() {
 
 # safe NODES WITNESS: the first run of a new user, in real time.
 safe() {
-    bring_up "$1" "$2" 1
+    replace_stand_in "$1" "$2" 1
     may 'read, own-groups'
     check "the safe profile passes on $1 nodes" \
         says 0 'Health checks' conformance run --profile safe --format summary
