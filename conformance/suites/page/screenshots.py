@@ -19,6 +19,8 @@ def screenshots(suite):
             if page.count("[data-node=n2] .chip.online") > 1:
                 break
             page.button("Next")
+        else:
+            raise AssertionError("the roles never came online on n2")
         take("page")
         page.click("[data-lab=ticket-1]")
         take("manager")

@@ -193,13 +193,11 @@ impl Audit {
             ),
             None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
         };
-        Ok(output::print_as(
-            self.format,
-            &match self.format {
-                Format::Text => format!("{report}{hint}"),
-                Format::Json => serde_json::to_string_pretty(report)? + "\n",
-            },
-        )?)
+        match self.format {
+            Format::Text => output::print_text(&format!("{report}{hint}"))?,
+            Format::Json => output::print(&(serde_json::to_string_pretty(report)? + "\n"))?,
+        }
+        Ok(())
     }
 }
 

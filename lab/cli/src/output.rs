@@ -6,8 +6,6 @@ use std::io::{self, IsTerminal, Write};
 
 use terminal_size::{Height, Width, terminal_size_of};
 
-use crate::format::Format;
-
 /// Writes to standard output.
 ///
 /// # Errors
@@ -24,14 +22,6 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
 /// Writes text for people like [`print()`], fitted to the terminal. A pipe gets whole lines.
 pub(crate) fn print_text(text: &str) -> io::Result<()> {
     print(&fitted(text, terminal_size_of(io::stdout())))
-}
-
-/// Writes a report that has this format.
-pub(crate) fn print_as(format: Format, text: &str) -> io::Result<()> {
-    match format {
-        Format::Text => print_text(text),
-        Format::Json => print(text),
-    }
 }
 
 fn fitted(text: &str, terminal: Option<(Width, Height)>) -> Cow<'_, str> {

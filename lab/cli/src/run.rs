@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
-use file::model::{Keep, Lab, ReportFormat, Seed};
+use file::model::{EmulationGap, Keep, Lab, ReportFormat, Seed};
 use page::html::{self, Contents};
 use page::recording::{Recorder, Recording};
 use play::Session;
@@ -181,7 +181,7 @@ impl Run {
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
         let lab = lab.varied(seed).map_err(anyhow::Error::msg)?;
-        let gaps = [false, true].map(|it| lab.emulation_gaps(it));
+        let gaps = lab.emulation_gaps();
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
                 // The learner's answers do not affect the run, so it is recorded in a separate
@@ -202,7 +202,7 @@ impl Run {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);
         warn_of_steps(&report);
-        warn_of_gaps(&gaps[usize::from(report.verdict == Verdict::Failed)]);
+        warn_of_gaps(&gaps, report.verdict);
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
@@ -258,23 +258,26 @@ impl Run {
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {
         let in_short = !self.timeline && io::stdout().is_terminal();
-        output::print_as(
-            format,
-            &match format {
-                Format::Json => json(report)?,
-                Format::Text if self.ask => lesson::score(report),
-                Format::Text if in_short => story::render(report, output::colour()),
-                Format::Text => text::render(report, self.timeline),
-            },
-        )?;
+        match format {
+            Format::Json => output::print(&json(report)?)?,
+            Format::Text if self.ask => output::print_text(&lesson::score(report))?,
+            Format::Text if in_short => {
+                output::print_text(&story::render(report, output::colour()))?
+            }
+            Format::Text => output::print_text(&text::render(report, self.timeline))?,
+        }
         Ok(())
     }
 }
 
-fn warn_of_gaps(gaps: &BTreeSet<&str>) {
-    for gap in gaps {
+fn warn_of_gaps(gaps: &BTreeSet<EmulationGap>, verdict: Verdict) {
+    for gap in gaps
+        .iter()
+        .filter(|it| it.can_fail == (verdict == Verdict::Failed))
+    {
         output::error(&format!(
-            "Windows Server may differ: in the emulator, {gap}"
+            "Windows Server may differ: in the emulator, {}",
+            gap.behaviour
         ));
     }
 }

@@ -5,25 +5,11 @@ use std::time::Duration;
 
 /// Parses a non-zero duration such as `500ms`, `90s`, `3m`, `1h` or `7d`. A bare number is seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let digits = text.len()
-        - text
-            .trim_start_matches(|c: char| c.is_ascii_digit() || c == '.')
-            .len();
-    let (number, unit) = text.split_at(digits);
-    let millis = match unit {
-        "ms" => 1,
-        "" | "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return Err("write a number and a unit: 500ms, 90s, 3m, 1h or 7d".to_owned()),
-    };
-    let number: f64 = number
-        .parse()
-        .map_err(|_| "the number is missing or invalid")?;
-    match Duration::try_from_secs_f64(number * f64::from(millis) / 1_000.0) {
-        Ok(time) if time.as_millis() == 0 => Err("it must not be zero".to_owned()),
-        Ok(time) if time <= Duration::from_secs(366 * 86_400) => Ok(time),
+    let is_bare = text.bytes().all(|it| it.is_ascii_digit() || it == b'.');
+    let unit = if is_bare { "s" } else { "" };
+    match file::parse_duration(&format!("{text}{unit}"))? {
+        time if time.as_millis() == 0 => Err("it must not be zero".to_owned()),
+        time if time <= Duration::from_secs(366 * 86_400) => Ok(time),
         _ => Err("it must not be longer than a year".to_owned()),
     }
 }

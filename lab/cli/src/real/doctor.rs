@@ -71,11 +71,10 @@ pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result
     if let Some(backend) = backend {
         needs.retain(|it| it.backend == backend);
     }
-    let text = match format {
-        Format::Json => format!("{:#}\n", document(&needs)),
-        Format::Text => render(&needs),
-    };
-    output::print_as(format, &text)?;
+    match format {
+        Format::Json => output::print(&format!("{:#}\n", document(&needs)))?,
+        Format::Text => output::print_text(&render(&needs))?,
+    }
     // Docker counts only if it was asked for, and optional needs never fail the command.
     let named = |it: &Need| backend.is_some() || it.backend != Backend::Docker;
     let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);

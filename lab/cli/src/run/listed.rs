@@ -14,13 +14,10 @@ const FORMAT_VERSION: u32 = 1;
 /// Prints the built-in labs.
 pub(super) fn print(format: Format) -> anyhow::Result<Exit> {
     let labs = shipped::labs(&shipped::FILES);
-    output::print_as(
-        format,
-        &match format {
-            Format::Text => text(&labs),
-            Format::Json => json(&labs),
-        },
-    )?;
+    match format {
+        Format::Text => output::print_text(&text(&labs))?,
+        Format::Json => output::print(&json(&labs))?,
+    }
     Ok(Exit::Good)
 }
 

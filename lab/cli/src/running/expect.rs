@@ -43,16 +43,13 @@ impl Expect {
                 Ok(other) => bail!("unexpected response from the lab: {other:?}"),
                 Err(exit) => return Ok(exit),
             };
-        output::print_as(
-            self.format,
-            &match self.format {
-                Format::Text => text(&expectations, &violations),
-                Format::Json => output::json(json!({
-                    "version": VERSION, "verdict": verdict, "expectations": expectations,
-                    "violations": violations,
-                }))?,
-            },
-        )?;
+        match self.format {
+            Format::Text => output::print_text(&text(&expectations, &violations))?,
+            Format::Json => output::print(&output::json(json!({
+                "version": VERSION, "verdict": verdict, "expectations": expectations,
+                "violations": violations,
+            }))?)?,
+        }
         Ok(run::exit(as_verdict(verdict)))
     }
 }

@@ -54,14 +54,11 @@ struct Chap {
 impl Ps {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let labs: Vec<Listed> = client::labs(&root()).into_iter().map(listed).collect();
-        output::print_as(
-            self.format,
-            &match self.format {
-                Format::Json => output::json(json!({ "version": 1, "labs": labs }))?,
-                Format::Text if labs.is_empty() => "no lab is up\n".to_owned(),
-                Format::Text => labs.iter().map(line).collect(),
-            },
-        )?;
+        match self.format {
+            Format::Json => output::print(&output::json(json!({ "version": 1, "labs": labs }))?)?,
+            Format::Text if labs.is_empty() => output::print_text("no lab is up\n")?,
+            Format::Text => output::print_text(&labs.iter().map(line).collect::<String>())?,
+        }
         Ok(Exit::Good)
     }
 }
@@ -126,13 +123,10 @@ pub(crate) fn inspect(lab: Option<&str>, format: Format) -> anyhow::Result<Exit>
         Ok(folder) => inspected(&folder)?,
         Err(exit) => return Ok(exit),
     };
-    output::print_as(
-        format,
-        &match format {
-            Format::Json => output::json(inspected)?,
-            Format::Text => inspected_text(&inspected),
-        },
-    )?;
+    match format {
+        Format::Json => output::print(&output::json(inspected)?)?,
+        Format::Text => output::print_text(&inspected_text(&inspected))?,
+    }
     Ok(Exit::Good)
 }
 

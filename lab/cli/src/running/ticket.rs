@@ -42,33 +42,29 @@ impl Check {
                 Err(exit) => return Ok(exit),
             };
         let is_solved = grade.failure.is_none();
-        output::print_as(
-            self.format,
-            &match self.format {
-                Format::Json => output::json(serde_json::json!({
-                    "version": 1,
-                    "solved": is_solved,
-                    "failure": grade.failure,
-                    "harm": grade.harm,
-                    "hints": hints,
-                    "cause": is_solved.then_some(grade.cause),
-                }))?,
-                Format::Text => {
-                    let first = grade
-                        .failure
-                        .map_or(format!("solved. {}\n", grade.cause), |why| {
-                            format!(
-                                "not solved. On a copy of the cluster, this did not hold: {why}\n"
-                            )
-                        });
-                    [first]
-                        .into_iter()
-                        .chain(grade.harm.iter().map(|it| format!("harm: {it}\n")))
-                        .chain(hints.iter().map(|it| format!("hint: {it}\n")))
-                        .collect()
-                }
-            },
-        )?;
+        match self.format {
+            Format::Json => output::print(&output::json(serde_json::json!({
+                "version": 1,
+                "solved": is_solved,
+                "failure": grade.failure,
+                "harm": grade.harm,
+                "hints": hints,
+                "cause": is_solved.then_some(grade.cause),
+            }))?)?,
+            Format::Text => {
+                let first = grade
+                    .failure
+                    .map_or(format!("solved. {}\n", grade.cause), |why| {
+                        format!("not solved. On a copy of the cluster, this did not hold: {why}\n")
+                    });
+                let text: String = [first]
+                    .into_iter()
+                    .chain(grade.harm.iter().map(|it| format!("harm: {it}\n")))
+                    .chain(hints.iter().map(|it| format!("hint: {it}\n")))
+                    .collect();
+                output::print_text(&text)?;
+            }
+        }
         Ok(if is_solved { Exit::Good } else { Exit::Failed })
     }
 }

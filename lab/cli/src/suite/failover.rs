@@ -51,15 +51,14 @@ pub(crate) fn run(
         let (test, broken) =
             prepare(lab, &cluster, flags, contact).context("nothing was changed")?;
         if flags.dry_run {
-            let text = match format {
-                Format::Json => output::json(&test.preview)?,
-                Format::Text => format!(
+            match format {
+                Format::Json => output::print(&output::json(&test.preview)?)?,
+                Format::Text => output::print_text(&format!(
                     "{}\nCommands\n  {}\n",
                     test.preview,
                     test.preview.commands.join("\n  ")
-                ),
-            };
-            output::print_as(format, &text)?;
+                ))?,
+            }
             return Ok(Exit::Good);
         }
         test.check_clients()
@@ -232,11 +231,10 @@ fn write(
     folder: Option<&Path>,
 ) -> anyhow::Result<()> {
     let (json, html) = (output::json(record)?, record.html());
-    let text = match format {
-        Format::Json => json.clone(),
-        Format::Text => record.to_string(),
-    };
-    output::print_as(format, &text)?;
+    match format {
+        Format::Json => output::print(&json)?,
+        Format::Text => output::print_text(&record.to_string())?,
+    }
     let of_step = |it: &RecordedStep| Case {
         detail: Some(it.lines().join("\n")).filter(|it| !it.is_empty()),
         ..case::of_step(&it.step)

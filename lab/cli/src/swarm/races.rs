@@ -22,13 +22,10 @@ pub(super) fn run(attack: &Attack, seeds: &Swarm, format: Format) -> anyhow::Res
         Ok(outcome)
     });
     let outcomes: Vec<RaceOutcome> = outcomes.into_iter().collect::<anyhow::Result<_>>()?;
-    output::print_as(
-        format,
-        &match format {
-            Format::Json => json(attack, &outcomes),
-            Format::Text => text(attack, &outcomes),
-        },
-    )?;
+    match format {
+        Format::Json => output::print(&json(attack, &outcomes))?,
+        Format::Text => output::print_text(&text(attack, &outcomes))?,
+    }
     Ok(if outcomes.iter().any(|it| it.failure.is_some()) {
         Exit::Failed
     } else if totals(&outcomes).0 == 0 {

@@ -42,7 +42,7 @@ pub use resolve::version::{OldDefaults, SCHEMA_VERSION};
 pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, Spare, Transport, real_cluster};
-pub use syntax::span_text;
+pub use syntax::{parse_duration, span_text};
 pub use template::{is_name, is_network_name, is_object_name};
 pub use variables::Overrides;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};

@@ -1,15 +1,21 @@
 //! The known differences from Windows Server that can decide the verdict of a scenario.
 
-use super::{
-    CallEffect, Claim, FaultKind, Lab, NodeFault, ResourceFault, ResourceKind, StepKind, Witness,
-};
+use super::{CallEffect, Claim, FaultKind, Lab, NodeFault, ResourceFault, StepKind, Witness};
 use std::collections::BTreeSet;
 
+/// A known difference from Windows Server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct EmulationGap {
+    /// Whether it can make a scenario fail; otherwise it can make one pass.
+    pub can_fail: bool,
+    /// What the emulator does.
+    pub behaviour: &'static str,
+}
+
 impl Lab {
-    /// Returns the known differences from Windows Server that may have made the scenario fail or,
-    /// without `has_failed`, pass.
+    /// Returns the known differences from Windows Server that the scenario's faults run into.
     #[must_use]
-    pub fn emulation_gaps(&self, has_failed: bool) -> BTreeSet<&'static str> {
+    pub fn emulation_gaps(&self) -> BTreeSet<EmulationGap> {
         let steps = crate::resolve::flatten(&self.scenario);
         let expects_removal = steps.iter().any(|step| match &step.kind {
             StepKind::Expect(all) => all
@@ -18,21 +24,39 @@ impl Lab {
             _ => false,
         });
         let has_share = matches!(self.cluster.witness, Witness::Share(_) | Witness::Cloud(_));
-        let gap = |kind: &FaultKind| match kind {
-            FaultKind::Node { fault, .. } if has_failed => match fault {
-                NodeFault::KillService => {
-                    Some("a killed cluster service is noticed only by its missed heartbeats")
-                }
-                NodeFault::Crash if expects_removal => {
-                    Some("a node that restarts before it is removed causes no event 1135")
-                }
-                NodeFault::Pause if has_share => {
-                    Some("a node that thaws and wins this witness may go on with outdated owners")
-                }
-                _ => None,
-            },
-            _ => (!has_failed && self.hangs_one_of_several_disks(kind))
-                .then_some("a disk that hangs fails no other disk of its resource host"),
+        let gap = |kind: &FaultKind| {
+            let (can_fail, behaviour) = match kind {
+                FaultKind::Node {
+                    fault: NodeFault::KillService,
+                    ..
+                } => (
+                    true,
+                    "a killed cluster service is noticed only by its missed heartbeats",
+                ),
+                FaultKind::Node {
+                    fault: NodeFault::Crash,
+                    ..
+                } if expects_removal => (
+                    true,
+                    "a node that restarts before it is removed causes no event 1135",
+                ),
+                FaultKind::Node {
+                    fault: NodeFault::Pause,
+                    ..
+                } if has_share => (
+                    true,
+                    "a node that thaws and wins this witness may go on with outdated owners",
+                ),
+                _ if self.hangs_one_of_several_disks(kind) => (
+                    false,
+                    "a disk that hangs fails no other disk of its resource host",
+                ),
+                _ => return None,
+            };
+            Some(EmulationGap {
+                can_fail,
+                behaviour,
+            })
         };
         steps
             .iter()
@@ -59,15 +83,10 @@ impl Lab {
             }
             _ => return false,
         };
-        let is_disk = |it: &ResourceKind| {
-            matches!(
-                it,
-                ResourceKind::PhysicalDisk { .. } | ResourceKind::ClusterSharedVolume { .. }
-            )
-        };
         let hit = self.group(group).and_then(|it| it.resource(resource));
         let all = self.cluster.groups.iter().flat_map(|it| &it.resources);
-        hit.is_some_and(|it| is_disk(&it.kind)) && all.filter(|it| is_disk(&it.kind)).count() > 1
+        hit.is_some_and(|it| it.kind.lun().is_some())
+            && all.filter_map(|it| it.kind.lun()).count() > 1
     }
 }
 
@@ -84,16 +103,16 @@ cluster:
   address: 10.0.0.100
   roles: { 'r[1-2]': { resources: { disk: { type: physical-disk, lun: 'san/d{i}' } } } }
 ";
-    for (fault, counts) in [
-        ("node: n1, do: kill-service", [0, 1]),
-        ("resource: r1/disk, do: hang", [1, 0]),
-        ("node: n1, do: crash", [0, 0]),
+    for (fault, can_fail) in [
+        ("node: n1, do: kill-service", &[true][..]),
+        ("resource: r1/disk, do: hang", &[false]),
+        ("node: n1, do: crash", &[]),
     ] {
         let text = format!("{cluster}scenario: [{{ fault: {{ {fault} }} }}]");
         let lab = crate::check("gaps", text.as_bytes()).lab.unwrap();
         assert_eq!(
-            [false, true].map(|it| lab.emulation_gaps(it).len()),
-            counts,
+            Vec::from_iter(lab.emulation_gaps().iter().map(|it| it.can_fail)),
+            can_fail,
             "{fault}"
         );
     }

@@ -51,6 +51,7 @@ pub use fault::{
     NodeFault, Partition, PartitionShape, PathEnds, Probability, ResourceFault, Sides, UpDown,
     Ways,
 };
+pub use gaps::EmulationGap;
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,
 };

@@ -13,6 +13,7 @@ use crate::syntax::{Decoder, Named};
 pub(crate) struct Names {
     kind: &'static str,
     known: BTreeSet<String>,
+    hint_if_empty: Option<String>,
 }
 
 impl Names {
@@ -24,10 +25,7 @@ impl Names {
         let entries = section
             .map(|named| named.entries.as_slice())
             .unwrap_or_default();
-        Self {
-            kind,
-            known: entries.iter().map(|entry| entry.name.clone()).collect(),
-        }
+        Self::of(kind, entries.iter().map(|entry| entry.name.clone()))
     }
 
     /// Collects the given names.
@@ -35,6 +33,15 @@ impl Names {
         Self {
             kind,
             known: names.into_iter().collect(),
+            hint_if_empty: None,
+        }
+    }
+
+    /// Sets the hint that [`Self::check`] gives when there are no names at all.
+    pub(crate) fn with_hint_if_empty(self, hint: String) -> Self {
+        Self {
+            hint_if_empty: Some(hint),
+            ..self
         }
     }
 
@@ -68,7 +75,10 @@ impl Names {
         let more = if all.len() > 12 { ", ..." } else { "" };
         match nearest(name, all.iter().copied()) {
             Some(near) => format!("did you mean `{near}`?"),
-            None if all.is_empty() => format!("the file declares no {}", self.kind),
+            None if all.is_empty() => self
+                .hint_if_empty
+                .clone()
+                .unwrap_or_else(|| format!("the file declares no {}", self.kind)),
             None => format!("declared: {shown}{more}"),
         }
     }

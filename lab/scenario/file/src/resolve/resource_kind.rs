@@ -96,19 +96,12 @@ impl Place<'_> {
             .iter()
             .filter(|it| members.contains(&it.name));
         let known = members.flat_map(|it| it.services.iter().map(|(name, _)| name.clone()));
-        let known = Vec::from_iter(known);
-        if known.is_empty() {
-            let problem = Diagnostic::error(
-                Rule::UnknownName,
-                span,
-                format!("there is no service `{service}`"),
-            );
-            let hint = format!(
-                "install it on the nodes: `defaults: {{ services: {{ {service}: COMMAND }} }}`"
-            );
-            return decoder.sink.report(problem.hint(hint));
-        }
-        Names::of("service", known).check(service, span, decoder);
+        let hint = format!(
+            "install it on the nodes: `defaults: {{ services: {{ {service}: COMMAND }} }}`"
+        );
+        Names::of("service", known)
+            .with_hint_if_empty(hint)
+            .check(service, span, decoder);
     }
 
     /// Resolves a resource whose type has no dedicated variant in [`ResourceKind`]. The type's

@@ -45,6 +45,14 @@ fn read_duration(text: &str) -> Result<Duration, Problem> {
 /// The largest number by which a duration may be multiplied or divided.
 const FACTOR_MAX: u32 = 9_999;
 
+/// Parses a duration in the notation of lab files, such as `90s` or `1.5m`. It may be zero.
+///
+/// # Errors
+/// The text is no duration; the error says how to write one.
+pub fn parse_duration(text: &str) -> Result<Duration, String> {
+    read_duration_or_zero(text).map_err(|it| it.hint.unwrap_or(it.message))
+}
+
 fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
     let split = text
         .find(|c: char| !c.is_ascii_digit() && c != '.')

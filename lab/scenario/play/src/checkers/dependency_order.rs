@@ -50,7 +50,7 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     let is_cut_off = new.quorum != QuorumState::Held
         || new
             .view
-            .is_some_and(|(_, members)| members.iter().any(|it| !new.reachable.contains(it)));
+            .is_some_and(|(_, members)| !members.is_subset(new.reachable));
     // Dependencies never cross groups, so only groups with a change need checking.
     let group = |(id, ..): (&ResourceId, _, _)| Some(model.resources.get(id)?.group);
     let groups: BTreeSet<GroupId> = old.diff(&new.running).filter_map(group).collect();
