@@ -208,6 +208,6 @@ fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<file::model::
         path.map_or("-".as_ref(), PathBuf::as_path),
         &input.bytes,
     );
-    output::error_text(&file::render::render(&checked, output::colour_on_error()));
+    output::diagnostics(&checked);
     checked.lab
 }

@@ -187,7 +187,7 @@ fn warn(advice: &[String]) {
 fn read(path: &Path, variables: &Variables) -> Option<Checked> {
     match built_in::read(path, variables) {
         Ok(checked) => {
-            output::error_text(&file::render::render(&checked, output::colour_on_error()));
+            output::diagnostics(&checked);
             Some(checked)
         }
         Err(error) => {
@@ -200,7 +200,7 @@ fn read(path: &Path, variables: &Variables) -> Option<Checked> {
 fn print_text(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::Result<()> {
     match outcome {
         Ok(checked) => {
-            output::error_text(&file::render::render(checked, output::colour_on_error()));
+            output::diagnostics(checked);
             output::print_text(&format!("{}: {}\n", path.display(), summary(checked)))?;
         }
         Err(error) => output::error(&format!("cannot read {}: {error}", path.display())),

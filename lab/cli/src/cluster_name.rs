@@ -59,7 +59,7 @@ impl ClusterName {
             Self::File(path) => {
                 let because = || format!("cannot read {}", path.display());
                 let (checked, cluster) = file::real_cluster(path).with_context(because)?;
-                output::error_text(&file::render::render(&checked, output::colour_on_error()));
+                output::diagnostics(&checked);
                 return Ok(Ok(cluster));
             }
         };

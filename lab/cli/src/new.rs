@@ -77,8 +77,7 @@ impl New {
         let text = renamed(&model, name).map_err(anyhow::Error::msg)?;
         let checked = file::check(name, text.as_bytes());
         if !checked.is_good() {
-            let shown = file::render::render(&checked, output::colour_on_error());
-            output::error_text(&shown);
+            output::diagnostics(&checked);
             return Ok(Exit::Usage);
         }
         let path = format!("{name}{ENDING}");

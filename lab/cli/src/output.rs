@@ -51,6 +51,16 @@ pub(crate) fn error_text(text: &str) {
     let _ = io::stderr().lock().write_all(text.as_bytes());
 }
 
+/// Writes the errors and warnings of a lab file to standard error.
+pub(crate) fn diagnostics(checked: &file::Checked) {
+    let width = terminal_size_of(io::stderr()).map(|(width, _)| width.0.into());
+    error_text(&file::render::render_fitted(
+        checked,
+        colour_on_error(),
+        width,
+    ));
+}
+
 /// Writes a message of the program to standard error.
 pub(crate) fn error(message: &str) {
     error_text(&fitted(

@@ -180,10 +180,14 @@ impl Report {
         } else {
             "those of the input"
         };
-        format!(
-            "Read {rows} in {files}. Not understood: {unknown}, with the level of an error or a \
-             warning: {}. Times are {clock}.",
-            sum(|file| file.errors_not_understood)
-        )
+        let left = match unknown {
+            0 => String::new(),
+            _ => format!(
+                " Not understood: {} (errors or warnings: {}).",
+                counted(unknown, "row"),
+                sum(|file| file.errors_not_understood)
+            ),
+        };
+        format!("Read {rows} in {files}.{left} Times are {clock}.")
     }
 }

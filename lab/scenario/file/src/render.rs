@@ -16,12 +16,21 @@ use crate::source::{Source, Span};
 const CONTEXT_BYTES: usize = 60;
 /// Longest mark in bytes.
 const MARK_BYTES_MAX: usize = 80;
-/// Width that text is wrapped at.
+/// Width that text is wrapped at without a terminal.
 const WIDTH_COLUMNS: usize = 100;
+/// The columns before an excerpt, with a line number of five digits.
+const GUTTER_COLUMNS: usize = 9;
 
 /// Renders all findings of a file; the result is empty if there are none.
 #[must_use]
 pub fn render(checked: &Checked, colour: bool) -> String {
+    render_fitted(checked, colour, None)
+}
+
+/// As [`render`], with messages and excerpts fitted to a terminal of `width` columns.
+#[must_use]
+pub fn render_fitted(checked: &Checked, colour: bool, width: Option<usize>) -> String {
+    let room = width.map_or(usize::MAX, |it| it.saturating_sub(GUTTER_COLUMNS).max(1));
     let styles = if colour {
         ThemeStyles::ansi()
     } else {
@@ -31,11 +40,12 @@ pub fn render(checked: &Checked, colour: bool) -> String {
         characters: ThemeCharacters::unicode(),
         styles,
     };
-    let handler = GraphicalReportHandler::new_themed(theme).with_width(WIDTH_COLUMNS);
+    let handler =
+        GraphicalReportHandler::new_themed(theme).with_width(width.unwrap_or(WIDTH_COLUMNS));
     let handler = handler.with_context_lines(0).with_links(false);
     let mut text = String::new();
     for diagnostic in &checked.diagnostics {
-        let finding = Finding::new(diagnostic, &checked.source);
+        let finding = Finding::new(diagnostic, &checked.source, room);
         // Writing to a string cannot fail, and an excerpt is always readable.
         let _ = handler.render_report(&mut text, &finding);
     }
@@ -53,21 +63,26 @@ struct Finding<'a> {
 }
 
 impl<'a> Finding<'a> {
-    fn new(diagnostic: &'a Diagnostic, source: &'a Source) -> Self {
+    /// The excerpt has about `room` bytes at most.
+    fn new(diagnostic: &'a Diagnostic, source: &'a Source, room: usize) -> Self {
         let line = source.line_span(diagnostic.span.start);
         let start = diagnostic.span.start.min(line.end);
         let end = diagnostic
             .span
             .end
             .min(line.end)
-            .min(start + MARK_BYTES_MAX);
+            .min(start + MARK_BYTES_MAX.min(room));
         let mark = Span {
             start,
             end: source.boundary(end).max(start),
         };
+        let spare = room.saturating_sub(mark.end - start);
+        let after = (line.end - mark.end).min(CONTEXT_BYTES);
+        let before = (CONTEXT_BYTES * 2).min(start.saturating_sub(line.start));
+        let before = before.min(spare - after.min(spare / 3));
         let shown = Span {
-            start: source.boundary(line.start.max(start.saturating_sub(CONTEXT_BYTES * 2))),
-            end: source.boundary(line.end.min(mark.end + CONTEXT_BYTES)),
+            start: source.boundary(start - before),
+            end: source.boundary(mark.end + after.min(spare - before)),
         };
         let text = without_controls(source.slice(shown));
         Self {
@@ -166,4 +181,22 @@ impl SourceCode for Excerpt<'_> {
             1,
         )))
     }
+}
+
+#[test]
+fn an_excerpt_fits_the_terminal_and_keeps_its_mark() {
+    let text = format!(
+        "lab: 5\nname: a\nnodes: {{{0} n1: {{ netwroks: [] }}{0}}}",
+        " ".repeat(90)
+    );
+    let checked = crate::check("a", text.as_bytes());
+    for width in [40, 80] {
+        let shown = render_fitted(&checked, false, Some(width));
+        assert!(
+            shown.lines().all(|it| it.chars().count() <= width),
+            "{shown}"
+        );
+        assert!(shown.contains("n1: { netwroks: []"), "{shown}");
+    }
+    assert!(!render_fitted(&checked, false, Some(1)).is_empty());
 }

@@ -21,7 +21,7 @@ record! {
         /// The number of concurrent writes of each workload before a fault, 1 to 64; default 4.
         optional clients: At<Natural>,
         /// The number of crash states that are tested at the end, 0 to 10000; default 40 if the
-        /// role mounts a disk. Those of the first start are added.
+        /// role mounts a disk. The states of the first start and of the last recovery are extra.
         optional crash_states: At<Natural>,
         /// How long clients write for the crash states, at most 1h; default 4s.
         optional record: At<Duration>,

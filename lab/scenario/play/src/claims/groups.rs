@@ -54,8 +54,8 @@ impl Evaluator<'_> {
         if let Some(owners) = claim.owners
             && !within(owners, owning.len())
         {
-            let (count, on) = (owning.len(), self.where_(owning));
-            return refuted(format!("{name} has {count} owners{on}"));
+            let (count, on) = (base::counted(owning.len(), "owner"), self.where_(owning));
+            return refuted(format!("{name} has {count}{on}"));
         }
         if let Some(wanted) = claim.failovers {
             let count = self.view.failovers(group)?;
