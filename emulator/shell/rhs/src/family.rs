@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 use std::ffi::CStr;
 use std::fs;
+use std::io::Read;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use base::ResourceId;
@@ -115,11 +116,13 @@ impl Processes {
 impl Process {
     /// Parses proc_pid_stat(5). Returns `None` if the process and all its threads have exited.
     fn read(pid: Pid) -> Option<Self> {
-        let stat = fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
+        let stat = read_proc(pid, "stat")?;
         let stat = String::from_utf8_lossy(&stat);
         let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
-        let fields: Vec<&str> = rest.split(' ').collect();
-        let (state, parent, threads) = (*fields.first()?, fields.get(1)?, *fields.get(17)?);
+        let mut fields = rest.split(' ');
+        let (state, parent, threads) = (fields.next()?, fields.next()?, fields.nth(15)?);
+        // Kernel threads, often most of the list, have no address space and so no environment.
+        let has_memory = fields.nth(2)? != "0";
         if matches!(state, "Z" | "X") && matches!(threads, "0" | "1") {
             return None;
         }
@@ -127,7 +130,10 @@ impl Process {
             pid,
             parent: parent.parse().ok()?,
             name: name.into(),
-            environment: environment(pid).unwrap_or_default(),
+            environment: has_memory
+                .then(|| environment(pid))
+                .flatten()
+                .unwrap_or_default(),
         })
     }
 }
@@ -294,7 +300,16 @@ fn processes() -> impl Iterator<Item = Pid> {
 
 /// Returns a process's environment: empty if it has exited, `None` if it belongs to another user.
 fn environment(pid: Pid) -> Option<Vec<u8>> {
-    fs::read(format!("/proc/{}/environ", pid.as_raw_nonzero())).ok()
+    read_proc(pid, "environ")
+}
+
+/// Reads a file of `/proc/PID`. Its size is given as 0, so `fs::read` would begin with 32 bytes.
+fn read_proc(pid: Pid, name: &str) -> Option<Vec<u8>> {
+    let file = fs::File::open(format!("/proc/{}/{name}", pid.as_raw_pid())).ok()?;
+    let mut bytes = Vec::with_capacity(8_192);
+    // Without `take`, two more system calls would ask for that size.
+    file.take(u64::MAX).read_to_end(&mut bytes).ok()?;
+    Some(bytes)
 }
 
 fn find<'a>(environment: &'a [u8], variable: &str) -> Option<&'a str> {
