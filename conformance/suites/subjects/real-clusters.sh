@@ -30,7 +30,7 @@ EOF
 cat >"$folder/server/powershell" <<EOF
 #!/bin/sh
 export LOOKSALIVE_STATE="$LOOKSALIVE_STATE" XDG_CACHE_HOME="$XDG_CACHE_HOME" PATH="$PATH"
-export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
+$powershell_settings
 for text; do :; done
 tee -a "$folder/commands" | "$program" pwsh --node "\$STANDS_FOR" -- -NoProfile -NonInteractive \\
     -InputFormat None -Command ". '$folder/one-hop.ps1'; \$text"

@@ -35,7 +35,7 @@ mkdir -p "$STAND_IN/planted" "$STAND_IN/bin"
 cat >"$folder/server/powershell" <<EOF
 #!/bin/sh
 export LOOKSALIVE_STATE="$LOOKSALIVE_STATE" XDG_CACHE_HOME="$XDG_CACHE_HOME" PATH="$PATH"
-export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
+$powershell_settings
 export STAND_IN="$STAND_IN" LOOKSALIVE="$program"
 exec "$machine" powershell "\$STANDS_FOR" "\$@"
 EOF
