@@ -69,7 +69,8 @@ read_back() {
 logged_on() {
     cp "$folder/tickets" "$1.cache"
     KRB5CCNAME=$1.cache client smbclient -s "$folder/smb.conf" --use-kerberos=required \
-        -I "$address" //FS1/data -t "$answer_within" -c ls >"$1" 2>&1 && grep -q ' plans ' "$1"
+        -I "$address" "//${2:-FS1}/data" -t "$answer_within" -c ls >"$1" 2>&1 &&
+        grep -q ' plans ' "$1"
 }
 looks="found_by_name resolved ticketed read_back logged_on"
 
@@ -142,6 +143,13 @@ within 60 enumerates "$next" || complain "access-based enumeration is not set ag
 hidden "after the failover"
 sleep 2
 : >"$folder/enough"
+"$program" cluster create fs1/alias '{ type: network-name, name: OLDFS, depends: ip }' \
+    >"$folder/out" 2>&1 || complain "no second name can be created"
+"$program" cluster online fs1/alias --wait 60 >"$folder/out" 2>&1 ||
+    complain "a second name does not come online at the same address"
+for name in OLDFS FS1; do
+    logged_on "$folder/out" "$name" || complain "a ticket for $name is refused beside another name"
+done
 "$program" cluster offline fs1/share >"$folder/out" 2>&1 || complain "the share stays online"
 gone() {
     ! smb ls >"$folder/out" 2>&1 && grep -q NT_STATUS_BAD_NETWORK_NAME "$folder/out"

@@ -13,6 +13,7 @@ mod access;
 mod admission;
 mod disk;
 mod fat;
+mod listener;
 mod lun;
 mod moment;
 mod mount;

@@ -1,28 +1,21 @@
-//! Runs virtual servers, each at its own address, and adds and removes their shares.
+//! Runs virtual servers, and adds and removes their shares.
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use directory::Entropy;
-use directory::crypto::nt_hash;
-use smb_server::{
-    Access, BuildError, ConfigError, ConfigHandle, Share, ShutdownHandle, SmbError, SmbPath,
-    SmbServer,
-};
-use tokio::net::TcpListener;
+use smb_server::{Access, BuildError, ConfigError, Share, SmbError, SmbPath};
 use tokio::sync::Mutex;
-use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use crate::access::AccessChecked;
 use crate::disk::BlockDisk;
 use crate::fat::Fat;
+use crate::listener::Listener;
 use crate::mount::{Mount, UNMOUNT_MAX};
-use crate::proxy::{self, Admission, Asker, Proxy, TRANSFER_BYTES_MAX};
-use crate::random::Random;
+use crate::proxy::{self, Admission};
 use crate::volume::{MountError, Unmounted, Volume};
 
 /// The share flag for access-based enumeration (ABE-3; SHARE_INFO_1005).
@@ -142,13 +135,7 @@ pub struct Listed {
 
 struct VirtualServer {
     name: String,
-    at: SocketAddr,
-    config: ConfigHandle,
-    asker: Asker,
-    stop: ShutdownHandle,
-    task: JoinHandle<io::Result<()>>,
-    /// The task of the proxy that clients connect to.
-    proxy: JoinHandle<()>,
+    listener: Arc<Listener>,
     shares: BTreeMap<String, Online>,
 }
 
@@ -177,6 +164,8 @@ impl Shares {
     /// Brings a virtual server online at its address, without shares, and returns the bound
     /// address. Must be called within a tokio runtime.
     ///
+    /// Virtual servers at the same address offer the same shares to clients.
+    ///
     /// # Errors
     /// When it is online already, or its address cannot be bound.
     pub async fn bring_online(&self, name: &str, at: SocketAddr) -> Result<SocketAddr, ShareError> {
@@ -187,56 +176,46 @@ impl Shares {
         if servers.len() >= SERVERS_MAX {
             return Err(ShareError::Full(servers.len()));
         }
-        let failed = |error| ShareError::Listen(at, error);
-        let listener = TcpListener::bind(at).await.map_err(failed)?;
-        let at = listener.local_addr().map_err(failed)?;
-        let mut secret = [0; 16];
-        Random.fill(&mut secret);
-        let password = hex::encode(secret);
-        let behind = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), 0);
-        let server = SmbServer::builder()
-            .listen(behind)
-            .netbios_name(name.to_uppercase())
-            .max_read_size(TRANSFER_BYTES_MAX)
-            .max_write_size(TRANSFER_BYTES_MAX)
-            .user(proxy::USER, &password)
-            .build()?;
-        let behind = server.bind().await.map_err(failed)?;
-        let asker = Asker::default();
-        let admission = Arc::clone(&self.admission);
-        let behind = (behind, nt_hash(&password));
-        let proxy = Proxy::new(name, admission, behind, guid(), asker.clone());
+        let listener = match servers.values().find(|it| it.listener.at == at) {
+            Some(other) => {
+                other.listener.proxy.add_name(name);
+                Arc::clone(&other.listener)
+            }
+            None => Arc::new(Listener::start(name, at, Arc::clone(&self.admission)).await?),
+        };
+        let at = listener.at;
         let online = VirtualServer {
             name: name.to_owned(),
-            at,
-            config: server.config_handle(),
-            asker,
-            stop: server.shutdown_handle(),
-            task: tokio::spawn(server.serve()),
-            proxy: tokio::spawn(Arc::new(proxy).serve(listener)),
+            listener,
             shares: BTreeMap::new(),
         };
         servers.insert(key(name), online);
         Ok(at)
     }
 
-    /// Takes a virtual server offline with all its shares. When this returns, its address is free
-    /// and its volumes are unmounted.
+    /// Takes a virtual server offline with all its shares. When this returns, its volumes are
+    /// unmounted, and its address is free unless another virtual server has it.
     ///
     /// # Errors
     /// When it is not online.
     pub async fn take_offline(&self, name: &str) -> Result<(), ShareError> {
-        let gone = self.servers.lock().await.remove(&key(name));
-        let mut server = gone.ok_or_else(|| ShareError::NoServer(name.to_owned()))?;
-        server.proxy.abort();
-        let _aborted = (&mut server.proxy).await;
-        for (_, share) in std::mem::take(&mut server.shares) {
-            let _gone_already = server.config.remove_share(&share.name).await;
+        let mut servers = self.servers.lock().await;
+        let gone = servers.remove(&key(name));
+        let server = gone.ok_or_else(|| ShareError::NoServer(name.to_owned()))?;
+        let config = server.listener.config.clone();
+        server.listener.proxy.remove_name(&server.name);
+        let mut unused = Arc::into_inner(server.listener);
+        // Under the lock, so that the next name at this address can bind it.
+        if let Some(listener) = &mut unused {
+            listener.disconnect().await;
+        }
+        drop(servers);
+        for share in server.shares.into_values() {
+            let _gone_already = config.remove_share(&share.name).await;
             unmounted(share).await;
         }
-        server.stop.shutdown();
-        if timeout(UNMOUNT_MAX, &mut server.task).await.is_err() {
-            server.task.abort();
+        if let Some(listener) = unused {
+            listener.finish().await;
         }
         Ok(())
     }
@@ -255,7 +234,7 @@ impl Shares {
         if known.shares.len() >= SHARES_MAX {
             return Err(ShareError::Full(known.shares.len()));
         }
-        let (flags, asker) = (spec.flags, known.asker.clone());
+        let (flags, asker) = (spec.flags, known.listener.asker.clone());
         let failed = |why: String| ShareError::Contents(spec.name.clone(), why);
         let (contents, unmounted) = match spec.contents {
             Contents::Folder(folder) => {
@@ -280,7 +259,7 @@ impl Shares {
         };
         let share = Share::new(&spec.name, contents.clone());
         let share = admit(share, spec.is_read_only).remark(&spec.remark);
-        known.config.add_share(share).await?;
+        known.listener.config.add_share(share).await?;
         let name = spec.name;
         let online = Online {
             name: name.clone(),
@@ -302,7 +281,7 @@ impl Shares {
         let gone = known.shares.remove(&key(share));
         let missing = || ShareError::NoShare(server.to_owned(), share.to_owned());
         let gone = gone.ok_or_else(missing)?;
-        known.config.remove_share(&gone.name).await?;
+        known.listener.config.remove_share(&gone.name).await?;
         unmounted(gone).await;
         Ok(())
     }
@@ -358,7 +337,7 @@ impl Shares {
     pub async fn list(&self) -> Vec<Listed> {
         let servers = self.servers.lock().await;
         let of_server = |server: &VirtualServer| {
-            let (name, at) = (server.name.clone(), server.at);
+            let (name, at) = (server.name.clone(), server.listener.at);
             let listed = move |share: &Online| Listed {
                 server: name.clone(),
                 at,
@@ -372,16 +351,11 @@ impl Shares {
 
     /// Returns a virtual server's listen address, if it is online.
     pub async fn address(&self, server: &str) -> Option<SocketAddr> {
-        self.servers.lock().await.get(&key(server)).map(|it| it.at)
-    }
-}
-
-impl Drop for Shares {
-    fn drop(&mut self) {
-        for server in self.servers.get_mut().values() {
-            server.proxy.abort();
-            server.stop.shutdown();
-        }
+        self.servers
+            .lock()
+            .await
+            .get(&key(server))
+            .map(|it| it.listener.at)
     }
 }
 
@@ -402,13 +376,6 @@ async fn unmounted(share: Online) {
         // Give up on an unresponsive disk; its next owner does not wait for this unmount either.
         let _given_up = timeout(UNMOUNT_MAX, unmounted.wait_for(|it| *it)).await;
     }
-}
-
-/// Returns a random server GUID, which distinguishes one start of a server from the next.
-fn guid() -> [u8; 16] {
-    let mut guid = [0; 16];
-    Random.fill(&mut guid);
-    guid
 }
 
 fn key(name: &str) -> String {

@@ -355,6 +355,12 @@ async fn shares_come_and_go_with_their_virtual_server() {
     shares.take_offline("FS1").await.unwrap();
     assert!(std::net::TcpStream::connect(at).is_err());
     shares.bring_online("FS1", at).await.unwrap();
+    // The address stays bound until its last name is offline.
+    shares.bring_online("ALIAS", at).await.unwrap();
+    shares.take_offline("FS1").await.unwrap();
+    assert!(std::net::TcpStream::connect(at).is_ok());
+    shares.take_offline("ALIAS").await.unwrap();
+    assert!(std::net::TcpStream::connect(at).is_err());
 }
 
 #[tokio::test]

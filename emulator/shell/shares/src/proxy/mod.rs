@@ -5,6 +5,7 @@
 //! Implements MS-SMB2 3.3.5.2 to 3.3.5.5. Not supported: several connections per session, and
 //! sessions that outlive their connection.
 
+mod aliases;
 mod asker;
 mod client;
 mod connection;
@@ -32,6 +33,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use base::WallTime;
 use directory::logon::{Authority, hint};
 use directory::moment::file_time;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -54,9 +56,10 @@ pub trait Admission: Send + Sync + 'static {
     fn authority(&self, server: &str) -> Box<dyn Authority + Send>;
 }
 
-/// The proxy of one virtual server.
+/// The proxy of the virtual servers at one address.
 pub(crate) struct Proxy {
-    name: String,
+    /// Never empty.
+    names: Mutex<Vec<String>>,
     admission: Arc<dyn Admission>,
     guid: [u8; 16],
     /// The backend's address, and the hash of the password that the proxy logs on with.
@@ -75,7 +78,7 @@ impl Proxy {
         asker: Asker,
     ) -> Self {
         Self {
-            name: name.to_owned(),
+            names: Mutex::new(vec![name.to_owned()]),
             admission,
             guid,
             behind,
@@ -85,8 +88,24 @@ impl Proxy {
         }
     }
 
+    /// Accepts the tickets of one more virtual server.
+    pub(crate) fn add_name(&self, name: &str) {
+        self.names.lock().push(name.to_owned());
+    }
+
+    /// Undoes [`Self::add_name`]. The last name stays, for the clients that are still logging on.
+    pub(crate) fn remove_name(&self, name: &str) {
+        let mut names = self.names.lock();
+        if names.len() > 1 {
+            names.retain(|it| it != name);
+        }
+    }
+
     fn authority(&self) -> Box<dyn Authority + Send> {
-        self.admission.authority(&self.name)
+        let names = self.names.lock().clone();
+        let all = names.iter().map(|it| self.admission.authority(it));
+        all.reduce(|first, alias| Box::new(aliases::WithAlias { first, alias }))
+            .expect("the last name stays")
     }
 
     fn identity(&self) -> Identity {
