@@ -7,7 +7,7 @@
 //! ancestor. The supervisor of every command (see [`crate::launch`]) ensures that such an ancestor
 //! exists.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::CStr;
 use std::fs;
 use std::io::Read;
@@ -48,7 +48,14 @@ impl Processes {
     /// Reads the snapshot from `/proc`.
     #[must_use]
     pub fn read() -> Self {
-        let all = processes().chain([getpid()]).filter_map(Process::read);
+        Self::read_except(&BTreeSet::new())
+    }
+
+    /// Reads the snapshot without the processes that have these ids.
+    #[must_use]
+    pub fn read_except(ids: &BTreeSet<i32>) -> Self {
+        let others = processes().filter(|it| !ids.contains(&it.as_raw_pid()));
+        let all = others.chain([getpid()]).filter_map(Process::read);
         Self(all.map(|it| (it.pid.as_raw_pid(), it)).collect())
     }
 
@@ -64,6 +71,16 @@ impl Processes {
         let mut members: Vec<Pid> = others.filter(is_member).collect();
         members.sort_by_key(|it| self.lineage(*it).count());
         members
+    }
+
+    /// Returns the ids of the processes whose marker `variable` does not have `value`.
+    #[must_use]
+    pub fn non_members(&self, variable: &str, value: &str) -> BTreeSet<i32> {
+        let others = self
+            .0
+            .iter()
+            .filter(|(_, it)| self.mark(it.pid, variable) != Some(value));
+        others.map(|(id, _)| *id).collect()
     }
 
     /// Returns [`Self::members`] without supervisors and proxies.
@@ -261,6 +278,14 @@ pub fn bury(members: &[Pid]) {
     for pid in members {
         let _not_a_child = waitpid(Some(*pid), WaitOptions::NOHANG);
     }
+}
+
+/// Reaps the supervisors that this process has adopted and that have exited.
+pub fn bury_supervisors() {
+    let is_supervisor = |pid: &Pid| {
+        read_proc(*pid, "comm").is_some_and(|it| it.trim_ascii_end() == SUPERVISOR.to_bytes())
+    };
+    bury(&Vec::from_iter(processes().filter(is_supervisor)));
 }
 
 /// Returns whether a process has exited, or was killed and is about to.

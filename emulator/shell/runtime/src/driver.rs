@@ -71,6 +71,13 @@ pub async fn run(options: Options) -> io::Result<HaltReason> {
 pub async fn run_behind(options: Options, between: Box<dyn Between>) -> io::Result<HaltReason> {
     let mut stop = signal(SignalKind::terminate())?;
     family::adopt();
+    // A supervisor can outlive its proxy, and then ends as a child of the node.
+    let mut exits = signal(SignalKind::child())?;
+    tokio::spawn(async move {
+        while exits.recv().await.is_some() {
+            let _reaped = tokio::task::spawn_blocking(family::bury_supervisors).await;
+        }
+    });
     let (sender, mut inbox) = mpsc::channel(INBOX_MAX);
     let mut driver = Driver::boot(options, between, sender).await?;
     let mut batch = Vec::with_capacity(BATCH);

@@ -49,6 +49,7 @@ pub fn serve(
     let mut daemon = Daemon {
         session: Session::on(lab, live, seed),
         recorder,
+        processes: processes::ProcessLister::default(),
         server: Server::default(),
     };
     if let Err(why) = daemon.start(startup) {
@@ -65,6 +66,7 @@ struct Daemon {
     server: Server,
     session: Session<Live>,
     recorder: Box<dyn Recorder>,
+    processes: processes::ProcessLister,
 }
 
 impl Daemon {
@@ -111,7 +113,7 @@ impl Daemon {
                     domain: live.plan.directory.as_ref().map(|it| it.domain.to_string()),
                 }),
                 Request::Processes => call.respond(Response::Processes {
-                    processes: processes::of(live.folder()),
+                    processes: self.processes.list(live.folder()),
                 }),
                 Request::Recording { since } => call.respond(Response::Recording {
                     recording: self.recorder.recording(session, since),
