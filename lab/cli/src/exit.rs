@@ -5,7 +5,8 @@ use std::process::ExitCode;
 /// The help text about exit codes.
 pub(crate) const HELP: &str = "\
 Exit codes: 0 all good; 1 an expectation, invariant or case failed; 2 inconclusive; \
-3 the lab could not be built; 64 bad usage or bad file; 70 a bug of looksalive; 130 interrupted.";
+3 the lab could not be built, or a folder could not be used; 64 bad usage or bad file; \
+70 a bug of looksalive; 130 interrupted.";
 
 /// 130: the command was interrupted, and nothing is left to clean up.
 pub(crate) const INTERRUPTED: u8 = 130;

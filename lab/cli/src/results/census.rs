@@ -46,7 +46,7 @@ pub(crate) fn read_all(
     }
     all.with_context(|| {
         format!(
-            "{} has no results; it is the folder that shards were given with --report",
+            "{} has no results; name the folder that the shards got as --report",
             folder.display()
         )
     })
