@@ -32,7 +32,8 @@ run() {
     for component; do
         "$program" conformance run "$component/" --subject "$folder/cluster.yaml" --format text \
             --timeout $((900 / speed)) --report "$reports/$component" 2>&1 |
-            grep --line-buffered '^test .*/' | grep --line-buffered -v 'not applicable' || true
+            grep --line-buffered -e '^test .*/' -e '^looksalive: ' |
+            grep --line-buffered -v -e 'not applicable' -e '^looksalive: rehearsing' || true
     done
 }
 
