@@ -1,7 +1,7 @@
 //! Runs the stages of a test run, each with a log file, ports and a time limit of its own.
 
 use super::Options;
-use super::schedule::Schedule;
+use super::schedule::{Schedule, time_limit};
 use super::stages::Stage;
 use crate::verdict::{self, Verdict};
 use crate::{built, tree};
@@ -17,8 +17,8 @@ const FIRST_PORT: usize = 14_000;
 /// The number of ports of each stage.
 const PORTS: usize = 40;
 
-/// Runs the command in `$@`, and writes its CPU time to the file `$0`. `timeout` makes a process
-/// group, which Ctrl-C would not reach without the trap.
+/// Runs the command in `$@`, and writes its CPU time to the file `$0`. The command has its own
+/// session, which Ctrl-C would not reach without the trap.
 const SUPERVISOR: &str = r#"
     trap 'kill $!' INT TERM HUP
     env --default-signal "$@" &
@@ -26,6 +26,12 @@ const SUPERVISOR: &str = r#"
     code=$?
     times >"$0"
     exit $code"#;
+
+/// Runs the command in `$@` with the niceness `$0`. With autogroups (sched(7)) Linux divides the
+/// CPU among sessions first, and each lab has its own, so the stage's session needs that niceness.
+const WITH_NICENESS: &str = r#"
+    { echo "$0" >/proc/self/autogroup; } 2>/dev/null
+    exec nice -n "$0" "$@""#;
 
 /// The result of a stage.
 #[derive(Debug)]
@@ -74,7 +80,8 @@ impl Runner {
                     });
                     let (failed, sender) = (failed.map(|it| it.name.clone()), sender.clone());
                     let port = FIRST_PORT + PORTS * place(&stage.name);
-                    scope.spawn(move || sender.send(self.run_stage(stage, port, failed)));
+                    let limit = time_limit(stage, stages, cores);
+                    scope.spawn(move || sender.send(self.run_stage(stage, port, limit, failed)));
                 }
                 let (outcome, output) = results.recv().expect("this thread has a sender");
                 let Outcome {
@@ -95,7 +102,13 @@ impl Runner {
     }
 
     /// Runs a stage unless one that it needs has `failed`, and returns its result and output.
-    fn run_stage(&self, stage: &Stage, port: usize, failed: Option<String>) -> (Outcome, String) {
+    fn run_stage(
+        &self,
+        stage: &Stage,
+        port: usize,
+        limit: usize,
+        failed: Option<String>,
+    ) -> (Outcome, String) {
         let (name, start) = (stage.name.clone(), Instant::now());
         println!("== {name}: started");
         let file = name.replace(':', "-");
@@ -105,7 +118,7 @@ impl Runner {
                 Verdict::Failed(format!("not run, because {need} failed")),
                 String::new(),
             ),
-            None => verdict::run(self.command(stage, port, &times), &log),
+            None => verdict::run(self.command(stage, port, limit, &times), &log),
         };
         let cpu_seconds = cpu_seconds(&fs::read_to_string(&times).unwrap_or_default());
         let _absent = fs::remove_file(times);
@@ -120,24 +133,20 @@ impl Runner {
         )
     }
 
-    fn command(&self, stage: &Stage, port: usize, times: &Path) -> Command {
+    fn command(&self, stage: &Stage, port: usize, limit: usize, times: &Path) -> Command {
         // A stage that passes while one of its tools is missing counts as skipped.
         let script = format!(
             "(\n{}\n)\nINSTALL=no scripts/install-tools $TOOLS",
             stage.run
         );
-        // At low priority the elapsed time depends on the other stages.
-        let (niceness, margin) = if stage.load.is_some() {
-            ("0", 15)
-        } else {
-            ("19", 45)
-        };
-        let limit = format!("{}m", 3 * stage.minutes + margin);
+        let niceness = if stage.load.is_some() { "0" } else { "19" };
+        let limit = format!("{limit}m");
         let tools: Vec<&str> = stage.tools.iter().map(String::as_str).collect();
         let mut command = Command::new("sh");
         command.args(["-c", SUPERVISOR]).arg(times);
+        command.args(["setsid", "sh", "-c", WITH_NICENESS, niceness]);
         command.args(["timeout", "--verbose", "--kill-after=2m", &limit]);
-        command.args(["nice", "-n", niceness, "sh", "-euc", &script]);
+        command.args(["sh", "-euc", &script]);
         command.envs(self.environment.clone());
         command.env("TOOLS", tools.join(" "));
         command.env("PORT", port.to_string());

@@ -8,6 +8,17 @@ use super::stages::Stage;
 /// The load that one core can take.
 const CORE: usize = 100;
 
+/// Returns the minutes after which a stage of the run `all` is stopped.
+pub(super) fn time_limit(stage: &Stage, all: &[Stage], cores: usize) -> usize {
+    let minutes = |it: &Stage| it.minutes as usize;
+    // A stage at low priority may get no CPU time until those on the wall clock have ended.
+    let work: usize = all
+        .iter()
+        .filter_map(|it| Some(it.load? * minutes(it)))
+        .sum();
+    3 * minutes(stage) + stage.load.map_or(45 + work / (cores * CORE), |_| 15)
+}
+
 /// The stages of a run that have not ended.
 pub(super) struct Schedule<'a> {
     cores: usize,

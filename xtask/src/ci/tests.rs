@@ -155,6 +155,13 @@ fn stages_wait_for_needs_locks_and_room() {
 }
 
 #[test]
+fn only_a_stage_at_low_priority_gets_time_for_the_others() {
+    let stages = table(&[("compile", "", ""), ("wait", "load=50\nminutes=40", "")]);
+    let limits = stages.iter().map(|it| schedule::time_limit(it, &stages, 2));
+    assert_eq!(Vec::from_iter(limits), [3 + 45 + 10, 120 + 15]);
+}
+
+#[test]
 fn only_a_stage_whose_last_run_passed_is_resumed() {
     let folder = tempfile::tempdir().unwrap();
     let passed = Passed(folder.path().join("commit"));
