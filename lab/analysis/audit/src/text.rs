@@ -344,7 +344,7 @@ impl fmt::Display for Report {
             counted(self.failures.len(), "failure"),
         );
         let mut text = format!(
-            "{} (release {}, {roles}, {failures})\n{}\n",
+            "{} (release {}, {roles}, {failures} simulated)\n{}\n",
             one_line(&self.cluster),
             self.generation,
             one_line(&self.summary())
