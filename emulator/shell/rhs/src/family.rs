@@ -98,6 +98,12 @@ impl Processes {
             .find_map(|it| find(&it.environment, variable))
     }
 
+    /// Returns the marker in a process's own environment, whatever its ancestors have.
+    #[must_use]
+    pub fn own_mark(&self, pid: Pid, variable: &str) -> Option<&str> {
+        find(&self.0.get(&pid.as_raw_pid())?.environment, variable)
+    }
+
     /// Returns the resource whose program a process belongs to.
     #[must_use]
     pub fn resource_of(&self, pid: Pid) -> Option<ResourceId> {
@@ -176,6 +182,19 @@ pub fn value(pid: Pid, variable: &str) -> Option<String> {
     find(&environment(pid)?, variable).map(str::to_owned)
 }
 
+/// Returns the command line of a process, or `None` if it has been reaped.
+#[must_use]
+pub fn arguments(pid: Pid) -> Option<Vec<String>> {
+    let line = read_proc(pid, "cmdline")?;
+    let line = String::from_utf8_lossy(&line);
+    Some(
+        line.trim_end_matches('\0')
+            .split('\0')
+            .map(str::to_owned)
+            .collect(),
+    )
+}
+
 /// Returns a new value of [`PROGRAM`] for a command that is not a resource's program.
 pub(crate) fn command_mark() -> String {
     static COMMANDS: AtomicU64 = AtomicU64::new(0);
@@ -192,10 +211,7 @@ pub(crate) fn program_mark(resource: ResourceId, run: u64) -> String {
 #[must_use]
 pub fn children() -> Vec<Pid> {
     let parent = format!("PPid:\t{}", std::process::id());
-    let is_child = |pid: &Pid| {
-        let status = fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero()));
-        status.is_ok_and(|it| it.lines().any(|line| line == parent))
-    };
+    let is_child = |pid: &Pid| status(*pid).is_some_and(|it| it.lines().any(|line| line == parent));
     processes()
         .filter(is_child)
         .filter(|it| is_running(*it))
@@ -291,7 +307,11 @@ pub fn bury_supervisors() {
 /// Returns whether a process has exited, or was killed and is about to.
 #[must_use]
 pub fn is_ending(pid: u32) -> bool {
-    let Ok(status) = fs::read_to_string(format!("/proc/{pid}/status")) else {
+    let Some(status) = i32::try_from(pid)
+        .ok()
+        .and_then(Pid::from_raw)
+        .and_then(status)
+    else {
         return true;
     };
     let value = |name: &str| status.lines().find_map(|line| line.strip_prefix(name));
@@ -326,6 +346,11 @@ fn processes() -> impl Iterator<Item = Pid> {
 /// Returns a process's environment: empty if it has exited, `None` if it belongs to another user.
 fn environment(pid: Pid) -> Option<Vec<u8>> {
     read_proc(pid, "environ")
+}
+
+/// Returns proc_pid_status(5) of a process, or `None` if it has been reaped.
+fn status(pid: Pid) -> Option<String> {
+    String::from_utf8(read_proc(pid, "status")?).ok()
 }
 
 /// Reads a file of `/proc/PID`. Its size is given as 0, so `fs::read` would begin with 32 bytes.

@@ -2,7 +2,6 @@
 //! cannot read the environment variables that mark those processes.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::time::{Duration, Instant};
 
 use admin::ProcessInfo;
@@ -43,19 +42,18 @@ impl ProcessLister {
             all
         };
         let members = all.members(LAB, uid.as_str());
-        members.into_iter().filter_map(describe).collect()
+        members
+            .into_iter()
+            .filter_map(|pid| describe(&all, pid))
+            .collect()
     }
 }
 
-fn describe(pid: Pid) -> Option<ProcessInfo> {
-    let mark = |name| Some(family::value(pid, name)?.rsplit('/').next()?.to_owned());
-    let id = u32::try_from(pid.as_raw_pid()).ok()?;
-    let line = fs::read(format!("/proc/{id}/cmdline")).ok()?;
-    let line = String::from_utf8_lossy(&line);
-    let arguments = line.trim_end_matches('\0').split('\0');
+fn describe(all: &Processes, pid: Pid) -> Option<ProcessInfo> {
+    let mark = |name| Some(all.own_mark(pid, name)?.rsplit('/').next()?.to_owned());
     Some(ProcessInfo {
-        id,
-        arguments: arguments.map(str::to_owned).collect(),
+        id: u32::try_from(pid.as_raw_pid()).ok()?,
+        arguments: family::arguments(pid)?,
         node: mark(NODE)?,
         host: mark(HOST),
     })

@@ -26,9 +26,10 @@ pub(super) struct Source<'s> {
     states: Vec<(usize, DiskState)>,
     /// How many states were mounted.
     mounted: usize,
-    /// The number of further states for the server's starts, and how many flushes of the first
-    /// start have none.
-    first_start: (usize, usize),
+    /// How many of the states were added for the server's first start and its recovery.
+    start_states: usize,
+    /// How many flushes of the first start have no state.
+    untested_flushes: usize,
 }
 
 impl<'s> Source<'s> {
@@ -38,7 +39,8 @@ impl<'s> Source<'s> {
             recordings: Vec::new(),
             states: Vec::new(),
             mounted: 0,
-            first_start: (0, 0),
+            start_states: 0,
+            untested_flushes: 0,
         }
     }
 
@@ -89,11 +91,11 @@ impl<'s> Source<'s> {
 
     /// Returns the verdict after all states have passed, with the time that they cover.
     pub(super) fn conclusion(&self, passed: usize) -> (Verdict, String) {
-        let text = match self.first_start.0 {
+        let text = match self.start_states {
             0 => format!("{passed} states were tested"),
-            first => format!(
-                "{} states were tested, and {first} more of the server's starts",
-                passed - first
+            starts => format!(
+                "{} states were tested, and {starts} more of the server's starts",
+                passed - starts
             ),
         };
         let Some(covered) = self.covered() else {
@@ -116,7 +118,7 @@ impl<'s> Source<'s> {
             let [from, to] = [it.time.start, it.time.end].map(|it| Millis::from(it).seconds());
             format!("{from:.1} s to {to:.1} s")
         }));
-        let untested = match self.first_start.1 {
+        let untested = match self.untested_flushes {
             0 => String::new(),
             count => {
                 format!("; raise `crash-states` to test {count} more flushes of the first start")
@@ -181,7 +183,8 @@ impl<'s> Source<'s> {
         let most = count.max(FIRST_FLUSHES_MIN);
         let (first, flushes) = crash::of_start(&self.recordings[0], served, most, player.seed);
         states.extend(first.into_iter().map(|it| (0, it)));
-        self.first_start = (states.len() - drawn, flushes.saturating_sub(most));
+        self.start_states = states.len() - drawn;
+        self.untested_flushes = flushes.saturating_sub(most);
         self.states = states.into_iter().collect();
         world.note_step(&self.covered().unwrap_or_default());
         Ok(())
