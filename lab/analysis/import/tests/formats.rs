@@ -61,6 +61,13 @@ fn assert_refused(text: &str, line: usize, words: &str) {
 }
 
 #[test]
+fn the_quorum_listing_names_the_cluster() {
+    let quorum = "Cluster QuorumResource\n------- --------------\nGROVE   File Share Witness\n";
+    let lab = lab_of(&[TABLES.into(), quorum.into()]).unwrap();
+    assert!(lab.contains("name: GROVE"), "{lab}");
+}
+
+#[test]
 fn tables_as_they_are_pasted_give_one_lab() {
     let lines = |change: fn(&str) -> String| TABLES.lines().map(change).collect::<String>();
     assert_same(&[&TABLES.replace('\n', "\r\n")]);

@@ -10,7 +10,7 @@ use super::values::{properties, state};
 use crate::inventory::{Index, only};
 use crate::kind::Kind;
 use crate::model::kind_of;
-use crate::record::{Problem, Record, USE_COLLECTOR, may_be_same};
+use crate::record::{Problem, Record, USE_COLLECTOR, cut, may_be_same};
 
 /// The names of the core group in some languages; no source confirms them. In other languages the
 /// group is recognised by the witness or by its resources.
@@ -209,7 +209,8 @@ impl Builder<'_> {
         found.first().copied().map(Some).ok_or_else(missing)
     }
 
-    /// Stores the output of `Get-ClusterQuorum` as properties of the cluster.
+    /// Stores the output of `Get-ClusterQuorum` as properties of the cluster. It also names the
+    /// cluster if `Get-Cluster` is not listed.
     fn add_quorum(&mut self) -> Result<(), Problem> {
         let Some(record) = self.inventory.all(Kind::Quorum).first() else {
             return Ok(());
@@ -217,7 +218,14 @@ impl Builder<'_> {
         let witness = self
             .quorum_resource()?
             .map(|at| self.snapshot.resources[at].name.clone());
-        let properties = &mut self.snapshot.cluster.properties;
+        let cluster = &mut self.snapshot.cluster;
+        if let Some(name) = record
+            .get("Cluster")
+            .filter(|it| cluster.name.is_empty() && cut(it).is_none())
+        {
+            name.clone_into(&mut cluster.name);
+        }
+        let properties = &mut cluster.properties;
         properties.insert(
             "QuorumResource".to_owned(),
             Value::Text(witness.unwrap_or_default()),
