@@ -350,7 +350,8 @@ fn environment(pid: Pid) -> Option<Vec<u8>> {
 
 /// Returns proc_pid_status(5) of a process, or `None` if it has been reaped.
 fn status(pid: Pid) -> Option<String> {
-    String::from_utf8(read_proc(pid, "status")?).ok()
+    // The kernel truncates the name, possibly within a character.
+    Some(String::from_utf8_lossy(&read_proc(pid, "status")?).into_owned())
 }
 
 /// Reads a file of `/proc/PID`. Its size is given as 0, so `fs::read` would begin with 32 bytes.
@@ -374,6 +375,19 @@ mod tests {
     use std::process::{Command, Stdio};
 
     use super::*;
+
+    #[test]
+    fn a_process_whose_name_is_truncated_within_a_character_is_running() {
+        let mut child = Command::new("sh")
+            .args(["-c", "printf ääääääää >/proc/self/comm; echo; read line"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        child.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
+        assert!(children().contains(&Pid::from_child(&child)));
+        child.wait().unwrap();
+    }
 
     #[test]
     fn a_family_is_found_and_ended_with_its_grandchildren_even_those_without_the_mark() {
