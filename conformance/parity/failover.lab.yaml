@@ -3,7 +3,7 @@
 # (ClusSvcRegroupTickInMilliseconds 50, ClusSvcRegroupOpeningTimeout 1, DiskArbInterval 1), and the
 # regroup does not take its ticks. With the defaults a disk waits six seconds, until its owner has had
 # two chances to defend it.
-lab: 1
+lab: 4
 name: failover
 about:
   title: A failover to be measured (six seconds on the wall clock)
@@ -21,7 +21,7 @@ cluster:
   heartbeat: { same-subnet: { every: 50ms, missed: 20 } }
   regroup: { tick: 50ms, opening: 1s, halt: 100ms, early: true }
   disk-arbitration: { every: 1s }
-  groups:
+  roles:
     app:
       resources:
         dummy: { type: generic-application, command: sleep 3600 }
@@ -29,9 +29,9 @@ cluster:
       resources:
         disk: { type: physical-disk, lun: san/data }
 scenario:
-  - expect: { group: app, is: online, within: 30s }
-  - expect: { group: fs1, is: online, within: 30s }
+  - expect: { role: app, is: online, within: 30s }
+  - expect: { role: fs1, is: online, within: 30s }
   - run: 1s
   - fault: { node: owner-of(app), do: power-off }
-  - expect: { group: app, is: online, node: changed, within: 30s }
-  - expect: { group: fs1, is: online, within: 30s }
+  - expect: { role: app, is: online, node: changed, within: 30s }
+  - expect: { role: fs1, is: online, within: 30s }

@@ -11,6 +11,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/measured.sh"
 
 for backend in $backends; do
-    "$program" bench failover "$lab" --backend "$backend" --runs "$runs" 2>/dev/null || true
+    "$program" bench failover "$lab" --backend "$backend" --runs "$runs"
     echo
 done
