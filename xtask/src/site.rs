@@ -107,5 +107,9 @@ fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
     program::run(&cargo, &arguments, &environment)?;
     let built = Path::new(&target).join(TARGET).join("page/page.wasm");
     let packed = program::bytes("gzip", &["-9", "-n", "-c", &built.display().to_string()])?;
+    // A new modification time would recompile the programs that embed the module.
+    if fs::read(module).is_ok_and(|it| it == packed) {
+        return Ok(());
+    }
     fs::write(module, packed).with_context(|| format!("write {}", module.display()))
 }
