@@ -6,8 +6,8 @@
 #   conformance/suites/benchmarks/bench-directory.sh [PROGRAM [SECONDS [ROUNDS]]]
 #
 # Needs root, dnsperf, python3-dnspython and krb5-user; BIND's columns need bind9, Samba's
-# samba, samba-ad-provision, samba-dsdb-modules, winbind and ldap-utils. Clients and server share
-# the processor, so figures say how the servers compare on this machine, and nothing about another.
+# samba, samba-ad-provision, samba-dsdb-modules, samba-vfs-modules, winbind and ldap-utils. Clients
+# and server share the processor, so figures only say how the servers compare on this machine.
 # Exit code: 0, or 77 when it cannot run.
 set -eu
 
@@ -141,7 +141,8 @@ start_samba() {
         --server-role dc --dns-backend SAMBA_INTERNAL --host-name dc1 --host-ip "$ip" \
         --targetdir "$folder/samba" --option="interfaces=wire" \
         --option="bind interfaces only=yes" --option="vfs objects=dfs_samba4 acl_xattr xattr_tdb" \
-        --option="rpc server port=49152" >"$folder/log" 2>&1 || exit 1
+        --option="rpc server port=49152" >"$folder/log" 2>&1 ||
+        { tail -n 5 "$folder/log" >&2 && exit 1; }
     sed -i "s/^\[global\]/[global]\n\tldap server require strong auth = no/" \
         "$folder/samba/etc/smb.conf"
     printf '[libdefaults]\ndefault_realm = %s\ndns_lookup_kdc = false\n[realms]\n' "$realm" \
@@ -235,3 +236,5 @@ samba)
 esac
 tell "memory at the end, MiB" "${mebibytes:-0}"
 kill "$server" && wait "$server" 2>/dev/null || true
+# Samba's children outlive it, and write to the folder while it is removed.
+pkill -KILL --ns $$ --nslist net 'samba|smbd|winb' || true
