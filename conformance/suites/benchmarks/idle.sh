@@ -40,7 +40,7 @@ idle_node() {
         awk '{ all += $2 } END { print all / NR }')
     awk -v backend="$1" -v count="$(echo "$of" | wc -w)" -v memory="$memory" \
         -v ticks="$((after - before))" -v hertz="$ticks" 'BEGIN {
-        printf "idle node on %s: %.1f MiB, %.2f %% of a processor (heartbeats every 100 ms)\n",
+        printf "idle node on %s: %.1f MiB, %.2f %% of a processor\n",
             backend, memory / 1024, 100 * ticks / hertz / 10 / count
     }'
     "$program" down
