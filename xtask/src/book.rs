@@ -31,7 +31,10 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 
 /// Builds the manual into a folder.
 pub(crate) fn make(folder: &Path) -> Result<()> {
-    let (tree, copy) = (Tree::of_workspace()?, tree::root().join("target/book"));
+    // The stages `manual` and `build-dist` can run at once, so each needs its own copy.
+    let name = folder.file_name().context("give a folder with a name")?;
+    let copy = tree::root().join("target/book").join(name);
+    let tree = Tree::of_workspace()?;
     if copy.exists() {
         fs::remove_dir_all(&copy).context("clear the last copy of the pages")?;
     }
