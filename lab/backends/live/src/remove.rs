@@ -167,11 +167,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(25);
 fn is_elsewhere(folder: &LabFolder) -> bool {
     let members = family::members(family::LAB, folder.uid().as_str());
     members.into_iter().any(|pid| {
-        let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
-        let line = line.unwrap_or_default();
-        let words = line.split(|byte| *byte == 0);
-        let mut paths = words.filter_map(|word| std::str::from_utf8(word).ok());
-        paths.any(|word| {
+        let words = family::arguments(pid).unwrap_or_default();
+        words.iter().any(|word| {
             let path = Path::new(word);
             let below = path
                 .ancestors()

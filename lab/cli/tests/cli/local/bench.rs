@@ -220,12 +220,8 @@ pub(crate) fn kill(pid: &Value, signal: Signal) {
 
 /// Processes whose command line has a word.
 pub(crate) fn with_argument(uid: &str, word: &str) -> Vec<Pid> {
-    let has = |pid: &Pid| {
-        let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
-        let line = line.unwrap_or_default();
-        line.split(|byte| *byte == 0)
-            .any(|it| it == word.as_bytes())
-    };
+    let has =
+        |pid: &Pid| family::arguments(*pid).is_some_and(|all| all.iter().any(|it| it == word));
     family::members(family::LAB, uid)
         .into_iter()
         .filter(has)

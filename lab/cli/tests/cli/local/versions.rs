@@ -59,8 +59,7 @@ fn version_2_starts_programs_at_their_node_and_keeps_strangers_from_its_disks() 
     assert_eq!(mode.mode() & 0o777, 0o600);
     let mut public = vec![up.to_string(), bench.json(&["ps"]).to_string()];
     for pid in family::members(family::LAB, up["uid"].as_str().unwrap()) {
-        let line = fs::read_to_string(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
-        public.extend(line);
+        public.extend(family::arguments(pid).map(|words| words.join(" ")));
     }
     assert!(public.len() > 5 && public.iter().all(|it| !it.contains(secret)));
 }

@@ -90,11 +90,7 @@ fn a_killed_agent_is_a_machine_that_starts_again() {
     let owner = lab.bench.online("app");
     let before = shown_node(&lab.bench.json(&["inspect"]), &owner)["process"].clone();
     let agents = with_argument(&lab.uid, "serve");
-    let of_owner = |pid: &&Pid| {
-        let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap();
-        line.split(|byte| *byte == 0)
-            .any(|word| word == owner.as_bytes())
-    };
+    let of_owner = |pid: &&Pid| family::arguments(**pid).unwrap().contains(&owner);
     kill_process(*agents.iter().find(of_owner).unwrap(), Signal::KILL).unwrap();
     // Its group moves or stays, as the machine is missed before it is back or not.
     lab.bench.wait("its service has a new life", |shown| {
