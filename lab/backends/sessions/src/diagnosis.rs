@@ -55,7 +55,8 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
     (
         NO_INPUT,
-        "update OpenSSH on the node, and report this with the zip of `doctor --report DIR`",
+        "if the node is busy, try again later; otherwise update OpenSSH there, and report this \
+         with the zip of `doctor --report DIR`",
         None,
     ),
     (
