@@ -129,5 +129,5 @@ pub(super) fn with_needs(mut stages: Vec<Stage>, mut names: BTreeSet<String>) ->
 /// Returns the line of `--list` for a stage.
 pub(super) fn listing(stage: &Stage) -> String {
     let tier = if stage.full { "--all" } else { "default" };
-    format!("{:<32}{tier:<9}{}", stage.name, stage.about)
+    format!("{:<34}{tier:<9}{}", stage.name, stage.about)
 }
