@@ -87,6 +87,8 @@ part_life() {
         --report "$folder/life"
     check "JUnit has one case for that round" \
         test "$(grep -c '<testcase.*round 1' "$folder/life/junit.xml")" = 1
+    check "a slow recovery fails, although no node was down" \
+        ends 1 'recovery took longer' run one-round no-lost-ack slow-restart
 }
 
 part_checks() {
@@ -98,6 +100,11 @@ part_checks() {
         ends 1 'returned error: 500' run bank no-lost-ack two-commits
     check "a server that hangs shows its output" \
         ends 1 'waiting for a lock' run bank no-lost-ack hangs
+    check "a quick recovery passes" ends 0 'preempt.: passed' run one-round no-lost-ack none
+    check "a slow move fails" \
+        ends 1 'recovery took longer' run one-round no-lost-ack slow-restart --var round=move
+    check "a server that is restarted for ever fails" \
+        ends 1 'preempt.: failed' run one-round no-lost-ack no-restart
 }
 
 part_replicas() {

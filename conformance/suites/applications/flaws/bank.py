@@ -63,6 +63,10 @@ if Path("id").read_text() != "bank":
 if is_restart and FLAW == "hangs":
     print("waiting for a lock", flush=True)
     time.sleep(600)
+if is_restart and FLAW == "slow-restart":
+    time.sleep(35)
+if is_restart and FLAW == "no-restart":
+    sys.exit("cannot recover")
 store = sqlite3.connect("bank.db")
 store.executescript(f"""PRAGMA synchronous={"off" if FLAW == "no-sync" else "extra"}; BEGIN;
     CREATE TABLE IF NOT EXISTS t (n); CREATE TABLE IF NOT EXISTS bank AS SELECT 0 a, 0 b;

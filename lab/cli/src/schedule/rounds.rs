@@ -77,8 +77,8 @@ pub(super) fn replace_scenario(
         );
         if drawer.keeps(line(&rounds.round(round, writing, lasts), writing)) {
             rounds.position = drawer.position();
-            steps.extend(rounds.round(round, writing, lasts));
-            steps.extend(rounds.recovery(roles.iter().copied()));
+            let faults = rounds.round(round, writing, lasts);
+            steps.extend(rounds.with_recovery(faults, roles.iter().copied()));
         }
     }
     steps.push(rounds.wait(WRITING.0));

@@ -164,6 +164,27 @@ impl<'a> Rounds<'a> {
         [burst()].into_iter().chain(faults).collect()
     }
 
+    /// Appends the [recovery](Self::recovery) to the steps of a round.
+    ///
+    /// All its expectations share one time limit, which includes a move. Otherwise a slow server
+    /// could recover unnoticed while an earlier step waits for the cluster.
+    #[must_use]
+    pub fn with_recovery<'r>(
+        &self,
+        mut round: Vec<Step>,
+        roles: impl IntoIterator<Item = &'r Group>,
+    ) -> Vec<Step> {
+        let mut parts = Vec::from_iter(round.pop_if(|it| matches!(it.kind, StepKind::Do(..))));
+        for mut part in self.recovery(roles) {
+            if let StepKind::Expect(all) = &mut part.kind {
+                all.iter_mut().for_each(|it| it.follows_action = true);
+            }
+            parts.push(part);
+        }
+        round.push(self.step(String::new(), StepKind::Serial(parts)));
+        round
+    }
+
     /// Returns the steps that wait for all nodes, for these roles, and for a write of each client.
     #[must_use]
     pub fn recovery<'r>(&self, roles: impl IntoIterator<Item = &'r Group>) -> Vec<Step> {
@@ -394,7 +415,7 @@ impl<'a> Rounds<'a> {
                 always: false,
                 held_for,
                 // A recovery ends the round's faults, so a drill need not wait beyond it.
-                mode: Mode::SettledIf(Leftover::HeldAtFirstOrUndetected),
+                mode: Mode::SettledIf(Leftover::InRecovery),
             },
             follows_action: false,
             claim,

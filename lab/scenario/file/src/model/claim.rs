@@ -69,6 +69,9 @@ pub enum Leftover {
     HeldAtFirstOrUndetected,
     /// It holds at its first check after a repair.
     HeldAtFirstAfterRepair,
+    /// As [`Self::HeldAtFirstOrUndetected`], but after `within` only while a fault is undetected.
+    /// Rounds have no failover limit, so a server that cannot start never lets the cluster settle.
+    InRecovery,
 }
 
 /// A statement about the lab that an expectation checks.

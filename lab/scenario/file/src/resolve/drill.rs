@@ -94,7 +94,8 @@ pub(super) fn resolve(
         return None;
     }
     let first = drill.servers.first()?;
-    let mut steps = part(first, DrillPart::Start, drill.recovery(first, false));
+    let start = [first.recovery(drill.roles()), drill.checks(first, false)];
+    let mut steps = part(first, DrillPart::Start, start.concat());
     for (round, server) in drill.rounds(decoder) {
         steps.extend(drill.round(round, server));
     }
@@ -192,24 +193,26 @@ impl<'a> Drill<'a> {
             _ => self.detection,
         };
         let steps = [
-            server.round(round, WRITING, lasts),
-            self.recovery(server, true),
+            server.with_recovery(server.round(round, WRITING, lasts), self.roles()),
+            self.checks(server, true),
         ];
         part(server, DrillPart::Round(round), steps.concat())
     }
 
-    fn recovery(&self, server: &Rounds<'_>, reads: bool) -> Vec<Step> {
-        let mut steps = server.recovery(self.servers.iter().filter_map(|it| it.role));
+    fn roles(&self) -> impl Iterator<Item = &'a Group> {
+        self.servers.iter().filter_map(|it| it.role)
+    }
+
+    /// Returns the steps that check the data of a running server.
+    fn checks(&self, server: &Rounds<'_>, reads: bool) -> Vec<Step> {
         let read = reads.then(|| ("a read has all data".to_owned(), DrillStep::AwaitRead));
         let check = self
             .command(self.spec.check.as_ref())
             .map(|it| (format!("the check `{}`", it.line), DrillStep::Check(it)));
-        steps.extend(
-            read.into_iter()
-                .chain(check)
-                .map(|(text, it)| server.step(text, StepKind::Drill(it))),
-        );
-        steps
+        read.into_iter()
+            .chain(check)
+            .map(|(text, it)| server.step(text, StepKind::Drill(it)))
+            .collect()
     }
 
     fn command(&self, line: Option<&At<Text>>) -> Option<DrillCommand> {

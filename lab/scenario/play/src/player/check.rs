@@ -61,10 +61,14 @@ impl Check {
             if let Some(found) = limit.missed {
                 let within = span_text(limit.limit.since(limit.began));
                 let took = player.now().since(limit.began).as_secs_f64();
-                let why = format!(
-                    "{found}; `within: {within}` counts from the start of the step, whose fault, \
-                     action and `run` took {took:.1} s"
-                );
+                let why = if watch.is_recovery() {
+                    format!("{found}; the recovery took longer than `within: {within}`")
+                } else {
+                    format!(
+                        "{found}; `within: {within}` counts from the start of the step, whose \
+                         fault, action and `run` took {took:.1} s"
+                    )
+                };
                 player.decide(row, found.verdict(), Some(why));
                 return None;
             }

@@ -21,7 +21,9 @@ pub(super) fn may_be_leftover(
         is_first_check && (reaction.follows_repair || !has_new_owner(claim, target));
     match when {
         Leftover::HeldAtFirst => held_at_first,
-        Leftover::HeldAtFirstOrUndetected => held_at_first || reaction.is_undetected,
+        Leftover::HeldAtFirstOrUndetected | Leftover::InRecovery => {
+            held_at_first || reaction.is_undetected
+        }
         Leftover::HeldAtFirstAfterRepair => is_first_check && reaction.follows_repair,
     }
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
+use file::model::{Claim, ClusterState, Expectation, Leftover, Mode, Timing};
 
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
@@ -209,6 +209,11 @@ impl Watch {
         matches!(self.evidence, Evidence::Provisional(Some(_)))
     }
 
+    /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
+    pub(super) fn is_recovery(&self) -> bool {
+        self.expectation.timing.mode == Mode::SettledIf(Leftover::InRecovery)
+    }
+
     pub(super) fn needs_clients(&self) -> bool {
         matches!(self.claim(), Claim::Workload { .. })
     }
@@ -401,10 +406,15 @@ impl Watch {
         if timing.always || now < since + timing.held_for.unwrap_or_default() {
             return false;
         }
+        let stops_waiting = self.is_recovery()
+            && now >= self.first_by()
+            && facts.target.reaction().is_none_or(|it| !it.is_undetected);
         if let Evidence::Provisional(next_check) = &mut self.evidence
             && next_check.is_none_or(|it| it <= now)
         {
-            *next_check = facts.unsettled_until(Rest::Settled);
+            *next_check = facts
+                .unsettled_until(Rest::Settled)
+                .filter(|_| !stops_waiting);
         }
         !self.only_awaits_settling()
     }

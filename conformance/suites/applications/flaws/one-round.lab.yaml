@@ -1,0 +1,7 @@
+# One round against bank.py, with a time limit that its flaw `slow-restart` misses.
+lab: 5
+name: one-round
+include: [bank.lab.yaml]
+vars: { round: { default: preempt } }
+scenario:
+  - drill: { role: db, rounds: ["${var.round}"], crash-states: 0, within: 25s }
