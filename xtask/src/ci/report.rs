@@ -2,6 +2,7 @@
 
 use super::Options;
 use super::runner::Outcome;
+use super::stages::NAME_WIDTH;
 use crate::verdict::Verdict;
 use std::fmt;
 use std::time::Duration;
@@ -58,10 +59,14 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<32}seconds      CPU  verdict", "stage")?;
+        writeln!(f, "{:<NAME_WIDTH$}seconds      CPU  verdict", "stage")?;
         for it in &self.outcomes {
             let (seconds, cpu) = (it.took.as_secs_f64(), it.cpu_seconds);
-            writeln!(f, "{:<32}{seconds:>7.1}{cpu:>9.1}  {}", it.name, it.verdict)?;
+            writeln!(
+                f,
+                "{:<NAME_WIDTH$}{seconds:>7.1}{cpu:>9.1}  {}",
+                it.name, it.verdict
+            )?;
         }
         let cpu = self
             .outcomes
@@ -69,7 +74,7 @@ impl fmt::Display for Report {
             .fold(0.0, |sum, it| sum + it.cpu_seconds);
         writeln!(
             f,
-            "{:<32}{:>7.1}{cpu:>9.1}\n",
+            "{:<NAME_WIDTH$}{:>7.1}{cpu:>9.1}\n",
             "total",
             self.took.as_secs_f64()
         )?;

@@ -126,8 +126,11 @@ pub(super) fn with_needs(mut stages: Vec<Stage>, mut names: BTreeSet<String>) ->
     stages
 }
 
+/// The width of a column of stage names, in characters.
+pub(super) const NAME_WIDTH: usize = 34;
+
 /// Returns the line of `--list` for a stage.
 pub(super) fn listing(stage: &Stage) -> String {
     let tier = if stage.full { "--all" } else { "default" };
-    format!("{:<34}{tier:<9}{}", stage.name, stage.about)
+    format!("{:<NAME_WIDTH$}{tier:<9}{}", stage.name, stage.about)
 }
