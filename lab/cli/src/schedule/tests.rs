@@ -1,5 +1,7 @@
 //! Tests of schedules. They run in the simulator, which accepts the same steps as real processes.
 
+use file::model::Round;
+use file::rounds::Rounds;
 use play::report::{RunReport, StepType, Verdict};
 
 use super::*;
@@ -98,4 +100,38 @@ fn leaving_rounds_out_changes_none_of_the_others() {
     let draw = |only| Schedule::draw(&lab, (1, HOUR), only).unwrap().faults;
     let (whole, part) = (draw(None), draw(Some(&[3, 9])));
     assert_eq!(part, [whole[2].clone(), whole[8].clone()]);
+}
+
+fn rounds(lab: &Lab, seconds: u64) -> Rounds<'_> {
+    Rounds {
+        lab,
+        role: lab.cluster.groups.iter().find(|it| it.name == "my app"),
+        machines: &[],
+        position: lab.scenario[0].position,
+        clients: 1,
+        within: Duration::from_secs(seconds),
+    }
+}
+
+#[test]
+fn a_slow_recovery_fails_even_in_a_file_of_an_old_version() {
+    for (within, verdict) in [(30, Verdict::Failed), (50, Verdict::Passed)] {
+        let mut lab =
+            lab("  - fault: { resource: my app/prog, do: slow, entry: online, latency: 40s }");
+        let rounds = rounds(&lab, within);
+        let round = rounds.round(Round::Move, Duration::from_secs(1), Duration::ZERO);
+        let steps = rounds.with_recovery(round, rounds.role);
+        lab.scenario.extend(steps);
+        assert_eq!(play(lab, 1).verdict, verdict, "within {within} s");
+    }
+}
+
+#[test]
+fn waiting_for_the_cluster_does_not_postpone_the_time_limit_of_machines() {
+    let lab = lab("");
+    let rounds = Rounds {
+        machines: &["n1".to_owned()],
+        ..rounds(&lab, 30)
+    };
+    assert_eq!(rounds.recovery([])[0].text, "n1 healthy within 30s");
 }

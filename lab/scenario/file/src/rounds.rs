@@ -212,11 +212,11 @@ impl<'a> Rounds<'a> {
             self.expect(&format!("role: {}, is: online", role.name), claim, None)
         };
         let roles = roles.into_iter().map(online);
-        (!self.lab.cluster.members.is_empty())
-            .then_some(nodes)
+        // The machines come first, because their time limit counts from the start of their step.
+        self.await_machines()
             .into_iter()
+            .chain((!self.lab.cluster.members.is_empty()).then_some(nodes))
             .chain(roles)
-            .chain(self.await_machines())
             .chain(self.await_write())
             .collect()
     }

@@ -56,7 +56,7 @@ impl Check {
         limit.take_if(|_| expectation.timing.within.is_none());
         let mut watch = Watch::new(expectation.clone(), player.now());
 
-        let includes_action = player.target.lab().within_includes_action;
+        let includes_action = player.target.lab().within_includes_action || watch.is_recovery();
         if let Some(limit) = limit.take_if(|_| includes_action) {
             if let Some(found) = limit.missed {
                 let within = span_text(limit.limit.since(limit.began));

@@ -2,7 +2,7 @@
 //! step's fault, action or `run` is still going on.
 //!
 //! From schema version `lab: 4`, an expectation that misses this limit fails. In older files it
-//! gets a warning.
+//! gets a warning, unless it belongs to the recovery after a round.
 
 use base::Timestamp;
 use file::model::{Expectation, Mode, Step, StepKind};
