@@ -254,6 +254,7 @@ export interface Report {
   verdict: string;
   why?: string;
   lab_errors?: string[];
+  overload?: { text: string };
   not_tested?: string;
   short_timers?: { what: string }[];
   properties_without_effect?: { what: string }[];

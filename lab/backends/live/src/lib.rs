@@ -25,6 +25,7 @@ mod hash;
 mod holder;
 mod ledger;
 mod live;
+mod load;
 mod local;
 mod machine;
 mod mounts;

@@ -6,6 +6,7 @@
 pub mod crash;
 mod exempted;
 mod findings;
+mod overload;
 mod programs;
 pub mod ranges;
 mod run_log;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 pub use exempted::Exempted;
 pub use findings::Finding;
+pub use overload::Overload;
 pub use programs::ProgramFailure;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
@@ -342,6 +344,9 @@ pub struct RunReport {
     /// The errors of the lab's own machinery. A run with one does not pass.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lab_errors: Vec<String>,
+    /// The load of the computer, if it was too high to run the lab on time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overload: Option<Overload>,
     /// The first crash state (disk contents after a simulated power loss) that a server did not
     /// recover from.
     #[serde(skip_serializing_if = "Option::is_none")]

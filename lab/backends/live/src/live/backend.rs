@@ -206,6 +206,10 @@ impl Backend for Live {
         self.own_disks.shutting_down.insert(station);
     }
 
+    fn overload(&self) -> Option<play::report::Overload> {
+        self.load.overload()
+    }
+
     fn applications(&self) -> Option<&dyn play::Applications> {
         Some(self)
     }

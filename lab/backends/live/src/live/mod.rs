@@ -66,6 +66,7 @@ use targets::Target;
 
 use crate::gate::{self, Gate};
 use crate::ledger::{Ledger, LedgerEntry};
+use crate::load::LoadMonitor;
 use crate::machine::{Machine, Machines};
 use crate::part_logs::Cutter;
 use crate::ports::Published;
@@ -183,6 +184,7 @@ pub struct Live {
     /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
+    load: LoadMonitor,
 }
 
 impl Live {
@@ -239,6 +241,7 @@ impl Live {
         let servers = plan.members.iter().zip(made);
         let servers = servers.map(|(member, machine)| Server::new(member, machine, &folder));
         let mut lab = Self {
+            load: LoadMonitor::start(),
             _cutter: Cutter::start(folder.path().join("logs")),
             servers: servers.collect::<Result<_, _>>()?,
             state: state(plan, networks, &options, clock),

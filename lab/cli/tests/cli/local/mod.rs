@@ -13,6 +13,7 @@ mod daemons;
 mod driven;
 mod killed;
 mod logged;
+mod overloaded;
 mod played;
 mod plug_ins;
 mod programs;

@@ -26,6 +26,7 @@ use crate::Applications;
 use crate::checkers::Change;
 use crate::crash::CrashDisks;
 use crate::log::WorldEvent;
+use crate::report::Overload;
 use crate::session::Session;
 use crate::shell::Shell;
 use crate::workload::{Client, Look};
@@ -203,6 +204,11 @@ pub trait Backend: Any + Deref<Target = LabState> {
 
     /// Writes out the files of a machine that is about to shut down gracefully.
     fn flush_own_disk(&mut self, _station: usize) {}
+
+    /// Returns the load of the computer, if it has been too high to run the lab on time.
+    fn overload(&self) -> Option<Overload> {
+        None
+    }
 
     /// Returns the user's programs, if the backend runs them.
     fn applications(&self) -> Option<&dyn Applications> {

@@ -236,6 +236,7 @@ impl Played {
         RunReport {
             not_tested,
             lab_errors: world.errors.clone(),
+            overload: world.overload(),
             settings: crate::report::Settings::of(lab, &self.steps),
             program_failures: applications.map(Applications::failures).unwrap_or_default(),
             program_logs: logged.map(Applications::logs).unwrap_or_default(),
