@@ -19,6 +19,8 @@ const OUTPUT_BYTES_KEPT: usize = 4 << 20;
 const DEAF_MAX: Duration = Duration::from_secs(60);
 /// The idle time after which an initiator is pinged; it is disconnected after twice this time.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// How long a login waits for its initiator's closed sessions, whose threads may be in slow I/O.
+const CLEANUP_MAX: Duration = Duration::from_millis(500);
 
 /// The polling interval while a command waits for the target to complete it in the background.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -164,8 +166,8 @@ impl ServedConnection<'_> {
         Err(Ended::ColdReset)
     }
 
-    /// Handles a completed login: closes the nexus's older connection, or fails if a fault has
-    /// dropped this path.
+    /// Handles a completed login: closes the nexus's older connection, and waits for the sessions
+    /// that the initiator has closed. Fails if a fault has dropped this path.
     fn after(&mut self, was_anonymous: bool) -> Result<(), Ended> {
         if was_anonymous && let Some(nexus) = self.connection.nexus() {
             let port = self.connection.port();
@@ -188,6 +190,9 @@ impl ServedConnection<'_> {
             {
                 return Err(Ended::PathLost);
             }
+            self.shared
+                .registry
+                .wait_for_closed_sessions(&initiator.name, nexus, CLEANUP_MAX);
             if let Ok(peer) = self.stream.peer_addr() {
                 let initiator = initiator.to_string();
                 self.shared.report(&Event::LoggedIn { peer, initiator });

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::net::{Shutdown, TcpStream};
+use std::time::Duration;
 
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Resource, getrlimit};
 use scsi::NexusId;
 use target::PortId;
@@ -37,6 +39,8 @@ const DESCRIPTORS_KEPT: u64 = 24;
 #[derive(Debug)]
 pub(crate) struct Registry {
     table: Mutex<Table>,
+    /// Notified when a connection leaves the table.
+    removed: Condvar,
     most: usize,
 }
 
@@ -49,6 +53,7 @@ impl Registry {
         let most = (limit.saturating_sub(kept) / DESCRIPTORS).clamp(1, CONNECTIONS_MAX);
         Self {
             table: Mutex::default(),
+            removed: Condvar::new(),
             most: usize::try_from(most).unwrap_or(usize::MAX),
         }
     }
@@ -73,6 +78,22 @@ impl Registry {
 
     pub(crate) fn remove(&self, id: ConnectionId) {
         self.table.lock().entries.remove(&id);
+        self.removed.notify_all();
+    }
+
+    /// Waits up to `limit` until the closed sessions of the initiator `name` have been removed.
+    ///
+    /// Each session has its own thread, so a new one could otherwise overtake the end of an old one
+    /// and still meet its SPC-2 reservation or removal prevention. Sessions of the new `nexus`
+    /// itself need no wait, because its login has ended them.
+    pub(crate) fn wait_for_closed_sessions(&self, name: &str, nexus: NexusId, limit: Duration) {
+        let is_ending = |entry: &Entry| {
+            let session = entry.session.as_ref();
+            session.is_some_and(|it| it.0 != nexus && it.2 == name) && is_closed(&entry.stream)
+        };
+        let any_ending = |table: &mut Table| table.entries.values().any(is_ending);
+        self.removed
+            .wait_while_for(&mut self.table.lock(), any_ending, limit);
     }
 
     /// Records a connection's login, and closes any older connection of the same nexus.
@@ -124,8 +145,57 @@ impl Registry {
     }
 }
 
+/// Returns whether either side has closed the connection, even if data is still unread.
+fn is_closed(stream: &TcpStream) -> bool {
+    let mut sockets = [PollFd::new(stream, PollFlags::RDHUP)];
+    poll(&mut sockets, Some(&Timespec::default())) == Ok(1)
+}
+
 /// Shuts a socket down, so that its thread reads EOF and cleans up.
 fn shut(stream: &TcpStream) {
     // The peer may have closed it already.
     let _already_closed = stream.shutdown(Shutdown::Both);
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+    use std::thread;
+
+    use super::*;
+
+    /// A wrong wait ends at the time limit of the test runner.
+    const NO_LIMIT: Duration = Duration::MAX;
+
+    /// Logs `n1` in as nexus 1, and returns the initiator's end of the connection.
+    fn session(registry: &Registry) -> (ConnectionId, TcpStream) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let initiator = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        let id = registry.add(listener.accept().unwrap().0).unwrap();
+        registry.logged_in(id, NexusId(1), PortId(0), "n1");
+        (id, initiator)
+    }
+
+    #[test]
+    fn a_login_waits_only_for_other_closed_sessions_of_its_initiator() {
+        let registry = Registry::new(0);
+        let (id, initiator) = session(&registry);
+        registry.wait_for_closed_sessions("n1", NexusId(2), NO_LIMIT);
+
+        drop(initiator);
+        let unread = registry.table.lock().entries[&id].stream.peek(&mut [0]);
+        assert_eq!(unread.unwrap(), 0);
+        registry.wait_for_closed_sessions("n2", NexusId(2), NO_LIMIT);
+        registry.wait_for_closed_sessions("n1", NexusId(1), NO_LIMIT);
+        registry.wait_for_closed_sessions("n1", NexusId(2), Duration::from_millis(1));
+
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                thread::sleep(Duration::from_millis(100));
+                registry.remove(id);
+            });
+            registry.wait_for_closed_sessions("n1", NexusId(2), NO_LIMIT);
+            assert!(registry.table.lock().entries.is_empty());
+        });
+    }
 }
