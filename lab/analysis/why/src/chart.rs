@@ -6,7 +6,7 @@ use html::Text;
 use logs::Time;
 
 use crate::finding::span;
-use crate::{Incident, Row};
+use crate::{Incident, Period, Row};
 
 /// The maximum number of roles that are drawn.
 const ROLES_MAX: usize = 30;
@@ -17,10 +17,11 @@ impl Incident {
     pub(crate) fn chart(&self) -> Option<String> {
         let rows = self.timeline.iter().filter_map(|it| Some((it.time?, it)));
         let outages = self.outages.iter().take(ROLES_MAX);
+        let periods = outages.clone().flat_map(|it| &it.periods);
         let times = rows
             .clone()
             .map(|it| it.0)
-            .chain(outages.clone().flat_map(|it| [it.from, it.to]).flatten());
+            .chain(periods.flat_map(|it| [Some(it.from), it.to]).flatten());
         let (first, last) = (times.clone().min()?, times.max()?);
         // The last few percent are for outages without an end.
         let percent = |at: Time| 96.0 * at.since(first) / last.since(first).max(1.0);
@@ -42,17 +43,17 @@ impl Incident {
                 .entry(row.node.as_deref().unwrap_or("unnamed node"))
                 .or_default() += &mark(at, row);
         }
-        let roles = outages.filter_map(|it| {
-            let x = percent(it.from?);
+        let bar = |it: &Period| {
+            let x = percent(it.from);
             let width = (it.to.map_or(100.0, percent) - x).max(0.3);
-            let (title, place) = (
-                title(&it.to_string()),
-                format!(r#"x="{x:.1}%" width="{width:.1}%""#),
-            );
-            Some((
+            format!(r#"<rect class="bad" x="{x:.1}%" width="{width:.1}%" y="4" height="12"/>"#)
+        };
+        let roles = outages.filter(|it| !it.periods.is_empty()).map(|it| {
+            let bars: String = it.periods.iter().map(bar).collect();
+            (
                 it.role.as_str(),
-                format!(r#"<rect class="bad" {place} y="4" height="12">{title}</rect>"#),
-            ))
+                format!("<g>{}{bars}</g>", title(&it.to_string())),
+            )
         });
         let lanes: String = nodes.into_iter().chain(roles).map(lane).collect();
         Some(format!(

@@ -124,11 +124,7 @@ pub(crate) fn of<'a>(
     all.sort_by_cached_key(|(harm, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
-        let length = |it: &Outage| {
-            it.to
-                .zip(it.from)
-                .map_or(OPEN_OUTAGE, |(to, from)| to.0 - from.0)
-        };
+        let length = |it: &Outage| outages::milliseconds(&it.periods).unwrap_or(OPEN_OUTAGE);
         // The System log does not show the roles that went down with a node.
         let has_unseen = it.class == Class::NodeLost
             && it.certainty > Certainty::Unknown

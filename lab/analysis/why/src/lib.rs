@@ -31,7 +31,7 @@ mod timeline;
 
 pub use cluster::listed_cluster;
 pub use replay::{Milestone, Replay};
-pub use report::{Cause, Certainty, Class, Incident, Outage, Report, Row};
+pub use report::{Cause, Certainty, Class, Incident, Outage, Period, Report, Row};
 pub use status::{STATUSES, Status};
 
 /// The error message for input without any log row.

@@ -8,7 +8,7 @@ use logs::{Fact, Kind, Logs, Name, Time};
 use crate::finding::Finding;
 use crate::objects::{Category, objects, stem};
 use crate::resources::is_sql_server;
-use crate::{Class, Outage};
+use crate::{Class, Outage, Period};
 
 /// The maximum number of rows that are searched for the return of an incident's roles.
 const SEARCH_MAX: usize = 50_000;
@@ -53,27 +53,64 @@ fn change(fact: &Fact) -> Option<Change<'_>> {
     })
 }
 
+/// Returns whether a row that takes a resource down shows that it was online until then.
+fn was_online(fact: &Fact) -> bool {
+    fact.kind == Kind::HealthCheckFailed || fact.object.as_deref() == Some("Online")
+}
+
+/// Returns the total length of `periods`; `None` if there is none, or one has no end.
+pub(crate) fn milliseconds(periods: &[Period]) -> Option<i64> {
+    periods.first()?;
+    periods.iter().map(|it| Some(it.to?.0 - it.from.0)).sum()
+}
+
 /// The state of one role during an incident.
 struct Role<'a> {
+    /// The periods before the current one.
+    earlier: Vec<Period>,
+    /// The start of the current period.
     from: Option<Time>,
     /// Its resources that are down; `None` is the role as a whole.
     down: BTreeSet<Option<&'a Name>>,
+    /// Those that have come online in the current period.
+    up: BTreeSet<Option<&'a Name>>,
     /// The row in which the role last came back.
     back: Option<&'a Fact>,
 }
 
 impl<'a> Role<'a> {
-    fn outage(&self, name: &str) -> Outage {
-        let to = self
-            .back
+    /// Returns the end of the current period, if the rows show it.
+    fn end(&self) -> Option<Time> {
+        self.back
             .filter(|back| self.down.is_empty() && back.resolution.is_some())
-            .map(|back| back.at);
+            .map(|back| back.at)
+    }
+
+    fn outage(self, name: &str) -> Outage {
+        let to = self.end();
+        let mut periods = self.earlier;
+        periods.extend(self.from.map(|from| Period { from, to }));
         Outage {
             role: name.to_owned(),
-            from: self.from,
+            from: periods.first().map(|it| it.from),
             to,
-            seconds: to.zip(self.from).map(|(to, from)| to.since(from)),
+            seconds: milliseconds(&periods).map(|it| Time(it).since(Time(0))),
+            periods,
         }
+    }
+
+    /// Takes `part` down, and begins a new period if the role has served since the last one.
+    fn go_down(&mut self, part: Option<&'a Name>, fact: &Fact) {
+        // A role whose disk has come online has not served if its program then fails to start.
+        let was_up = part.is_none() || self.up.contains(&part) || self.up.contains(&None);
+        let has_served = was_online(fact) || was_up && fact.kind != Kind::OnlineFailed;
+        let to = self.end().filter(|to| has_served && *to < fact.at);
+        if let (Some(from), Some(_)) = (self.from, to) {
+            self.earlier.push(Period { from, to });
+            self.from = Some(fact.at);
+            self.up.clear();
+        }
+        self.down.insert(part);
     }
 
     fn apply(&mut self, change: &Change<'a>, fact: &'a Fact) {
@@ -84,9 +121,13 @@ impl<'a> Role<'a> {
             .is_some_and(|back| back.node.is_some() && back.node != fact.node);
         match *change {
             Change::Down(_) | Change::Orphaned if is_stale => {}
-            Change::Down(part) => drop(self.down.insert(part)),
-            Change::Orphaned => drop(self.down.insert(None)),
+            Change::Down(part) => self.go_down(part, fact),
+            Change::Orphaned => self.go_down(None, fact),
             Change::Up(part) => {
+                // A move can complete before the role has started on its new node.
+                if fact.detail.as_deref() != Some("moved") {
+                    self.up.insert(part);
+                }
                 let was_down = !self.down.is_empty();
                 // Before Windows Server 2016 no row says that a whole role is online, so the role
                 // counts as back when its last resource is.
@@ -147,10 +188,7 @@ pub(crate) fn of(
         if !is_up && fact.at > last.plus(AFTERMATH) {
             silence = None;
             // A role that fails again was back before, although no row says when.
-            ended.extend(
-                (fact.kind == Kind::HealthCheckFailed || fact.object.as_deref() == Some("Online"))
-                    .then_some(name),
-            );
+            ended.extend(was_online(fact).then_some(name));
             continue;
         }
         let is_own =
@@ -162,11 +200,14 @@ pub(crate) fn of(
         }
         if !is_up {
             let role = roles.entry(name).or_insert_with(|| Role {
+                earlier: Vec::new(),
                 from: fact.resolution.map(|_| fact.at),
                 down: BTreeSet::new(),
+                up: BTreeSet::new(),
                 back: None,
             });
-            let since = silence.filter(|_| matches!(change, Change::Orphaned));
+            let since =
+                silence.filter(|_| matches!(change, Change::Orphaned) && role.earlier.is_empty());
             role.from = role
                 .from
                 .map(|from| since.map_or(from, |since| from.min(since)));

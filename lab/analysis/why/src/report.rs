@@ -152,12 +152,23 @@ pub struct Row {
 pub struct Outage {
     /// The role's name, or the resource's name if the rows do not tie the resource to a role.
     pub role: String,
-    /// When it went down; `None` for rows without times.
+    /// When it first went down; `None` for rows without times.
     pub from: Option<Time>,
+    /// When it was finally back; `None` if the rows do not show that.
+    pub to: Option<Time>,
+    /// The total length of `periods` in seconds; `None` without `from` or `to`.
+    pub seconds: Option<f64>,
+    /// Each time that it was down, in order; empty for rows without times.
+    pub periods: Vec<Period>,
+}
+
+/// An uninterrupted part of an [`Outage`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Period {
+    /// When the role went down.
+    pub from: Time,
     /// When it was back; `None` if the rows do not show that.
     pub to: Option<Time>,
-    /// The length of the outage in seconds.
-    pub seconds: Option<f64>,
 }
 
 /// An incident in the cluster, with its consequences.

@@ -54,7 +54,18 @@ impl Incident {
 impl Display for Outage {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let role = &self.role;
+        let count = self.periods.len();
         match (self.from, self.to.zip(self.seconds)) {
+            (Some(from), Some((to, seconds))) if count > 1 => write!(
+                f,
+                "{role} was down {count} times, for {} in all, between {from} and {to}.",
+                span(seconds)
+            ),
+            (Some(from), None) if count > 1 => write!(
+                f,
+                "{role} went down {count} times, first at {from}; no row shows it back after {}.",
+                self.periods[count - 1].from
+            ),
             (Some(from), Some((to, seconds))) => {
                 write!(
                     f,

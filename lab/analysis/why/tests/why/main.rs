@@ -3,6 +3,7 @@
 mod damaged;
 mod labs;
 mod mixed;
+mod outages;
 mod reasons;
 mod replays;
 mod rows;
