@@ -22,6 +22,8 @@ enum Change<'a> {
     /// The role's node was lost, so the role has been down since the incident began.
     Orphaned,
     Up(Option<&'a Name>),
+    /// A move completed, which can be before the role has started on its new node.
+    Moved,
 }
 
 fn change(fact: &Fact) -> Option<Change<'_>> {
@@ -30,9 +32,8 @@ fn change(fact: &Fact) -> Option<Change<'_>> {
     let is_sql = resource.is_some_and(|service| is_sql_server(service));
     Some(match (fact.kind, state) {
         (Kind::RoleMoved, "NodeDown") | (Kind::RoleState, "Orphaned") => Change::Orphaned,
-        (Kind::RoleState, "Online" | "moved") | (Kind::ReplicaState, "PRIMARY_NORMAL") => {
-            Change::Up(None)
-        }
+        (Kind::RoleState, "moved") => Change::Moved,
+        (Kind::RoleState, "Online") | (Kind::ReplicaState, "PRIMARY_NORMAL") => Change::Up(None),
         // A replica becomes a secondary only once its group has a primary again.
         (Kind::ReplicaState, "SECONDARY_NORMAL") => Change::Up(None),
         (Kind::WindowsService, "running") if is_sql => Change::Up(None),
@@ -113,6 +114,21 @@ impl<'a> Role<'a> {
         self.down.insert(part);
     }
 
+    /// Ends the downtime of `part`, and that of the role if nothing else is down.
+    fn come_back(&mut self, part: Option<&'a Name>, fact: &'a Fact, is_stale: bool) {
+        let was_down = !self.down.is_empty();
+        // Before Windows Server 2016 no row says that a whole role is online, so the role
+        // counts as back when its last resource is.
+        self.down
+            .retain(|down| part.is_some() && down.is_some() && *down != part);
+        let is_part_of_return = self
+            .back
+            .is_some_and(|back| fact.at <= back.at.plus(AFTERMATH));
+        if self.down.is_empty() && (was_down || is_part_of_return && !is_stale) {
+            self.back = Some(fact);
+        }
+    }
+
     fn apply(&mut self, change: &Change<'a>, fact: &'a Fact) {
         // A returning node terminates its stale copy of a role that runs elsewhere; that is no
         // outage.
@@ -124,22 +140,10 @@ impl<'a> Role<'a> {
             Change::Down(part) => self.go_down(part, fact),
             Change::Orphaned => self.go_down(None, fact),
             Change::Up(part) => {
-                // A move can complete before the role has started on its new node.
-                if fact.detail.as_deref() != Some("moved") {
-                    self.up.insert(part);
-                }
-                let was_down = !self.down.is_empty();
-                // Before Windows Server 2016 no row says that a whole role is online, so the role
-                // counts as back when its last resource is.
-                self.down
-                    .retain(|down| part.is_some() && down.is_some() && *down != part);
-                let is_part_of_return = self
-                    .back
-                    .is_some_and(|back| fact.at <= back.at.plus(AFTERMATH));
-                if self.down.is_empty() && (was_down || is_part_of_return && !is_stale) {
-                    self.back = Some(fact);
-                }
+                self.up.insert(part);
+                self.come_back(part, fact, is_stale);
             }
+            Change::Moved => self.come_back(None, fact, is_stale),
         }
     }
 }
@@ -151,7 +155,7 @@ fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool 
         Class::NodeLost | Class::ServiceEnded | Class::Quorum
     );
     match change {
-        Change::Up(_) => true,
+        Change::Up(_) | Change::Moved => true,
         _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
         Change::Orphaned => is_of_node,
         Change::Down(_) => {
@@ -184,7 +188,7 @@ pub(crate) fn of(
         else {
             continue;
         };
-        let is_up = matches!(change, Change::Up(_));
+        let is_up = matches!(change, Change::Up(_) | Change::Moved);
         if !is_up && fact.at > last.plus(AFTERMATH) {
             silence = None;
             // A role that fails again was back before, although no row says when.

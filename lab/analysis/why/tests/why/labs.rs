@@ -117,6 +117,12 @@ pub(super) fn logs_of(lab: &str, seed: u64) -> Vec<(String, String)> {
     play::cluster_log::files_of_all(plan, entries, start)
 }
 
+/// Returns the name and the bytes of each node's cluster log, as Get-ClusterLog saves it.
+pub(super) fn files_of(lab: &str, seed: u64) -> Vec<(String, Vec<u8>)> {
+    let logs = logs_of(lab, seed).into_iter();
+    logs.map(|(node, log)| windows_file(&node, &log)).collect()
+}
+
 pub(super) fn report(logs: &[(String, String)], mut keeps: impl FnMut() -> bool) -> Report {
     let file = |(node, log): &(String, String)| {
         // Without the health checks, which Windows does not log at its default level.

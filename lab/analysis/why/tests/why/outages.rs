@@ -1,9 +1,8 @@
 //! Only the time in which a role does not serve counts as its outage.
 
-use play::cluster_log::windows_file;
 use why::Outage;
 
-use super::{labs::logs_of, report_of_files, rows::report};
+use super::{labs::files_of, report_of_files, rows::report};
 
 const THERE_AND_BACK: [&str; 6] = [
     "1 [RCM] rcm::RcmApi::MoveGroup: (g, 2)",
@@ -63,8 +62,7 @@ cluster:
         ip: { type: IP Address, address: 10.1.1.101 }
         name: { type: Network Name, name: APP, depends: ip }
 ";
-    let logs = logs_of(&format!("{lab}scenario: [{{ run: 2m }}, {steps}]"), 1).into_iter();
-    let files = Vec::from_iter(logs.map(|(node, log)| windows_file(&node, &log)));
+    let files = files_of(&format!("{lab}scenario: [{{ run: 2m }}, {steps}]"), 1);
     report_of_files(&files).incidents[0].outages[0].clone()
 }
 

@@ -1,10 +1,10 @@
 //! Incidents are replayed, compared, and prevented.
 
-use play::cluster_log::windows_file;
 use why::{Replay, Report};
 
+use super::labs::{files_of, logs_of};
+use super::logs_of_files;
 use super::rows::{LOST, WARNING, log};
-use super::{labs::logs_of, logs_of_files};
 
 const LAB: &str = "lab: 4
 name: real
@@ -38,10 +38,7 @@ fn replay_of(real: &str, fault: &str, listed: &str) -> Replay {
 
 fn replay_of_steps(real: &str, steps: &str, listed: &str) -> Replay {
     let lab = format!("{real}scenario: [{{ run: 2m }}, {steps}]");
-    let logs = logs_of(&lab, 5)
-        .into_iter()
-        .map(|(node, log)| windows_file(&node, &log));
-    let mut files = Vec::from_iter(logs);
+    let mut files = files_of(&lab, 5);
     files.push(("real.lab.yaml".to_owned(), listed.as_bytes().to_vec()));
     let report = replayed(&files);
     let [replay] = &report.incidents[0].replays[..] else {
