@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use logs::{Fact, Kind, Logs, Time};
 
+use crate::attribution::{self, Candidate};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
 use crate::replay::Setting;
@@ -35,13 +36,19 @@ fn chains<'a>(logs: &'a Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> 
         let is_cause = |chain: &Chain<'a>| {
             explains(&chain.root) || chain.consequences.iter().rev().take(OPEN_MAX).any(explains)
         };
-        // Prefer a fault to a move that was requested at the same time.
+        // Prefer a fault to a move that was requested at the same time, unless the role was offline
+        // before the fault, as in a drain before a restart.
+        let rank = |root: &Finding<'_>| {
+            let is_planned = root.class == Class::None;
+            let is_late = finding.class == Class::Offline && root.start > finding.last();
+            (is_late && !is_planned, is_planned)
+        };
         let open = causes
             .iter()
             .rev()
             .take(OPEN_MAX)
             .filter(|it| is_cause(&chains[**it]));
-        if let Some(index) = open.min_by_key(|it| chains[**it].root.class == Class::None) {
+        if let Some(index) = open.min_by_key(|it| rank(&chains[**it].root)) {
             chains[*index].add(finding);
         } else {
             causes.extend((finding.class != Class::Error).then_some(chains.len()));
@@ -120,7 +127,9 @@ pub(crate) fn of<'a>(
     let mut chains = merge_repeats(merge_thresholds(logs, chains(logs, findings)));
     chains.sort_by_cached_key(|it| (it.harm(), Reverse(it.root.start)));
     let omitted = chains.split_off(limit.min(chains.len())).len();
-    let mut all = Vec::from_iter(chains.iter().map(|it| (it.harm(), it.incident(logs))));
+    let candidates = Vec::from_iter(chains.iter().map(|it| it.candidate(logs)));
+    let all = chains.iter().zip(attribution::outages(&candidates));
+    let mut all = Vec::from_iter(all.map(|(it, outages)| (it.harm(), it.incident(logs, outages))));
     all.sort_by_cached_key(|(harm, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
@@ -208,17 +217,23 @@ impl<'a> Chain<'a> {
         details
     }
 
-    fn incident(&self, logs: &Logs) -> Incident {
-        let root = &self.root;
-        let first = self
-            .findings()
+    fn first(&self) -> Time {
+        self.findings()
             .map(|it| it.start)
-            .fold(root.start, Time::min);
+            .fold(self.root.start, Time::min)
+    }
+
+    fn candidate(&self, logs: &Logs) -> Candidate<'a> {
         let objects = BTreeSet::from_iter(self.findings().flat_map(|it| &it.objects).copied());
         let outages = match self.harm() {
             Harm::Error | Harm::Notice => Vec::new(),
-            _ => outages::of(logs, root, &objects, (first, self.last)),
+            _ => outages::of(logs, &self.root, &objects, (self.first(), self.last)),
         };
+        Candidate::new(&self.root, &self.consequences, outages)
+    }
+
+    fn incident(&self, logs: &Logs, outages: Vec<Outage>) -> Incident {
+        let (root, first) = (&self.root, self.first());
         let end = outages
             .iter()
             .filter_map(|outage| outage.to)

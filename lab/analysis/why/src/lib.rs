@@ -10,6 +10,7 @@
 //! A cause is proven only by rows that are there, never by rows that are missing, because users
 //! often supply only extracts of logs.
 
+mod attribution;
 mod chart;
 mod cluster;
 mod errors;

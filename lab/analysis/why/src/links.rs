@@ -1,10 +1,13 @@
 //! Decides whether one finding explains another. That takes an owner, a dependency, a volume or
 //! quorum; time alone links nothing.
 
-use logs::{Fact, Kind, Logs, Provider, Recurrence};
+use logs::{Fact, Kind, Logs, Provider, Recurrence, Time};
 
 use crate::finding::{ABSENCE_MAX, Facts, Finding};
-use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
+use crate::objects::{
+    Category, backwards, family, is_node_name, is_online, is_role_online, may_share_node, mentions,
+    resource,
+};
 use crate::reasons::{has_lost_owner, is_below};
 use crate::resources::is_witness;
 use crate::{Cause, Class};
@@ -15,7 +18,7 @@ const REACH: i64 = 270;
 /// The seconds in which the roles of a node that has ended are stopped there, and taken over.
 const TAKEOVER: i64 = 30;
 /// Rows within this many seconds are of one moment.
-const MOMENT: i64 = 5;
+pub(crate) const MOMENT: i64 = 5;
 /// How long a virtual machine waits for its storage, and a node for the witness, in seconds.
 const WAIT: i64 = 100;
 
@@ -118,7 +121,7 @@ impl<'l, 'a> Link<'l, 'a> {
                     && !self.has_rejoined()
             }
             (_, C::NodeLost | C::ServiceEnded) => false,
-            (C::NodeLost | C::ServiceEnded | C::Quorum, _) => self.by_node(),
+            (C::NodeLost | C::ServiceEnded | C::Quorum, _) => self.by_node() && !self.was_over(),
             (C::Network, C::Name | C::Join) => self.by_network(),
             (C::Network, _) => is_of_role && self.by_network(),
             (_, C::Quorum) => self.is_within(WAIT) && self.is_of_quorum(self.origin),
@@ -253,15 +256,33 @@ impl<'l, 'a> Link<'l, 'a> {
         })
     }
 
+    /// Returns the rows of a period in which a role of the effect is online as a whole.
+    fn returns(&self, first: Time, last: Time) -> impl Iterator<Item = &'a Fact> {
+        backwards(self.logs, first, last)
+            .filter(|it| is_role_online(it) && self.effect.is_about(it))
+    }
+
+    /// Returns whether the effect's role was online again before the cause began.
+    fn was_over(&self) -> bool {
+        let (end, start) = (self.effect.last(), self.cause.start);
+        end < start && self.returns(end, start).next().is_some()
+    }
+
     fn is_affected(&self, node: Option<&str>) -> bool {
         node.is_some_and(|it| self.cause.nodes.contains(it))
     }
 
     fn has_rejoined(&self) -> bool {
+        // A failback follows the join at once.
+        let margin = if self.effect.class == Class::None {
+            0
+        } else {
+            MOMENT
+        };
         backwards(
             self.logs,
             self.cause.last(),
-            self.effect.start.plus(-MOMENT),
+            self.effect.start.plus(-margin),
         )
         .of(&[Kind::NodeJoined])
         .any(|it| it.subject.as_ref().or(it.node.as_ref()) == self.row.node.as_ref())
@@ -322,15 +343,29 @@ impl<'l, 'a> Link<'l, 'a> {
         }
     }
 
+    /// Returns whether the role was last `online` on another node, which was also removed before
+    /// the `takeover`.
+    fn was_lost_too(&self, online: Option<&Fact>, takeover: &Fact) -> bool {
+        let owner = online.and_then(|it| it.node.as_deref());
+        owner.is_some_and(|it| is_node_name(self.logs, it))
+            && !self.is_affected(owner)
+            && backwards(self.logs, self.cause.start, takeover.at)
+                .of(&[Kind::NodeRemoved])
+                .any(|it| it.subject.as_deref() == owner)
+    }
+
+    /// Links by a role that the node owned, until another node has brought it online.
     fn by_owner(&self) -> bool {
         let own = |it: &&Fact| self.effect.is_about(it);
-        let before = backwards(self.logs, logs::Time(i64::MIN), self.cause.start)
+        let before = backwards(self.logs, Time(i64::MIN), self.cause.start)
             .filter(own)
             .find(|it| is_online(it));
         let is_taken_over = |it: &Fact| match (it.kind, it.detail.as_deref()) {
             // To a node that is cut off, all the others seem to be down.
             _ if self.is_affected(it.node.as_deref()) => false,
-            (Kind::RoleMoved, Some("NodeDown")) | (Kind::RoleState, Some("Orphaned")) => true,
+            (Kind::RoleMoved, Some("NodeDown")) | (Kind::RoleState, Some("Orphaned")) => {
+                !self.was_lost_too(before, it)
+            }
             (Kind::RoleMoved | Kind::FailoverStarted, _) => {
                 self.is_affected(it.object.as_deref()) && it.at <= self.cause.last().plus(TAKEOVER)
             }
@@ -340,6 +375,9 @@ impl<'l, 'a> Link<'l, 'a> {
             || backwards(self.logs, self.cause.start, self.effect.start.plus(MOMENT))
                 .filter(own)
                 .any(is_taken_over))
+            && self
+                .returns(self.cause.start, self.effect.start.plus(-MOMENT))
+                .all(|it| self.is_affected(it.node.as_deref()))
             && !self.has_recovered()
     }
 

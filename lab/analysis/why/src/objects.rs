@@ -88,6 +88,11 @@ pub(crate) fn is_online(fact: &Fact) -> bool {
         ) && matches!(fact.detail.as_deref(), Some("Online" | "PRIMARY_NORMAL"))
 }
 
+/// Returns whether a row says that a whole role is online.
+pub(crate) fn is_role_online(fact: &Fact) -> bool {
+    fact.kind == Kind::RoleState && is_online(fact)
+}
+
 /// The groups of resource types that depend on the same parts of their node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Category {

@@ -65,6 +65,19 @@ pub(crate) fn milliseconds(periods: &[Period]) -> Option<i64> {
     periods.iter().map(|it| Some(it.to?.0 - it.from.0)).sum()
 }
 
+impl Outage {
+    /// Returns the outage of the role `name`, which was back for good at `to`.
+    pub(crate) fn new(name: &str, periods: Vec<Period>, to: Option<Time>) -> Self {
+        Self {
+            role: name.to_owned(),
+            from: periods.first().map(|it| it.from),
+            to,
+            seconds: milliseconds(&periods).map(|it| Time(it).since(Time(0))),
+            periods,
+        }
+    }
+}
+
 /// The state of one role during an incident.
 struct Role<'a> {
     /// The periods before the current one.
@@ -87,17 +100,16 @@ impl<'a> Role<'a> {
             .map(|back| back.at)
     }
 
+    /// Returns whether the role is down while `part` is still online.
+    fn is_down_except(&self, part: Option<&'a Name>) -> bool {
+        !self.down.is_empty() && !self.down.contains(&part) && !self.down.contains(&None)
+    }
+
     fn outage(self, name: &str) -> Outage {
         let to = self.end();
         let mut periods = self.earlier;
         periods.extend(self.from.map(|from| Period { from, to }));
-        Outage {
-            role: name.to_owned(),
-            from: periods.first().map(|it| it.from),
-            to,
-            seconds: milliseconds(&periods).map(|it| Time(it).since(Time(0))),
-            periods,
-        }
+        Outage::new(name, periods, to)
     }
 
     /// Takes `part` down, and begins a new period if the role has served since the last one.
@@ -192,7 +204,11 @@ pub(crate) fn of(
         if !is_up && fact.at > last.plus(AFTERMATH) {
             silence = None;
             // A role that fails again was back before, although no row says when.
-            ended.extend(was_online(fact).then_some(name));
+            let goes_on = logs.files[fact.file].is_whole
+                && roles
+                    .get(name)
+                    .is_some_and(|it| it.is_down_except(fact.subject.as_ref()));
+            ended.extend((was_online(fact) && !goes_on).then_some(name));
             continue;
         }
         let is_own =

@@ -129,7 +129,9 @@ impl<'a> Episode<'a> {
     fn admits(&self, logs: &Logs, fact: &Fact) -> bool {
         let is_name = |node: &str| is_node_name(logs, node);
         let is_other = about(fact).any(is_name) && self.nodes.iter().copied().any(is_name);
+        // A node that only begins to miss heartbeats after a loss was not lost with it.
         let has_own_cause = is_own_end(fact)
+            || fact.kind == Kind::HeartbeatsMissed && self.noticed.is_some_and(|it| it < fact.at)
             || fact.kind == Kind::StopRequested
                 && !self.facts.iter().any(|it| it.kind == fact.kind);
         match is_other {

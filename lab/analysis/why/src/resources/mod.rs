@@ -14,7 +14,7 @@ use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
 use crate::finding::{BURST_GAP, Facts, Finding, limit};
-use crate::objects::{Category, SEARCH_MAX, place, resource};
+use crate::objects::{Category, SEARCH_MAX, is_role_online, place, resource};
 
 /// Errors of Windows that mean that a device is gone or fails.
 const DEVICE_ERRORS: [u32; 5] = [21, 55, 433, 1117, 1167];
@@ -158,11 +158,23 @@ fn key(class: Class, fact: &Fact) -> (Option<&str>, Option<&str>) {
     }
 }
 
+/// Returns the classes of the bursts that a row ends, because later rows have a new reason.
+fn ended_by(fact: &Fact) -> &'static [Class] {
+    match fact.kind {
+        _ if is_role_online(fact) => &[Class::Offline, Class::Failure],
+        Kind::NodeRemoved => &[Class::None],
+        _ => &[],
+    }
+}
+
 /// Returns a finding for each burst of rows about resources, and how many bursts were too many.
 pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     let mut bursts: Vec<(Class, Burst<'_>)> = Vec::new();
     let mut latest: BTreeMap<_, usize> = BTreeMap::new();
     for fact in &logs.facts {
+        for class in ended_by(fact) {
+            latest.remove(&(*class, key(*class, fact)));
+        }
         let Some(class) = class(logs, fact) else {
             continue;
         };

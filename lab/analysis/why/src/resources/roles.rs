@@ -158,10 +158,9 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
             )
             .played_as(Fault::Witness, None);
     }
-    let summary = format!(
-        "{resources} failed while it was online{}{reasons}.",
-        burst.place()
-    );
+    let nodes = values(burst.all(), |fact| &fact.node);
+    let place = nodes.map(|it| format!(" on {it}")).unwrap_or_default();
+    let summary = format!("{resources} failed while it was online{place}{reasons}.");
     let comes_back = burst.around(300).first_of(Kind::OnlineFailed).is_none();
     let fault = if comes_back {
         ResourceFault::Fails

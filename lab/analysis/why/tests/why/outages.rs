@@ -1,6 +1,7 @@
-//! Only the time in which a role does not serve counts as its outage.
+//! Only the time in which a role does not serve counts as its outage, under the incident that
+//! caused it.
 
-use why::Outage;
+use why::{Class, Outage, Report};
 
 use super::{labs::files_of, report_of_files, rows::report};
 
@@ -47,23 +48,27 @@ fn a_resource_serves_between_two_failures_but_not_between_two_attempts() {
     assert_eq!((outage.periods.len(), outage.seconds), (2, Some(12.0)));
 }
 
-fn outage_in_lab(steps: &str) -> Outage {
+fn report_of_lab(steps: &str) -> Report {
     let lab = "lab: 5
 name: twice
 networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
+nodes: { 'n[1-5]': { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.1.1.100
   roles:
     app:
-      PreferredOwners: [n1]
+      PreferredOwners: [n1, n2, n3]
       resources:
         ip: { type: IP Address, address: 10.1.1.101 }
         name: { type: Network Name, name: APP, depends: ip }
 ";
     let files = files_of(&format!("{lab}scenario: [{{ run: 2m }}, {steps}]"), 1);
-    report_of_files(&files).incidents[0].outages[0].clone()
+    report_of_files(&files)
+}
+
+fn outage_in_lab(steps: &str) -> Outage {
+    report_of_lab(steps).incidents[0].outages[0].clone()
 }
 
 #[test]
@@ -81,4 +86,86 @@ fn a_role_that_starts_only_in_part_after_a_move_has_not_served() {
          { do: move, role: app, to: n2 }",
     );
     assert_eq!(outage.periods.len(), 1, "{outage}");
+}
+
+/// Steps that take the role down once, the class of their incident, and the seconds of downtime.
+/// A lost node costs the 20 heartbeats of SameSubnetThreshold.
+const EVENTS: [(&str, Class, std::ops::Range<f64>); 5] = [
+    ("{ do: move, role: app, to: NEXT }", Class::None, 0.5..2.0),
+    (
+        "{ do: drain, node: OWNER }, { fault: { node: OWNER, do: reboot } }",
+        Class::None,
+        0.5..2.0,
+    ),
+    (
+        "{ fault: { node: OWNER, do: reboot } }",
+        Class::ServiceEnded,
+        0.5..2.0,
+    ),
+    (
+        "{ fault: { node: OWNER, do: power-off }, run: 30s }",
+        Class::NodeLost,
+        20.0..25.0,
+    ),
+    (
+        "{ fault: { resource: app/ip, do: fail }, run: 6s }",
+        Class::Resource,
+        0.5..2.0,
+    ),
+];
+
+/// Returns the class of the incident and the seconds of each period of `app`, in order of time.
+fn periods_in_lab(steps: &str) -> Vec<(Class, f64)> {
+    let mut all = Vec::new();
+    for incident in report_of_lab(steps).incidents {
+        let outages = incident.outages.into_iter().filter(|it| it.role == "app");
+        all.extend(
+            outages
+                .flat_map(|it| it.periods)
+                .map(|it| (incident.class, it)),
+        );
+    }
+    all.sort_by_key(|(_, it)| it.from);
+    all.into_iter()
+        .map(|(class, it)| (class, it.to.unwrap().since(it.from)))
+        .collect()
+}
+
+#[test]
+fn each_of_two_events_has_only_its_own_downtime() {
+    let on = |step: &str, owner: u8| {
+        step.replace("OWNER", &format!("n{owner}"))
+            .replace("NEXT", &format!("n{}", owner + 1))
+    };
+    for (first, second) in EVENTS
+        .iter()
+        .flat_map(|a| EVENTS.iter().map(move |b| (a, b)))
+    {
+        let owner = if first.1 == Class::Resource { 1 } else { 2 };
+        let (a, b) = (on(first.0, 1), on(second.0, owner));
+        for gap in [10, 40, 150] {
+            let steps = format!("{a}, {{ run: {gap}s }}, {b}, {{ run: 2m }}");
+            let found = periods_in_lab(&steps);
+            assert_eq!(found.len(), 2, "{steps}: {found:?}");
+            for ((class, seconds), event) in found.iter().zip([first, second]) {
+                assert!(
+                    *class == event.1 && event.2.contains(seconds),
+                    "{steps}: {found:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_restart_between_a_drain_and_a_failback_takes_nothing_down() {
+    let found = periods_in_lab(
+        "{ do: drain, node: n1 }, \
+         { fault: { node: n1, do: reboot }, expect: { node: n1, is: paused, within: 10m } }, \
+         { do: resume, node: n1, failback: true, run: 1m }",
+    );
+    assert!(
+        matches!(found[..], [(Class::None, _), (Class::None, _)]),
+        "{found:?}"
+    );
 }
