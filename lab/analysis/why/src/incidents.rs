@@ -37,7 +37,8 @@ fn chains<'a>(logs: &'a Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> 
             explains(&chain.root) || chain.consequences.iter().rev().take(OPEN_MAX).any(explains)
         };
         // Prefer a fault to a move that was requested at the same time, unless the role was offline
-        // before the fault, as in a drain before a restart.
+        // before the fault, as in a drain before a restart. `Link::was_over` rules such a fault out
+        // only if it is a node's, and a row shows that the whole role was online again.
         let rank = |root: &Finding<'_>| {
             let is_planned = root.class == Class::None;
             let is_late = finding.class == Class::Offline && root.start > finding.last();

@@ -151,10 +151,12 @@ pub(crate) fn is_severe(fact: &Fact) -> bool {
 
 /// Returns ` on NODE` for the node of a row, if that is known.
 pub(crate) fn place(fact: &Fact) -> String {
-    fact.node
-        .as_ref()
-        .map(|it| format!(" on {it}"))
-        .unwrap_or_default()
+    on(fact.node.as_deref())
+}
+
+/// Returns ` on PLACE` for a sentence, or an empty string if the place is unknown.
+pub(crate) fn on(place: Option<&str>) -> String {
+    place.map(|it| format!(" on {it}")).unwrap_or_default()
 }
 
 /// Returns whether `node` is the name of a node, and not its number or address.

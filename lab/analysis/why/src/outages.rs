@@ -100,9 +100,15 @@ impl<'a> Role<'a> {
             .map(|back| back.at)
     }
 
-    /// Returns whether the role is down while `part` is still online.
-    fn is_down_except(&self, part: Option<&'a Name>) -> bool {
-        !self.down.is_empty() && !self.down.contains(&part) && !self.down.contains(&None)
+    /// Returns whether `fact` only stops one more resource of a role that is already down, as a
+    /// failover does after failed restarts. An excerpt of a log may lack the role's return, so only
+    /// a whole log can show this.
+    fn is_still_down(&self, logs: &Logs, fact: &'a Fact) -> bool {
+        let part = fact.subject.as_ref();
+        logs.files[fact.file].is_whole
+            && !self.down.is_empty()
+            && !self.down.contains(&part)
+            && !self.down.contains(&None)
     }
 
     fn outage(self, name: &str) -> Outage {
@@ -204,11 +210,13 @@ pub(crate) fn of(
         if !is_up && fact.at > last.plus(AFTERMATH) {
             silence = None;
             // A role that fails again was back before, although no row says when.
-            let goes_on = logs.files[fact.file].is_whole
-                && roles
+            if was_online(fact)
+                && !roles
                     .get(name)
-                    .is_some_and(|it| it.is_down_except(fact.subject.as_ref()));
-            ended.extend((was_online(fact) && !goes_on).then_some(name));
+                    .is_some_and(|it| it.is_still_down(logs, fact))
+            {
+                ended.insert(name);
+            }
             continue;
         }
         let is_own =

@@ -11,7 +11,7 @@ use logs::{Fact, Kind, Time};
 use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
 use super::restarts::{add_stop_codes, crash, halted, hardware_check, service_crash, terminated};
 use crate::finding::{Facts, Finding, and, span, values};
-use crate::objects::{backwards, family};
+use crate::objects::{backwards, family, on};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
 
@@ -127,7 +127,7 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let (certainty, summary) = match (failures.first(), removal) {
         (Some(_), _) => {
             let network = values(failures.iter().copied(), |fact| &fact.detail);
-            let network = network.map(|it| format!(" on {it}")).unwrap_or_default();
+            let network = on(network.as_deref());
             let is_proven = failures.iter().any(has_lost_link);
             let certainty = if is_proven {
                 Certainty::Proven

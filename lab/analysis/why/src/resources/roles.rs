@@ -6,6 +6,7 @@ use logs::{Kind, Provider};
 
 use super::{Burst, is_witness};
 use crate::finding::{Facts, Finding, and, values};
+use crate::objects::on;
 use crate::reasons::words;
 
 use crate::{Cause, Certainty, Class};
@@ -158,8 +159,7 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
             )
             .played_as(Fault::Witness, None);
     }
-    let nodes = values(burst.all(), |fact| &fact.node);
-    let place = nodes.map(|it| format!(" on {it}")).unwrap_or_default();
+    let place = on(values(burst.all(), |fact| &fact.node).as_deref());
     let summary = format!("{resources} failed while it was online{place}{reasons}.");
     let comes_back = burst.around(300).first_of(Kind::OnlineFailed).is_none();
     let fault = if comes_back {

@@ -48,8 +48,7 @@ fn a_resource_serves_between_two_failures_but_not_between_two_attempts() {
     assert_eq!((outage.periods.len(), outage.seconds), (2, Some(12.0)));
 }
 
-fn report_of_lab(steps: &str) -> Report {
-    let lab = "lab: 5
+const LAB: &str = "lab: 5
 name: twice
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-5]': { networks: [lan] } }
@@ -63,12 +62,20 @@ cluster:
         ip: { type: IP Address, address: 10.1.1.101 }
         name: { type: Network Name, name: APP, depends: ip }
 ";
+
+/// Continues [`LAB`] with a disk for its role.
+const DISK: &str = "        disk: { type: Physical Disk, lun: san/data }
+        server: { type: File Server, depends: disk and name }
+storage: { san: { kind: iscsi, luns: { data: 1GiB } } }
+";
+
+fn report_of_lab(lab: &str, steps: &str) -> Report {
     let files = files_of(&format!("{lab}scenario: [{{ run: 2m }}, {steps}]"), 1);
     report_of_files(&files)
 }
 
 fn outage_in_lab(steps: &str) -> Outage {
-    report_of_lab(steps).incidents[0].outages[0].clone()
+    report_of_lab(LAB, steps).incidents[0].outages[0].clone()
 }
 
 #[test]
@@ -115,9 +122,9 @@ const EVENTS: [(&str, Class, std::ops::Range<f64>); 5] = [
 ];
 
 /// Returns the class of the incident and the seconds of each period of `app`, in order of time.
-fn periods_in_lab(steps: &str) -> Vec<(Class, f64)> {
+fn periods_in_lab(lab: &str, steps: &str) -> Vec<(Class, f64)> {
     let mut all = Vec::new();
-    for incident in report_of_lab(steps).incidents {
+    for incident in report_of_lab(lab, steps).incidents {
         let outages = incident.outages.into_iter().filter(|it| it.role == "app");
         all.extend(
             outages
@@ -145,7 +152,7 @@ fn each_of_two_events_has_only_its_own_downtime() {
         let (a, b) = (on(first.0, 1), on(second.0, owner));
         for gap in [10, 40, 150] {
             let steps = format!("{a}, {{ run: {gap}s }}, {b}, {{ run: 2m }}");
-            let found = periods_in_lab(&steps);
+            let found = periods_in_lab(LAB, &steps);
             assert_eq!(found.len(), 2, "{steps}: {found:?}");
             for ((class, seconds), event) in found.iter().zip([first, second]) {
                 assert!(
@@ -158,8 +165,38 @@ fn each_of_two_events_has_only_its_own_downtime() {
 }
 
 #[test]
+fn a_move_is_not_charged_with_a_long_disk_failure_that_follows_it() {
+    let found = periods_in_lab(
+        &format!("{LAB}{DISK}"),
+        "{ do: move, role: app, to: n2 }, { run: 40s }, \
+         { fault: { lun: san/data, do: offline, for: 70s }, run: 80s }, \
+         { do: online, role: app, run: 2m }",
+    );
+    assert!(
+        matches!(
+            found[..],
+            [
+                (Class::None, 0.5..2.0),
+                (Class::Storage, 70.0..90.0),
+                (Class::Threshold, 0.0..70.0)
+            ]
+        ),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn a_resource_that_fails_on_two_nodes_is_reported_with_both() {
+    let step = "{ fault: { resource: app/ip, do: fail }, run: 40s }";
+    let report = report_of_lab(LAB, &[step; 3].join(", "));
+    let summary = &report.incidents[0].summary;
+    assert!(summary.contains("online on n1 and n2"), "{summary}");
+}
+
+#[test]
 fn a_restart_between_a_drain_and_a_failback_takes_nothing_down() {
     let found = periods_in_lab(
+        LAB,
         "{ do: drain, node: n1 }, \
          { fault: { node: n1, do: reboot }, expect: { node: n1, is: paused, within: 10m } }, \
          { do: resume, node: n1, failback: true, run: 1m }",
