@@ -15,6 +15,8 @@ program=$(realpath "${1:-target/release/looksalive}")
 # shellcheck source=conformance/suites/common/common.sh
 . "$(dirname "$0")/../common/common.sh"
 
+# The etcd that comes with kubelet is for this suite only; drills use that of the machine.
+PATH=$PATH:$checkout/target/tools/kubelet/bin
 export CNI_PATH="${CNI_PATH:-/usr/lib/cni}"
 for tool in containerd runc openssl python3; do needs "$tool" "$tool"; done
 needs ip iproute2
