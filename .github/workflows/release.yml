@@ -1,4 +1,4 @@
-# Builds, tests and publishes a release when a tag such as v0.1.0 is pushed. Started by hand, it
+# Builds, tests and publishes a release when a tag such as v0.2.0 is pushed. Started by hand, it
 # only builds and tests. This workflow has never run: it is only checked with actionlint.
 name: release
 
