@@ -4,8 +4,17 @@
 //! Also lets it find its libraries in the images of users; see `lab::docker::inject`.
 //!
 //! Sets `cfg(live)` where labs of processes and containers are built: the feature `real`, on Linux.
+//!
+//! Sets `LOOKSALIVE_COMMIT` to the commit of the checkout, unless the environment has it.
+
+use std::path::Path;
+use std::process::Command;
 
 fn main() {
+    println!("cargo::rerun-if-env-changed=LOOKSALIVE_COMMIT");
+    let commit = std::env::var("LOOKSALIVE_COMMIT").ok().or_else(commit);
+    let commit = commit.unwrap_or_default();
+    println!("cargo::rustc-env=LOOKSALIVE_COMMIT={commit}");
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=LOOKSALIVE_MODULE");
     println!("cargo::rustc-check-cfg=cfg(has_module)");
@@ -32,4 +41,25 @@ fn main() {
         // DT_RPATH, unlike DT_RUNPATH, comes before an image's LD_LIBRARY_PATH.
         println!("cargo::rustc-link-arg-bins=-Wl,--disable-new-dtags,-rpath,/.looksalive");
     }
+}
+
+/// Returns the abbreviated commit of the checkout, and has cargo run this script when it changes.
+fn commit() -> Option<String> {
+    // An unpacked archive may lie in somebody else's repository.
+    let root = Path::new("../..");
+    root.join(".git").exists().then_some(())?;
+    let git = |arguments: &[&str]| {
+        let output = Command::new("git").args(arguments).output().ok()?;
+        let text = String::from_utf8(output.stdout).ok()?;
+        output.status.success().then(|| text.trim().to_owned())
+    };
+    let branch = git(&["rev-parse", "--symbolic-full-name", "HEAD"])?;
+    // A branch has no file while it is packed; the log of HEAD then shows a new commit.
+    for name in ["HEAD", "logs/HEAD", &branch] {
+        let path = git(&["rev-parse", "--git-path", name])?;
+        if Path::new(&path).exists() {
+            println!("cargo::rerun-if-changed={path}");
+        }
+    }
+    git(&["rev-parse", "--short=9", "HEAD"])
 }

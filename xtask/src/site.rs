@@ -83,7 +83,11 @@ fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
     let path = rust.map_or(path.clone(), |folder| {
         format!("{}:{path}", folder.display())
     });
+    let commit = std::env::var("LOOKSALIVE_COMMIT")
+        .or_else(|_| program::output("git", &["rev-parse", "--short=9", "HEAD"]))
+        .unwrap_or_default();
     let environment = [
+        ("LOOKSALIVE_COMMIT", commit.trim().to_owned()),
         ("CARGO_ENCODED_RUSTFLAGS", remap.join("\u{1f}")),
         ("CARGO_TARGET_DIR", target.clone()),
         ("RUSTC", rustc),

@@ -141,11 +141,7 @@ impl Contact {
         }
         self.manifest = Manifest {
             bundle: VERSION,
-            program: format!(
-                "looksalive {} on {}",
-                env!("CARGO_PKG_VERSION"),
-                std::env::consts::OS
-            ),
+            program: format!("looksalive {} on {}", version::full(), std::env::consts::OS),
             command: command.to_owned(),
             ..self.manifest
         };

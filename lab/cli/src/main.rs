@@ -66,7 +66,7 @@ use missing::{running, suite};
 #[derive(Debug, Parser)]
 #[command(
     name = "looksalive",
-    version,
+    version = version::full(),
     max_term_width = 100,
     disable_help_subcommand = true,
     arg_required_else_help = true
@@ -112,6 +112,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    version::set_commit(env!("LOOKSALIVE_COMMIT"));
     panic::set_hook(Box::new(|info| {
         output::error(&format!("internal error: {info}"));
     }));

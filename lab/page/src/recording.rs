@@ -57,6 +57,9 @@ pub struct Recording {
     pub version: u32,
     /// Version of the program that ran the lab.
     pub program: &'static str,
+    /// The commit that the program was built from, if it is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit: Option<&'static str>,
     /// The lab that was run.
     pub lab: Card,
     /// The random seed, as text.
@@ -229,7 +232,8 @@ impl Recording {
         let cut_short = frames.len() >= FRAMES_MAX;
         Self {
             version: VERSION,
-            program: env!("CARGO_PKG_VERSION"),
+            program: version::NUMBER,
+            commit: version::commit(),
             lab: Card::of(lab),
             seed: report.seed.to_string(),
             topology: Topology::of(lab, world),

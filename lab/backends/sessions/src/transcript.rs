@@ -27,11 +27,7 @@ struct Line<'a> {
 /// From now on, appends all traffic with real clusters to this file.
 pub fn start(file: File) {
     *TRANSCRIPT.lock() = Some(file);
-    write(
-        "",
-        "start",
-        concat!("looksalive ", env!("CARGO_PKG_VERSION")),
-    );
+    write("", "start", &format!("looksalive {}", version::full()));
 }
 
 /// Ends the transcript, and returns its file.

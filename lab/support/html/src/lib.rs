@@ -63,7 +63,7 @@ impl Display for Page {
         if let Some(lead) = &self.lead {
             write!(f, "<p class='lead {tone}'>{}</p>", Text(lead))?;
         }
-        let written = format!("{}, by looksalive {}", today(), env!("CARGO_PKG_VERSION"));
+        let written = format!("{}, by looksalive {}", today(), version::full());
         write!(f, "<table class=facts>")?;
         for (label, value) in self.facts.iter().chain([&("Date", written)]) {
             write!(f, "<tr><th scope=row>{label}<td>{}", Text(value))?;
