@@ -58,3 +58,15 @@ pub(crate) enum Expose {
     /// TAP and TUN devices; on `local` each machine gets a network namespace. Needs root
     Tun,
 }
+
+/// The options of a run on processes or containers.
+#[derive(Clone, Copy, Debug)]
+#[cfg_attr(not(live), expect(dead_code, reason = "this build has no such runs"))]
+pub(crate) struct LiveRun {
+    /// The value of `--expose`.
+    pub(crate) expose: Option<Expose>,
+    /// The speed of the lab's clocks, as a multiple of real time.
+    pub(crate) speed: u32,
+    /// Whether the run is recorded for a page.
+    pub(crate) is_recorded: bool,
+}

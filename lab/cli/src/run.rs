@@ -10,8 +10,8 @@ mod listed;
 mod story;
 mod tap;
 mod text;
+mod warnings;
 
-use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -19,14 +19,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
-use file::model::{EmulationGap, Keep, Lab, ReportFormat, Seed};
+use file::model::{Keep, Lab, ReportFormat, Seed};
 use page::html::{self, Contents};
 use page::recording::{Recorder, Recording};
 use play::Session;
 use play::report::{RunReport, Step, Verdict};
 use sim::Options;
 
-use crate::backend::{Backend, Expose};
+use crate::backend::{Backend, Expose, LiveRun};
 use crate::cluster_name::ClusterFlags;
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
@@ -38,7 +38,15 @@ const DEFAULT_SEED: u64 = 1;
 /// The real time after which a run starts to print its progress on a terminal.
 const SILENCE: Duration = Duration::from_millis(500);
 
-const ONLY_FOR_LABS: [&str; 6] = ["backend", "expose", "seed", "ask", "svg", "windows_logs"];
+const ONLY_FOR_LABS: [&str; 7] = [
+    "backend",
+    "expose",
+    "seed",
+    "speed",
+    "ask",
+    "svg",
+    "windows_logs",
+];
 
 /// Run a lab's scenario and report the verdict
 #[derive(Debug, Default, Args)]
@@ -58,6 +66,10 @@ pub(crate) struct Run {
     /// The seed of all random choices; overrides the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
+    /// On `local` and `docker`, run the clocks of the lab N times faster; your own programs keep
+    /// their speed, and so seem N times slower to the cluster
+    #[arg(long, value_name = "N", value_parser = units::speed())]
+    speed: Option<u32>,
     /// Output format
     #[arg(long, value_enum)]
     format: Option<VerdictFormat>,
@@ -196,13 +208,16 @@ impl Run {
             _ => {
                 let is_kept = folder.is_some() && lab.report.keep_capture != Keep::Never;
                 let pcap = is_kept.then_some(&mut wanted.capture);
-                real::play(lab, seed, backend, (self.expose, recorded), pcap)?
+                let options = LiveRun {
+                    expose: self.expose,
+                    speed: self.speed.unwrap_or(1),
+                    is_recorded: recorded,
+                };
+                real::play(lab, seed, backend, options, pcap)?
             }
         };
         wanted.page = recording.as_ref().map(page_of).transpose()?;
-        warn_of_skipped(&report);
-        warn_of_steps(&report);
-        warn_of_gaps(&gaps, report.verdict);
+        warnings::print(&report, &gaps, self.speed);
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
@@ -270,42 +285,6 @@ impl Run {
     }
 }
 
-fn warn_of_gaps(gaps: &BTreeSet<EmulationGap>, verdict: Verdict) {
-    for gap in gaps
-        .iter()
-        .filter(|it| it.can_fail == (verdict == Verdict::Failed))
-    {
-        output::error(&format!(
-            "Windows Server may differ: in the emulator, {}",
-            gap.behaviour
-        ));
-    }
-}
-
-/// Prints the warnings of the steps.
-fn warn_of_steps(report: &RunReport) {
-    for step in &report.steps {
-        if let Some(warning) = &step.warning {
-            output::error_text(&format!(
-                "warning: the step in {}: {warning}\n",
-                step.place()
-            ));
-        }
-    }
-    // A step that passed with a warning is an action that the cluster accepted, and that failed
-    // later while the scenario did not wait for it.
-    let mut passed = report
-        .steps
-        .iter()
-        .filter(|it| it.verdict == Verdict::Passed);
-    if report.verdict == Verdict::Failed && passed.any(|it| it.warning.is_some()) {
-        output::error_text(
-            "help: later steps did not wait for that; from `lab: 3` on they wait for every action \
-             and reboot, unless it has `wait: false`\n",
-        );
-    }
-}
-
 /// Runs a lab on real processes without printing its report. If the run does not pass, the report
 /// is written into `folder`, including its web page.
 pub(crate) fn trial(
@@ -315,7 +294,12 @@ pub(crate) fn trial(
     folder: Option<&Path>,
 ) -> anyhow::Result<RunReport> {
     let mut wanted = folder::Wanted::of(&lab, false);
-    let (report, recording) = real::play(lab, seed, backend, (None, folder.is_some()), None)?;
+    let options = LiveRun {
+        expose: None,
+        speed: 1,
+        is_recorded: folder.is_some(),
+    };
+    let (report, recording) = real::play(lab, seed, backend, options, None)?;
     if let Some(folder) = folder.filter(|_| report.verdict != Verdict::Passed) {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         wanted.report.formats.push(ReportFormat::Html);
@@ -328,19 +312,6 @@ pub(crate) fn trial(
 
 fn cannot_write(folder: &Path) -> String {
     format!("cannot write the report to {}", folder.display())
-}
-
-/// Warns if a run passed although a step was skipped, which only version 1 of the lab file format
-/// allows.
-fn warn_of_skipped(report: &RunReport) {
-    let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
-    if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {
-        let place = step.place();
-        output::error_text(&format!(
-            "warning: the step in {place} was skipped; with `lab: 2` this run would be \
-             inconclusive\n"
-        ));
-    }
 }
 
 /// The simulator's WebAssembly module for embedding in pages, if it was available at build time.

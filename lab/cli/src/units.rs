@@ -54,6 +54,11 @@ pub(crate) fn acts(text: &str) -> Result<Acts, String> {
     Ok(Acts(numbers))
 }
 
+/// Returns the parser of `--speed`, a multiple of real time.
+pub(crate) fn speed() -> clap::builder::RangedI64ValueParser<u32> {
+    clap::value_parser!(u32).range(1..=100)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,7 +9,7 @@ use page::Recording;
 use play::report::RunReport;
 
 use super::lacks;
-use crate::backend::{Backend, Expose};
+use crate::backend::{Backend, LiveRun};
 
 #[cfg(feature = "suite")]
 pub(crate) use for_suite::{
@@ -44,7 +44,7 @@ pub(crate) fn play(
     _: Lab,
     _: u64,
     backend: Backend,
-    _: (Option<Expose>, bool),
+    _: LiveRun,
     _: Option<&mut Option<Vec<u8>>>,
 ) -> anyhow::Result<(RunReport, Option<Recording>)> {
     bail!(lacks(&format!("the backend `{}`", backend.label())))

@@ -35,7 +35,7 @@ use page::Recording;
 use play::Session;
 use play::report::RunReport;
 
-use crate::backend::{Backend, Expose};
+use crate::backend::{Backend, LiveRun};
 use crate::exit::Exit;
 use crate::run;
 
@@ -94,14 +94,13 @@ impl Command {
     }
 }
 
-/// Plays the scenario of a lab on processes or containers, and records it if `recorded` is set. If
-/// `pcap` is given and the lab has virtual NICs, their frames are stored in `pcap` as a pcapng
-/// file.
+/// Plays the scenario of a lab on processes or containers. If `pcap` is given and the lab has
+/// virtual NICs, their frames are stored in it as a pcapng file.
 pub(crate) fn play(
     lab: Lab,
     seed: u64,
     backend: Backend,
-    (expose, recorded): (Option<Expose>, bool),
+    options: LiveRun,
     pcap: Option<&mut Option<Vec<u8>>>,
 ) -> anyhow::Result<(RunReport, Option<Recording>)> {
     let machines = backend
@@ -110,8 +109,9 @@ pub(crate) fn play(
     // Raise the limit on open files, because `looksalive swarm` builds many labs in one process.
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
-    let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;
-    let played = run::play_session(&mut Session::on(lab, live, seed), seed, recorded);
+    let machines = (machines, options.expose);
+    let live = local::build(&lab, seed, machines, options.speed, capture.clone())?;
+    let played = run::play_session(&mut Session::on(lab, live, seed), seed, options.is_recorded);
     if let Some((pcap, capture)) = pcap.zip(capture) {
         *pcap = capture.file();
         if let dropped @ 1.. = capture.dropped() {

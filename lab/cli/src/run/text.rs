@@ -11,8 +11,10 @@ const CAUSES_MAX: usize = 4;
 /// Returns the report. Exempted overlaps (times with two owners at once that an invariant
 /// tolerates) are summarised, or listed one by one if `all_overlaps` is set.
 pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
+    let speed = run.speed.map(|it| format!(", speed {it}"));
+    let speed = speed.unwrap_or_default();
     let mut text = format!(
-        "{} (release {}, seed {}, backend {})\n\n",
+        "{} (release {}, seed {}, backend {}{speed})\n\n",
         run.lab, run.generation, run.seed, run.backend
     );
     let virtual_ = if run.backend == "sim" { "virtual " } else { "" };

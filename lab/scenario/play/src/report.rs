@@ -307,6 +307,9 @@ pub struct RunReport {
     pub generation: Generation,
     /// The backend: `sim`, `local` or `docker`.
     pub backend: &'static str,
+    /// The speed of the lab's clocks as a multiple of real time, if `--speed` has raised it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub speed: Option<u32>,
     /// The result of the run.
     pub verdict: Verdict,
     /// Why the run is inconclusive although no step is.

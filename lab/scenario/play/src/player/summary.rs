@@ -245,6 +245,7 @@ impl Played {
             seed,
             generation: lab.cluster.generation,
             backend: world.info.name,
+            speed: Some(world.clock_speed()).filter(|it| *it > 1),
             verdict: Verdict::Inconclusive,
             why: None,
             skipped_expectations: self.expectations(Verdict::NotApplicable),

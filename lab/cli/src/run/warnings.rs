@@ -1,0 +1,78 @@
+//! The warnings about a finished run, on standard error.
+
+use std::collections::BTreeSet;
+
+use file::model::EmulationGap;
+use play::report::{RunReport, Verdict};
+
+use crate::output;
+
+/// Prints all warnings. `speed` is the value of `--speed`.
+pub(super) fn print(report: &RunReport, gaps: &BTreeSet<EmulationGap>, speed: Option<u32>) {
+    warn_of_skipped(report);
+    warn_of_steps(report);
+    warn_of_gaps(gaps, report.verdict);
+    if let Some(speed @ 2..) = speed {
+        warn_of_speed(report, speed);
+    }
+}
+
+fn warn_of_speed(report: &RunReport, speed: u32) {
+    if report.speed.is_none() {
+        output::error("--speed has no effect on `sim`, which runs as fast as it can");
+    } else if report.verdict != Verdict::Passed {
+        output::error(&format!(
+            "at --speed {speed} every delay of a program or of this computer counts {speed} times; \
+             run the lab without --speed before you act on this verdict"
+        ));
+    }
+}
+
+fn warn_of_gaps(gaps: &BTreeSet<EmulationGap>, verdict: Verdict) {
+    for gap in gaps
+        .iter()
+        .filter(|it| it.can_fail == (verdict == Verdict::Failed))
+    {
+        output::error(&format!(
+            "Windows Server may differ: in the emulator, {}",
+            gap.behaviour
+        ));
+    }
+}
+
+/// Prints the warnings of the steps.
+fn warn_of_steps(report: &RunReport) {
+    for step in &report.steps {
+        if let Some(warning) = &step.warning {
+            output::error_text(&format!(
+                "warning: the step in {}: {warning}\n",
+                step.place()
+            ));
+        }
+    }
+    // A step that passed with a warning is an action that the cluster accepted, and that failed
+    // later while the scenario did not wait for it.
+    let mut passed = report
+        .steps
+        .iter()
+        .filter(|it| it.verdict == Verdict::Passed);
+    if report.verdict == Verdict::Failed && passed.any(|it| it.warning.is_some()) {
+        output::error_text(
+            "help: later steps did not wait for that; from `lab: 3` on they wait for every action \
+             and reboot, unless it has `wait: false`\n",
+        );
+    }
+}
+
+/// Warns if a run passed although a step was skipped, which only version 1 of the lab file format
+/// allows.
+fn warn_of_skipped(report: &RunReport) {
+    let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
+    if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {
+        let place = step.place();
+        output::error_text(&format!(
+            "warning: the step in {place} was skipped; with `lab: 2` this run would be \
+             inconclusive\n"
+        ));
+    }
+}
