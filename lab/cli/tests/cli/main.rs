@@ -1,9 +1,8 @@
-//! The program as its users meet it. Tests that need a harness of their own are in `machines`.
+//! The program as its users meet it, in virtual time. Tests that depend on the wall clock or need a
+//! tool are in the package `wall-clock-tests`.
 
 mod commands;
 mod import;
-mod local;
 mod manual;
 mod released;
 mod shards;
-mod target;

@@ -1,8 +1,11 @@
 //! The examples in the README and the manual work; docs/testing.md describes their forms.
 
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+
+use rustix::pty::{self, OpenptFlags};
 
 /// A fenced block: its language and its text.
 type Block = (String, String);
@@ -34,19 +37,26 @@ fn blocks(page: &str) -> Vec<Block> {
 /// Returns the exit code and all output, as a terminal shows it. No word may need quotes.
 fn looksalive(words: &[&str], folder: &Path) -> (Option<i32>, String) {
     let line = format!("\"$PROGRAM\" {}", words.join(" "));
-    let mut script = Command::new("script");
-    script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
-    script.env("PROGRAM", env!("CARGO_BIN_EXE_looksalive"));
-    script.env("NO_COLOR", "1").env_remove("GITHUB_ACTIONS");
-    let ended = script
+    let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
+    let master = pty::openpt(flags).unwrap();
+    pty::unlockpt(&master).unwrap();
+    let terminal = pty::ioctl_tiocgptpeer(&master, flags).unwrap();
+    let mut shell = Command::new("sh")
+        .args(["-c", &line])
+        .env("PROGRAM", env!("CARGO_BIN_EXE_looksalive"))
+        .env("NO_COLOR", "1")
+        .env_remove("GITHUB_ACTIONS")
         .current_dir(folder)
         .stdin(Stdio::null())
-        .output()
+        .stdout(terminal.try_clone().unwrap())
+        .stderr(terminal)
+        .spawn()
         .unwrap();
-    (
-        ended.status.code(),
-        String::from_utf8(ended.stdout).unwrap(),
-    )
+    let mut shown = Vec::new();
+    // Reading ends with an error once the program has closed its side.
+    let _closed = fs::File::from(master).read_to_end(&mut shown);
+    let code = shell.wait().unwrap().code();
+    (code, String::from_utf8(shown).unwrap())
 }
 
 /// Returns the first line of `shown` that `printed` lacks at its place.

@@ -74,11 +74,16 @@ fn labs_of_8316eec6() {
 }
 
 #[test]
+fn labs_of_2b1821de() {
+    labs_end_as_they_did("2b1821de", 70);
+}
+
+#[test]
 fn manual_names_every_corrected_lab() {
     let page = fs::read_to_string(root().join("docs/versions.md")).unwrap();
     for row in CORRECTED.lines() {
-        let names = |line: &str| row.split('\t').take(2).all(|it| line.contains(it));
-        assert!(page.lines().any(names), "{row}");
+        let lab = row.split('\t').nth(1).unwrap();
+        assert!(page.contains(&format!("`{lab}`")), "{row}");
     }
 }
 

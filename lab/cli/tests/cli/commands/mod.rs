@@ -311,9 +311,11 @@ fn shrink_says_when_there_is_nothing_to_reduce_and_completions_are_printed() {
     }
 }
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 #[test]
 fn an_interrupt_ends_in_130() {
+    use rustix::process::{Pid, Signal, kill_process};
+
     let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
     program.args(["swarm", "--seeds", "1000000", "--for", "1h"]);
     program.stdout(Stdio::null()).stderr(Stdio::null());
@@ -321,11 +323,17 @@ fn an_interrupt_ends_in_130() {
         .current_dir(root())
         .spawn()
         .expect("the program starts");
-    std::thread::sleep(std::time::Duration::from_millis(500));
-    let told = Command::new("kill")
-        .args(["-INT", &running.id().to_string()])
-        .status();
-    assert!(told.expect("there is a kill").success());
+    // A busy computer can take any time to get to the program's handler.
+    let status = format!("/proc/{}/status", running.id());
+    let catches_interrupt = || {
+        let status = std::fs::read_to_string(&status).unwrap();
+        let mask = status.lines().find_map(|it| it.strip_prefix("SigCgt:"));
+        u64::from_str_radix(mask.unwrap().trim(), 16).unwrap() & 0b10 != 0
+    };
+    for _ in (0..6000).take_while(|_| !catches_interrupt()) {
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    kill_process(Pid::from_child(&running), Signal::INT).unwrap();
     assert_eq!(running.wait().expect("it ends").code(), Some(130));
 }
 

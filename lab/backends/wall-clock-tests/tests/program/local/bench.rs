@@ -75,7 +75,7 @@ impl Bench {
     }
 
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+        let mut command = Command::new(env!("LOOKSALIVE_PROGRAM"));
         command
             .args(arguments)
             .env("LOOKSALIVE_STATE", self.root())

@@ -183,7 +183,7 @@ fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
         environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},
-        program: env!("CARGO_BIN_EXE_looksalive").into(),
+        program: env!("LOOKSALIVE_PROGRAM").into(),
         root: bench.root(),
         seed: 1,
         speed: 1,

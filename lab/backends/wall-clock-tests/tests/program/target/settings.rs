@@ -7,7 +7,7 @@ use std::process::{Command as Process, Output, Stdio};
 use tempfile::TempDir;
 
 fn target(folder: &Path) -> Process {
-    let mut process = Process::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut process = Process::new(env!("LOOKSALIVE_PROGRAM"));
     process.arg("target").current_dir(folder);
     process
 }

@@ -50,7 +50,7 @@ fn a_folder_of_an_earlier_release_keeps_its_identity() {
 fn an_identity_file_of_an_unknown_version_stops_the_target() {
     let state = tempfile::tempdir().unwrap();
     fs::write(state.path().join("identity"), "2 0123456789abcdef\n").unwrap();
-    let output = Process::new(env!("CARGO_BIN_EXE_looksalive"))
+    let output = Process::new(env!("LOOKSALIVE_PROGRAM"))
         .args([
             "target",
             "--listen",

@@ -87,7 +87,7 @@ fn binds_need_no_root_and_users_do() {
     fs::set_permissions(bench.file(""), fs::Permissions::from_mode(0o777)).unwrap();
     // The program may be below somebody's home.
     let mut copy = Command::new("cp");
-    copy.arg(env!("CARGO_BIN_EXE_looksalive"))
+    copy.arg(env!("LOOKSALIVE_PROGRAM"))
         .arg(bench.file("looksalive"));
     assert!(copy.status().unwrap().success());
     let run = |argv: &[&str]| {

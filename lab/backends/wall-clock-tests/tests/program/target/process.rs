@@ -14,7 +14,7 @@ use super::client::{Client, ClientError};
 
 pub(crate) const NAME: &str = "iqn.2024-01.example:array";
 pub(crate) const LUN: Lun = Lun(0);
-const PROGRAM: &str = env!("CARGO_BIN_EXE_looksalive");
+const PROGRAM: &str = env!("LOOKSALIVE_PROGRAM");
 
 /// A running target; killed when dropped.
 pub(crate) struct Target {

@@ -175,7 +175,7 @@ fn nobody_who_sends_garbage_keeps_others_from_working() {
 fn a_second_target_does_not_share_the_state_folder() {
     let state = tempfile::tempdir().unwrap();
     let _first = Target::start(state.path(), &[]);
-    let second = std::process::Command::new(env!("CARGO_BIN_EXE_looksalive"))
+    let second = std::process::Command::new(env!("LOOKSALIVE_PROGRAM"))
         .args([
             "target",
             "--listen",

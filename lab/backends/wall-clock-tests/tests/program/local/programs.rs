@@ -97,7 +97,7 @@ fn program(path: &Path, text: &str) {
 
 /// The plug-in of the protocol's page.
 fn worked_example() -> String {
-    let page = "../../docs/protocol/resource-plug-in.md";
+    let page = "../../../docs/protocol/resource-plug-in.md";
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join(page);
     let page = fs::read_to_string(page).unwrap();
     let (_, block) = page.split_once("```sh\n").unwrap();

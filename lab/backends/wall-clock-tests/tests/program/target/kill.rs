@@ -160,7 +160,7 @@ fn a_damaged_record_is_refused_by_name_rather_than_forgotten() {
     let mut bytes = std::fs::read(&record).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&record, bytes).unwrap();
-    let output = std::process::Command::new(env!("CARGO_BIN_EXE_looksalive"))
+    let output = std::process::Command::new(env!("LOOKSALIVE_PROGRAM"))
         .args([
             "target",
             "--listen",
@@ -182,7 +182,7 @@ fn a_damaged_record_is_refused_by_name_rather_than_forgotten() {
 #[test]
 fn a_folder_of_an_earlier_release_opens_whole() {
     let state = tempfile::tempdir().unwrap();
-    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/target/released");
+    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/program/target/released");
     for file in ["lun-0.disk", "lun-0.reservations"] {
         std::fs::copy(kept.join(file), state.path().join(file)).unwrap();
     }

@@ -1,15 +1,22 @@
 //! Tests of labs of processes and containers that need a harness of their own: they are generated
-//! from tables, or are ignored on a machine that lacks root or a container engine.
+//! from tables, or are ignored on a machine that lacks root, libiscsi or a container engine.
 
-#[path = "../cli/local/bench.rs"]
+#[path = "../program/local/bench.rs"]
 #[expect(dead_code, reason = "shared with the tests that need no privileges")]
 mod bench;
+#[path = "../program/target/client.rs"]
+#[expect(dead_code, reason = "shared with the tests of the target")]
+mod client;
 mod docker;
-#[path = "../cli/local/driven.rs"]
+#[path = "../program/local/driven.rs"]
 mod driven;
 mod nics;
+#[path = "../program/target/process.rs"]
+#[expect(dead_code, reason = "shared with the tests of the target")]
+mod process;
+mod reservations;
 mod sabotaged;
-#[path = "../cli/local/software.rs"]
+#[path = "../program/local/software.rs"]
 mod software;
 mod twenty_roles;
 
@@ -25,7 +32,12 @@ fn main() -> ExitCode {
     if std::env::var_os(rhs::family::LAB).is_some() {
         return sabotaged::part::run();
     }
-    let trials = [docker::all(), nics::all(), sabotaged::all()];
+    let trials = [
+        docker::all(),
+        nics::all(),
+        reservations::all(),
+        sabotaged::all(),
+    ];
     let trials = trials.into_iter().flatten().collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }

@@ -9,4 +9,3 @@ mod kill;
 mod process;
 mod sessions;
 mod settings;
-mod suite;

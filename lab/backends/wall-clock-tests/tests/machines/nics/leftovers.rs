@@ -110,7 +110,7 @@ fn without_the_right_to_it_a_lab_is_refused() {
     let program = folder.path().join("looksalive");
     // What this process writes stays busy while another test is starting a program.
     let mut copy = std::process::Command::new("cp");
-    copy.arg(env!("CARGO_BIN_EXE_looksalive")).arg(&program);
+    copy.arg(env!("LOOKSALIVE_PROGRAM")).arg(&program);
     assert!(copy.status().unwrap().success());
     let file = folder.path().join("adapters.lab.yaml");
     fs::write(&file, LAB).unwrap();

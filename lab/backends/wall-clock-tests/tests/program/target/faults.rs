@@ -29,7 +29,7 @@ impl Lab {
     }
 
     fn tell(&self, argv: &[&str]) -> Output {
-        Process::new(env!("CARGO_BIN_EXE_looksalive"))
+        Process::new(env!("LOOKSALIVE_PROGRAM"))
             .args([argv[0], "--control"])
             .arg(&self.control)
             .args(&argv[1..])

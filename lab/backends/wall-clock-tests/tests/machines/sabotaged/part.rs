@@ -13,7 +13,7 @@ use plan::Plan;
 use crate::sabotaged::meddle;
 
 /// The program that users have.
-const REAL: &str = env!("CARGO_BIN_EXE_looksalive");
+const REAL: &str = env!("LOOKSALIVE_PROGRAM");
 
 /// A node with the fault in its way, or whatever else the real program is asked to be.
 pub(crate) fn run() -> ExitCode {

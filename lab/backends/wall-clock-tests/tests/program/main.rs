@@ -1,0 +1,5 @@
+//! The program's labs of processes and its iSCSI target. Tests that need a harness of their own are
+//! in `machines`.
+
+mod local;
+mod target;
