@@ -10,6 +10,10 @@ on:
 permissions:
   contents: read
 
+# rust-toolchain.toml names `stable`, and only this variable or an override comes before it.
+env:
+  RUSTUP_TOOLCHAIN: "1.95"
+
 jobs:
   build:
     runs-on: ubuntu-24.04
@@ -17,8 +21,7 @@ jobs:
       - uses: actions/checkout@v4
       - name: Install the tools
         run: |
-          rustup toolchain install 1.95 --profile minimal
-          rustup default 1.95
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo scripts/install-tools mingw zip
           PATH=$PATH:$CONDA/bin scripts/install-tools mdbook old-glibc wasm windows-target
       - run: cargo xtask dist

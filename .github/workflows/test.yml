@@ -1,4 +1,5 @@
-# Runs the default tier on each push, and the full tier in shards every week or by hand.
+# Runs the default tier on each push, and the full tier in shards every week or by hand. Each time it
+# also checks the dependencies for security advisories.
 # This workflow has never run: it is only checked with actionlint.
 name: test
 
@@ -12,7 +13,19 @@ on:
 permissions:
   contents: read
 
+# rust-toolchain.toml names `stable`, and only this variable or an override comes before it.
+env:
+  RUSTUP_TOOLCHAIN: "1.95"
+
 jobs:
+  advisories:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo install --locked cargo-deny
+      - run: cargo deny --locked check advisories
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
@@ -37,9 +50,11 @@ jobs:
         run: |
           git config --global --add safe.directory '*'
           dpkg --add-architecture i386
-          rustup override set "$RUST_VERSION"
-          rustup component add rustfmt clippy
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: .ci/run
+        if: matrix.arguments == ''
       - run: ./scripts/test ${{ matrix.arguments }}
+        if: matrix.arguments != ''
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
