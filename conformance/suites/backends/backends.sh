@@ -2,7 +2,7 @@
 # Plays every shipped lab and lesson on `local` and on `docker`, and compares each verdict with the
 # simulator's, which has to be "passed". A lab that a backend refuses to build is named with the
 # reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend, the longest
-# first; that one takes more than an hour.
+# first. A lab of more than five minutes runs on clocks that are SPEED (default 10) times faster.
 #
 # Usage: backends.sh LOOKSALIVE [BACKEND [LAB-FILE...]]
 set -eu
@@ -52,12 +52,15 @@ compare() {
     name=$(basename "$2" .lab.yaml)
     log=$folder/$name.log
     code=0
-    timeout $(($1 * 2 + 600)) "$program" run --backend "$backend" "$2" >"$log" 2>&1 &
+    speed=1
+    [ "$1" -le 300 ] || speed=${SPEED:-10}
+    timeout $(($1 * 2 / speed + 600)) \
+        "$program" run --backend "$backend" --speed "$speed" "$2" >"$log" 2>&1 &
     echo $! >"$folder/$name.pid"
     wait $! || code=$?
     rm "$folder/$name.pid"
     if [ "$code" = 0 ]; then
-        echo "passed: $name on $backend"
+        echo "passed: $name on $backend at speed $speed"
     elif [ "$code" = 3 ] && why=$(grep "backend \`$backend\` cannot have" "$log"); then
         echo "not played: $name on $backend: ${why#looksalive: }"
     elif [ "$code" = 3 ] && why=$(grep 'is not available here' "$log"); then
