@@ -8,9 +8,9 @@ default:
 check *ARGS:
     ./scripts/test {{ARGS}}
 
-# Unit and property tests of everything
+# The behaviour of cluster, labs, target, audit and `why`, in virtual time
 test:
-    ./scripts/test virtual-time-tests wall-clock-tests
+    cargo test
 
 # House rules that rustfmt and clippy do not know
 tidy:

@@ -60,6 +60,7 @@ cargo xtask TASK
   lint                              parsers, linters and type checkers for all but Rust
   ci [ARGS]                         what scripts/test runs; its head describes the arguments
   suites [ARGS]                     the same, but only the suites around third-party tools
+  supervise FILE COMMAND...         runs a stage for `ci`, and ends all that it has started
 ";
 
 fn main() -> ExitCode {
@@ -82,6 +83,7 @@ fn main() -> ExitCode {
         "dist" => dist::command(rest),
         "ci" => ci::command(rest),
         "suites" => ci::suites(rest),
+        "supervise" => ci::supervisor::command(rest),
         _ => {
             eprint!("{USAGE}");
             return ExitCode::from(64);

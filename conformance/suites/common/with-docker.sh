@@ -1,5 +1,5 @@
-# Read with `.` after common.sh: a container engine for `program`. Where none answers, root gets
-# Debian's, unless INSTALL is `no`, and a daemon of its own, which ends with the suite.
+# Read with `.` after common.sh: a container engine for `program`. Where none answers, root gets a
+# daemon of its own, which ends with the suite.
 # shellcheck shell=sh
 
 : "${program:?}" "${folder:?}"
@@ -25,7 +25,7 @@ engine_has_settled() {
 if ! engine_is_usable; then
     [ -e /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
     [ "$(id -u)" = 0 ] || skip "no container engine answers, and only root can start one"
-    provide dockerd
+    needs dockerd 'docker.io iptables'
     start_engine
     within 60 engine_has_settled || true
     engine_is_usable || {

@@ -2,21 +2,27 @@
 //!
 //! Every stage runs even after a failure, so that one run shows all failures.
 
+mod changed;
+pub(crate) mod inputs;
 mod options;
 mod passed;
 mod report;
 mod runner;
 mod schedule;
-mod stages;
+pub(crate) mod stages;
+pub(crate) mod supervisor;
 
 #[cfg(test)]
 mod tests;
 
-use anyhow::{Result, bail};
+use crate::tree;
+use anyhow::{Result, ensure};
+use inputs::Files;
 use options::Options;
 use passed::Passed;
 use runner::Runner;
 use stages::Stage;
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 /// Runs the stages that the arguments select.
@@ -33,7 +39,17 @@ fn run(args: &[String], counts: fn(&Stage) -> bool) -> Result<()> {
     let options = Options::parse(args, std::env::var("CI").ok().as_deref())?;
     let table = stages::read()?;
     let candidates: Vec<Stage> = table.iter().filter(|it| counts(it)).cloned().collect();
-    let wanted = stages::wanted(&candidates, &options)?;
+    let mut wanted = stages::wanted(&candidates, &options)?;
+    if options.changed {
+        let slow = table.iter().filter(|it| wanted.contains(&it.name));
+        let since = options.since.as_deref();
+        let selection = changed::select(slow, since, &tree::root(), &Passed::of_user()?)?;
+        print!("{selection}");
+        wanted = selection.stages.into_keys().collect();
+        if options.list || wanted.is_empty() {
+            return Ok(());
+        }
+    }
     if options.list {
         let is_listed = |it: &&Stage| options.shard.is_none() || wanted.contains(&it.name);
         for stage in candidates.iter().filter(is_listed) {
@@ -41,30 +57,41 @@ fn run(args: &[String], counts: fn(&Stage) -> bool) -> Result<()> {
         }
         return Ok(());
     }
-    let passed = Passed::of_checkout();
-    let resumed = passed.as_ref().filter(|_| options.all);
-    if options.all && passed.is_none() {
-        println!("These files are not those of a commit, so this run cannot be resumed.");
+    run_stages(table, wanted, &options)
+}
+
+fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) -> Result<()> {
+    let stages = stages::with_needs(table, wanted);
+    let slow = || stages.iter().filter(|it| it.is_slow());
+    // Without git the stages run all the same, and nothing is recorded.
+    let records = slow().next().and_then(|_| {
+        let files = Files::of_checkout(&tree::root()).ok()?;
+        Some((Passed::of_user().ok()?, files))
+    });
+    if let Some((passed, files)) = &records {
+        slow().try_for_each(|it| passed.begin(it, files))?;
     }
-    let mut open = wanted.clone();
-    open.retain(|name| !resumed.is_some_and(|it| it.has(name)));
-    let stages = stages::with_needs(table, open);
-    let start = Instant::now();
-    let outcomes = Runner::in_workspace(&options)?.run(&stages, |outcome| {
-        // An edit during the run may have changed what the stage tested.
-        let unchanged = passed.as_ref().filter(|_| Passed::of_checkout() == passed);
-        if let Some(Err(why)) = unchanged.map(|it| it.record(outcome)) {
-            println!("cannot record the result of {}: {why}", outcome.name);
+    let (runner, start) = (Runner::in_workspace(options)?, Instant::now());
+    let interruption = runner.interruption.clone();
+    ctrlc::set_handler(move || interruption.request())?;
+    let outcomes = runner.run(&stages, |outcome| {
+        let stage = slow().find(|it| it.name == outcome.name);
+        let Some((stage, (passed, before))) = stage.zip(records.as_ref()) else {
+            return;
+        };
+        let recorded = Files::of_checkout(&tree::root())
+            .and_then(|after| passed.end(stage, &outcome.verdict, (before, &after)));
+        if let Err(why) = recorded {
+            println!("cannot record the result of {}: {why:#}", outcome.name);
         }
     });
-    let mut report = report::Report::new(outcomes, &options, start.elapsed());
-    let is_earlier = |name: &&String| stages.iter().all(|it| it.name != **name);
-    report.earlier = wanted.iter().filter(is_earlier).cloned().collect();
+    let report = report::Report::new(outcomes, options, start.elapsed());
     print!("{report}");
-    match (report.failed(), resumed) {
-        // The run is finished, so the next one tests everything again.
-        (0, Some(passed)) => Ok(wanted.iter().try_for_each(|it| passed.forget(it))?),
-        (0, None) => Ok(()),
-        (failed, _) => bail!("{failed} of {} stages failed", stages.len()),
+    if runner.interruption.is_requested() {
+        eprintln!("interrupted; all that the stages had started has ended");
+        std::process::exit(supervisor::INTERRUPTED);
     }
+    let failed = report.failed();
+    ensure!(failed == 0, "{failed} of {} stages failed", stages.len());
+    Ok(())
 }

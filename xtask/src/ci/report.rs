@@ -12,8 +12,6 @@ pub(super) struct Report {
     /// A line for each reason of each skip, tolerated or not.
     skips: Vec<String>,
     took: Duration,
-    /// The stages that did not run, because they have passed on this commit before.
-    pub earlier: Vec<String>,
 }
 
 impl Report {
@@ -33,7 +31,6 @@ impl Report {
             outcomes,
             skips,
             took,
-            earlier: Vec::new(),
         }
     }
 
@@ -49,7 +46,6 @@ impl Report {
     fn closing_line(&self) -> String {
         let (passed, failed) = (self.count(|it| *it == Verdict::Passed), self.failed());
         let skipped = self.outcomes.len() - passed - failed;
-        let passed = passed + self.earlier.len();
         match skipped {
             0 => format!("{passed} passed, {failed} failed"),
             skipped => format!("{passed} passed, {failed} failed, {skipped} skipped"),
@@ -78,13 +74,6 @@ impl fmt::Display for Report {
             "total",
             self.took.as_secs_f64()
         )?;
-        if !self.earlier.is_empty() {
-            writeln!(
-                f,
-                "passed earlier on this commit: {}",
-                self.earlier.join(", ")
-            )?;
-        }
         for skip in &self.skips {
             writeln!(f, "skipped in {skip}")?;
         }

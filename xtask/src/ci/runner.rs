@@ -3,6 +3,7 @@
 use super::Options;
 use super::schedule::{Schedule, time_limit};
 use super::stages::Stage;
+use super::supervisor;
 use crate::verdict::{self, Verdict};
 use crate::{built, tree};
 use anyhow::Result;
@@ -10,22 +11,14 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// The first port of the first stage, below the range of ephemeral ports.
 const FIRST_PORT: usize = 14_000;
 /// The number of ports of each stage.
 const PORTS: usize = 40;
-
-/// Runs the command in `$@`, and writes its CPU time to the file `$0`. The command has its own
-/// session, which Ctrl-C would not reach without the trap.
-const SUPERVISOR: &str = r#"
-    trap 'kill $!' INT TERM HUP
-    env --default-signal "$@" &
-    wait $!
-    code=$?
-    times >"$0"
-    exit $code"#;
 
 /// Runs the command in `$@` with the niceness `$0`. With autogroups (sched(7)) Linux divides the
 /// CPU among sessions first, and each lab has its own, so the stage's session needs that niceness.
@@ -38,7 +31,7 @@ const WITH_NICENESS: &str = r#"
 pub(super) struct Outcome {
     pub name: String,
     pub took: Duration,
-    /// The CPU time of its processes, without those that detach, such as the daemon of a lab.
+    /// The CPU time of its processes, without those in containers.
     pub cpu_seconds: f64,
     pub verdict: Verdict,
 }
@@ -48,21 +41,49 @@ pub(super) struct Runner {
     /// The folder of the log files.
     pub logs: PathBuf,
     pub environment: Vec<(&'static str, OsString)>,
+    /// The program whose task `supervise` runs each stage.
+    pub xtask: PathBuf,
+    pub interruption: Interruption,
+}
+
+/// Whether the user has interrupted the run.
+#[derive(Clone, Default)]
+pub(super) struct Interruption(pub Arc<AtomicBool>);
+
+impl Interruption {
+    /// Keeps further stages from starting, and stops those that run.
+    pub(super) fn request(&self) {
+        if !self.0.swap(true, Ordering::SeqCst) {
+            eprintln!("\nstopping the stages; each may take two minutes to clean up");
+        }
+        supervisor::interrupt_children();
+    }
+
+    pub(super) fn is_requested(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
 }
 
 impl Runner {
     pub(super) fn in_workspace(options: &Options) -> Result<Self> {
-        let mut environment = vec![
+        let install = if options.install { "yes" } else { "outdated" };
+        let environment = vec![
             ("XTASK", std::env::current_exe()?.into()),
             ("PROGRAM", built::path("looksalive").into()),
             ("EXAMPLES", built::path("examples").into()),
             ("RUSTDOCFLAGS", "-D warnings".into()),
             // Skip the comparison runs against Samba, which take minutes.
             ("SAMBA", "no".into()),
+            ("INSTALL", install.into()),
+            ("LOOKSALIVE_SEARCH", "full".into()),
         ];
-        environment.extend(options.no_install.then(|| ("INSTALL", "no".into())));
-        let logs = verdict::logs();
-        Ok(Self { logs, environment })
+        Ok(Self {
+            logs: verdict::logs(),
+            environment,
+            // The stage `build` replaces the file of this program.
+            xtask: "/proc/self/exe".into(),
+            interruption: Interruption::default(),
+        })
     }
 
     /// Runs stages, and calls `ended` as each ends. Returns their results in the same order.
@@ -110,17 +131,19 @@ impl Runner {
         failed: Option<String>,
     ) -> (Outcome, String) {
         let (name, start) = (stage.name.clone(), Instant::now());
-        println!("== {name}: started");
         let file = name.replace(':', "-");
         let [log, times] = ["log", "times"].map(|it| self.logs.join(format!("{file}.{it}")));
+        let not_run = |why: String| (Verdict::Failed(format!("not run, {why}")), String::new());
         let (verdict, output) = match failed {
-            Some(need) => (
-                Verdict::Failed(format!("not run, because {need} failed")),
-                String::new(),
-            ),
-            None => verdict::run(self.command(stage, port, limit, &times), &log),
+            _ if self.interruption.is_requested() => not_run("interrupted".to_owned()),
+            Some(need) => not_run(format!("because {need} failed")),
+            None => {
+                println!("== {name}: started");
+                verdict::run(self.command(stage, port, limit, &times), &log)
+            }
         };
-        let cpu_seconds = cpu_seconds(&fs::read_to_string(&times).unwrap_or_default());
+        let cpu_seconds = fs::read_to_string(&times).ok();
+        let cpu_seconds = cpu_seconds.and_then(|it| it.parse().ok()).unwrap_or(0.0);
         let _absent = fs::remove_file(times);
         (
             Outcome {
@@ -142,8 +165,8 @@ impl Runner {
         let niceness = if stage.load.is_some() { "0" } else { "19" };
         let limit = format!("{limit}m");
         let tools: Vec<&str> = stage.tools.iter().map(String::as_str).collect();
-        let mut command = Command::new("sh");
-        command.args(["-c", SUPERVISOR]).arg(times);
+        let mut command = Command::new(&self.xtask);
+        command.arg("supervise").arg(times);
         command.args(["setsid", "sh", "-c", WITH_NICENESS, niceness]);
         command.args(["timeout", "--verbose", "--kill-after=2m", &limit]);
         command.args(["sh", "-euc", &script]);
@@ -153,14 +176,4 @@ impl Runner {
         command.current_dir(tree::root());
         command
     }
-}
-
-/// Adds up the output of the shell's `times`, which has durations such as `1m2.50s`.
-pub(super) fn cpu_seconds(times: &str) -> f64 {
-    let seconds = |word: &str| {
-        let (minutes, seconds) = word.strip_suffix('s')?.split_once('m')?;
-        Some(minutes.parse::<f64>().ok()? * 60.0 + seconds.parse::<f64>().ok()?)
-    };
-    let all = times.split_whitespace().filter_map(seconds);
-    all.fold(0.0, |sum, it| sum + it)
 }

@@ -4,21 +4,28 @@ use super::Options;
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The stage that installs the tools that the other stages list.
 const TOOLS: &str = "tools";
 /// The stage that builds `$PROGRAM`.
 const BUILD: &str = "build";
+const SUITES: &str = "conformance/suites/";
+/// The path of the table in the repository.
+pub(crate) const PATH: &str = "xtask/stages.toml";
+
+/// Lists of paths by name.
+type Lists = BTreeMap<String, BTreeSet<String>>;
 
 /// One entry of `xtask/stages.toml`, whose head explains the keys.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Stage {
+pub(crate) struct Stage {
     pub name: String,
     about: String,
+    /// The paths and patterns that a slow stage depends on; empty for a stage of the default tier.
     #[serde(default)]
-    full: bool,
+    pub inputs: BTreeSet<String>,
     #[serde(default = "one")]
     pub minutes: u32,
     pub load: Option<usize>,
@@ -37,8 +44,13 @@ fn one() -> u32 {
 }
 
 impl Stage {
+    /// Returns whether the default tier leaves this stage out.
+    pub(super) fn is_slow(&self) -> bool {
+        !self.inputs.is_empty()
+    }
+
     pub(super) fn is_suite(&self) -> bool {
-        self.run.contains("conformance/suites/")
+        self.run.contains(SUITES)
     }
 
     /// Returns whether a name is that of this stage, or of the entry that it is a part of.
@@ -46,8 +58,16 @@ impl Stage {
         self.name == name || self.name.split(':').next() == Some(name)
     }
 
-    /// Returns a stage for each part, with the needs that follow from its tools and commands.
-    fn expand(mut self) -> Vec<Self> {
+    /// Returns a stage for each part, with the needs and inputs that follow from its other keys.
+    fn expand(mut self, areas: &Lists) -> Vec<Self> {
+        if self.is_slow() {
+            let is_script = |it: &&str| it.starts_with(SUITES) || it.starts_with("scripts/");
+            let scripts = self.run.split_whitespace().filter(is_script);
+            self.inputs.extend(scripts.map(str::to_owned));
+            let common = self.is_suite().then(|| format!("{SUITES}common"));
+            self.inputs = paths_of(&self.inputs, areas);
+            self.inputs.extend(common);
+        }
         if !self.tools.is_empty() {
             self.needs.insert(TOOLS.to_owned());
         }
@@ -66,35 +86,72 @@ impl Stage {
     }
 }
 
-pub(super) fn read() -> Result<Vec<Stage>> {
-    parse(include_str!("../../stages.toml"))
+/// Replaces the names of areas by their paths. An area may name other areas.
+fn paths_of(inputs: &BTreeSet<String>, areas: &Lists) -> BTreeSet<String> {
+    let (mut open, mut seen) = (Vec::from_iter(inputs), BTreeSet::new());
+    while let Some(input) = open.pop() {
+        if seen.insert(input.clone()) {
+            open.extend(areas.get(input).into_iter().flatten());
+        }
+    }
+    seen.retain(|it| !areas.contains_key(it));
+    seen
 }
 
-pub(super) fn parse(text: &str) -> Result<Vec<Stage>> {
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Table {
-        stage: Vec<Stage>,
+/// The content of `xtask/stages.toml`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Table {
+    /// The source that needs no slow stage, by the reason.
+    #[serde(default)]
+    pub covered: Lists,
+    #[serde(default)]
+    areas: Lists,
+    #[serde(rename = "stage")]
+    pub stages: Vec<Stage>,
+}
+
+pub(super) fn read() -> Result<Vec<Stage>> {
+    Ok(parse(include_str!("../../stages.toml"))?.stages)
+}
+
+/// Returns the commands of each stage by its name, also from a table whose other keys are outdated.
+pub(super) fn commands(text: &str) -> Result<BTreeMap<String, String>> {
+    let table: toml::Table = toml::from_str(text)?;
+    let entries = table.get("stage").and_then(toml::Value::as_array);
+    let mut commands = BTreeMap::new();
+    for entry in entries.into_iter().flatten() {
+        let mut entry: toml::Table = entry.clone().try_into()?;
+        entry.retain(|key, _| ["name", "about", "parts", "run"].contains(&key));
+        let stages = entry.try_into::<Stage>()?.expand(&Lists::new());
+        commands.extend(stages.into_iter().map(|it| (it.name, it.run)));
     }
-    let table: Table = toml::from_str(text).context("read xtask/stages.toml")?;
-    let stages: Vec<Stage> = table.stage.into_iter().flat_map(Stage::expand).collect();
+    Ok(commands)
+}
+
+pub(crate) fn parse(text: &str) -> Result<Table> {
+    let mut table: Table = toml::from_str(text).with_context(|| format!("read {PATH}"))?;
+    let entries = std::mem::take(&mut table.stages).into_iter();
+    let stages: Vec<Stage> = entries.flat_map(|it| it.expand(&table.areas)).collect();
     let mut above = BTreeSet::new();
     for Stage { name, needs, .. } in &stages {
         ensure!(needs.is_subset(&above), "{name} must stand below {needs:?}");
         ensure!(above.insert(name.clone()), "two stages are named {name}");
     }
-    Ok(stages)
+    Ok(Table { stages, ..table })
 }
 
-/// Returns the names of the stages that the options ask for.
+/// Returns the names of the stages that the options ask for; with `--changed`, of all slow ones.
 pub(super) fn wanted(stages: &[Stage], options: &Options) -> Result<BTreeSet<String>> {
     let is_unknown = |name: &&String| !stages.iter().any(|it| it.is_named(name));
-    if let Some(name) = options.names.iter().find(is_unknown) {
+    let mut names = options.names.iter().chain(&options.except);
+    if let Some(name) = names.find(is_unknown) {
         bail!("there is no stage {name}; `scripts/test --list` shows them");
     }
     let is_wanted = |stage: &&Stage| {
-        let in_tier = options.all || options.names.is_empty() && !stage.full;
-        in_tier || options.names.iter().any(|it| stage.is_named(it))
+        let is_among = |names: &[String]| names.iter().any(|it| stage.is_named(it));
+        let in_tier = options.all || options.names.is_empty() && stage.is_slow() == options.changed;
+        (in_tier || is_among(&options.names)) && !is_among(&options.except)
     };
     let mut wanted: Vec<&Stage> = stages.iter().filter(is_wanted).collect();
     if let Some((own, count)) = options.shard {
@@ -131,6 +188,6 @@ pub(super) const NAME_WIDTH: usize = 34;
 
 /// Returns the line of `--list` for a stage.
 pub(super) fn listing(stage: &Stage) -> String {
-    let tier = if stage.full { "--all" } else { "default" };
+    let tier = if stage.is_slow() { "slow" } else { "default" };
     format!("{:<NAME_WIDTH$}{tier:<9}{}", stage.name, stage.about)
 }

@@ -2,6 +2,9 @@
 
 use super::report::Report;
 use super::*;
+use std::ffi::OsString;
+use std::path::Path;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// Builds stages from `(name, other keys, run)`.
@@ -9,7 +12,9 @@ fn table(rows: &[(&str, &str, &str)]) -> Vec<Stage> {
     let entry = |(name, more, run): &(&str, &str, &str)| {
         format!("[[stage]]\nname='{name}'\nabout=''\nrun='{run}'\n{more}\n")
     };
-    stages::parse(&rows.iter().map(entry).collect::<String>()).unwrap()
+    stages::parse(&rows.iter().map(entry).collect::<String>())
+        .unwrap()
+        .stages
 }
 
 fn options(line: &str, ci: Option<&str>) -> Result<Options> {
@@ -17,13 +22,19 @@ fn options(line: &str, ci: Option<&str>) -> Result<Options> {
     Options::parse(&args, ci)
 }
 
+fn runner(logs: &Path, environment: Vec<(&'static str, OsString)>) -> Runner {
+    Runner {
+        logs: logs.into(),
+        environment,
+        xtask: crate::built::binary("xtask").unwrap(),
+        interruption: Default::default(),
+    }
+}
+
 /// Runs stages and returns the report.
 fn played(stages: &[Stage], line: &str, ci: Option<&str>) -> String {
     let folder = tempfile::tempdir().unwrap();
-    let runner = Runner {
-        logs: folder.path().into(),
-        environment: vec![("PROGRAM", "true".into())],
-    };
+    let runner = runner(folder.path(), vec![("PROGRAM", "true".into())]);
     let options = options(line, ci).unwrap();
     Report::new(runner.run(stages, |_| {}), &options, Duration::ZERO).to_string()
 }
@@ -76,10 +87,7 @@ fn the_program_of_an_earlier_build_passes_nothing() {
 fn a_stage_that_passes_without_one_of_its_tools_is_skipped() {
     let stages = table(&[("tools", "", "true"), ("a", "tools=['cni']", "true")]);
     let folder = tempfile::tempdir().unwrap();
-    let runner = Runner {
-        logs: folder.path().into(),
-        environment: vec![("CNI_PATH", folder.path().into())],
-    };
+    let runner = runner(folder.path(), vec![("CNI_PATH", folder.path().into())]);
     let advice = "cni is not installed (Debian: apt install containernetworking-plugins)";
     let skipped = crate::verdict::Verdict::Skipped(vec![advice.to_owned()]);
     assert_eq!(runner.run(&stages, |_| {})[1].verdict, skipped);
@@ -87,7 +95,7 @@ fn a_stage_that_passes_without_one_of_its_tools_is_skipped() {
 
 #[test]
 fn a_stage_by_name_brings_the_preparation_that_it_needs() {
-    assert_eq!(selected("format").unwrap(), ["format"]);
+    assert_eq!(selected("tidy").unwrap(), ["tidy"]);
     assert_eq!(selected("page").unwrap(), ["tools", "build", "page"]);
     assert!(selected("pgae").is_err() && selected("--al").is_err());
 }
@@ -162,25 +170,33 @@ fn only_a_stage_at_low_priority_gets_time_for_the_others() {
 }
 
 #[test]
-fn only_a_stage_whose_last_run_passed_is_resumed() {
-    let folder = tempfile::tempdir().unwrap();
-    let passed = Passed(folder.path().join("commit"));
-    let runner = Runner {
-        logs: folder.path().into(),
-        environment: Vec::new(),
-    };
-    for script in ["true", "false; true", "true", "echo SKIP: no tool"] {
-        runner.run(&table(&[("a", "", script)]), |it| {
-            passed.record(it).unwrap()
-        });
-        assert_eq!(passed.has("a"), script == "true", "{script}");
-    }
+fn tools_are_installed_only_on_request_or_in_ci() {
+    let installs = |line, ci| options(line, ci).unwrap().install;
+    assert!(!installs("", None) && !installs("--all", Some("false")));
+    assert!(installs("--install", None) && installs("", Some("true")));
+    assert!(!installs("--no-install", Some("true")));
 }
 
 #[test]
-fn cpu_time_is_the_sum_of_the_shells_times() {
-    assert_eq!(
-        runner::cpu_seconds("0m0.25s 0m0.000000s\n2m1.5s 0m3s\n"),
-        124.75
-    );
+fn one_stage_can_be_left_out_and_changed_takes_no_names() {
+    let mut expected = selected("").unwrap();
+    expected.retain(|it| it != "behaviour-tests");
+    assert_eq!(selected("--except behaviour-tests").unwrap(), expected);
+    assert!(selected("--except nothing").is_err());
+    let since = |line| options(line, None).map(|it| it.since);
+    assert_eq!(since("--changed main --list").unwrap().unwrap(), "main");
+    assert_eq!(since("--changed --list").unwrap(), None);
+    assert!(since("--changed --all").is_err() && since("page --changed").is_err());
+}
+
+#[test]
+fn no_stage_starts_after_an_interruption() {
+    let folder = tempfile::tempdir().unwrap();
+    let runner = runner(folder.path(), Vec::new());
+    let stages = table(&[("a", "", "true"), ("b", "needs=['a']", "true")]);
+    let outcomes = runner.run(&stages, |_| {
+        runner.interruption.0.store(true, Ordering::SeqCst)
+    });
+    let verdicts = Vec::from_iter(outcomes.iter().map(|it| it.verdict.to_string()));
+    assert_eq!(verdicts, ["passed", "failed: not run, interrupted"]);
 }

@@ -6,6 +6,8 @@
 mod api;
 mod config;
 mod dead;
+mod features;
+mod inputs;
 mod manifests;
 mod markdown;
 mod names;
@@ -79,6 +81,8 @@ fn problems(tree: &Tree) -> Result<Vec<Problem>> {
     let config = Config::read(tree)?;
     let mut found = rules(tree, &config);
     found.extend(purity::check(&config)?);
+    found.extend(features::check()?);
+    found.extend(inputs::check(tree)?);
     found.sort();
     Ok(found)
 }
