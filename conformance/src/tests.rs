@@ -441,7 +441,7 @@ impl Subject for Reader {
 #[test]
 fn every_lab_fault_and_action_of_every_case_is_a_good_lab_file() {
     for case in all_cases() {
-        for generation in case.generations {
+        for generation in depth::sample(9, case.generations.iter().rev()) {
             let mut seen = healthy();
             let witness = WitnessSeen {
                 state: crate::WitnessState::Online,

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use base::Generation;
 use conformance::{Heard, Row, Selection, Simulator, Verdict, run_silently};
 
 /// Returns whether a case does not apply because it needs real processes.
@@ -13,7 +14,11 @@ fn needs_machine(row: &Row) -> bool {
 
 #[test]
 fn every_case_passes_on_every_release() {
-    let (all, nobody): (_, Heard) = (Selection::default(), Arc::new(|_| {}));
+    let all = Selection {
+        generation: depth::choose(Some(Generation::V2025), None),
+        ..Selection::default()
+    };
+    let nobody: Heard = Arc::new(|_| {});
     let jobs = std::thread::available_parallelism().map_or(1, usize::from);
     let report = run_silently(&all, &Simulator, jobs, &nobody);
     assert_eq!(report.cases.len(), all.runs().len());

@@ -107,6 +107,9 @@ impl<'a> Walk<'a> {
             });
             return vec![format!("[keys](#{})", heading.replace(' ', "-"))];
         }
+        if schema["description"] == "Not supported yet." {
+            return Vec::new();
+        }
         let keywords = items(&schema["enum"])
             .chain([&schema["const"]])
             .filter_map(Value::as_str);

@@ -241,12 +241,14 @@ fn no_case_passes_on_a_cluster_that_nothing_can_be_done_to() {
         let latest = case.generations.last().copied().unwrap_or_default();
         verdict_on(case, latest, Wrong::Deaf) == (Verdict::Passed, true)
     };
-    let passing: BTreeSet<String> = all_cases()
-        .into_iter()
-        .filter(passed)
-        .map(|it| it.id)
-        .collect();
-    let quiet: BTreeSet<String> = QUIET.iter().map(|id| (*id).to_owned()).collect();
+    let all = all_cases();
+    let tried = Vec::from_iter(depth::sample(8, &all));
+    let passing = tried.iter().filter(|it| passed(it));
+    let passing: BTreeSet<&str> = passing.map(|it| it.id.as_str()).collect();
+    let has = |id: &str, cases: &[&Case]| cases.iter().any(|it| it.id == id);
+    let is_left_out = |id: &str| all.iter().any(|it| it.id == id) && !has(id, &tried);
+    let quiet = QUIET.iter().copied().filter(|id| !is_left_out(id));
+    let quiet: BTreeSet<&str> = quiet.collect();
     assert_eq!(passing, quiet);
 }
 

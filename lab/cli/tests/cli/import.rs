@@ -321,7 +321,7 @@ fn an_audit_writes_json_a_page_and_replays_that_fail() {
 fn each_audit_of_the_fixtures_ends_as_its_head_says() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fixtures/audit");
     let read = |name: &str| std::fs::read_to_string(format!("{folder}/{name}")).unwrap();
-    for row in read("audit.tsv").lines() {
+    for row in depth::sample(4, read("audit.tsv").lines()) {
         let cells: Vec<&str> = row.split('\t').collect();
         let output = with_input("audit", &read(cells[0]), &cells[3..]);
         let text = String::from_utf8_lossy(&output.stdout);

@@ -27,7 +27,7 @@ fn labs_end_as_they_did(release: &str, count: usize) {
     let names = text(&unpacked.unwrap().stdout);
     let labs = Vec::from_iter(names.lines().filter(|it| it.ends_with(".lab.yaml")));
     assert_eq!(labs.len(), count);
-    for lab in labs {
+    for lab in depth::sample(10, labs) {
         let path = folder.path().join(lab);
         let report = json(&["run", path.to_str().unwrap(), "--backend", "sim"]);
         let key = format!("{release}\t{}\t", report["lab"].as_str().unwrap());

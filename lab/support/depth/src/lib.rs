@@ -14,3 +14,8 @@ pub fn choose<T>(sample: T, full: T) -> T {
         other => panic!("LOOKSALIVE_SEARCH is `sample` or `full`, and not {other:?}"),
     }
 }
+
+/// Returns all cases in a full search, and otherwise every `step`th, from the first.
+pub fn sample<I: IntoIterator>(step: usize, cases: I) -> impl Iterator<Item = I::Item> {
+    cases.into_iter().step_by(choose(step, 1))
+}

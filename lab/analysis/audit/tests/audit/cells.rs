@@ -58,7 +58,7 @@ fn an_unknown_value_or_column_prevents_a_pass_unless_it_is_harmless() {
     let mut passed = Vec::new();
     for seed in seeds(1) {
         let mut rng = Rng::new(seed, 0);
-        for ((section, name), rows) in &cells {
+        for ((section, name), rows) in depth::sample(6, &cells) {
             let (cluster, row) = *rng.pick(rows).unwrap();
             let mut changed = cluster.clone();
             let value = if *name == "Verdict" {

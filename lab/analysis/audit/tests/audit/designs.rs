@@ -134,12 +134,15 @@ pub(crate) fn weak() -> Vec<(&'static str, &'static str, Cluster)> {
     ]
 }
 
-fn forms(cluster: &Cluster) -> [String; 3] {
-    [
+/// Returns the collector's file and two sessions of the design at `place`; a sample has one of them.
+fn forms(place: usize, cluster: &Cluster) -> impl Iterator<Item = String> {
+    let mut forms = [
         cluster.file.to_string(),
         cluster.session(true),
         cluster.session(false),
-    ]
+    ];
+    forms.rotate_left(place % 3);
+    depth::sample(3, forms)
 }
 
 fn audit_of(cluster: &Cluster, options: &Options) -> Report {
@@ -155,8 +158,8 @@ fn counting(kind: FailureKind) -> Options {
 
 #[test]
 fn a_sound_cluster_passes_without_a_finding_or_a_warning() {
-    for (name, cluster) in sound() {
-        for report in forms(&cluster).map(|it| audit(&it)) {
+    for (place, (name, cluster)) in sound().into_iter().enumerate() {
+        for report in forms(place, &cluster).map(|it| audit(&it)) {
             let is_quiet = report.findings.is_empty() && !report.to_string().contains("warning");
             assert!(
                 report.verdict == Verdict::Passed && is_quiet,
@@ -168,8 +171,8 @@ fn a_sound_cluster_passes_without_a_finding_or_a_warning() {
 
 #[test]
 fn a_weak_cluster_fails_for_its_weakness_alone() {
-    for (cause, fix, cluster) in weak() {
-        for report in forms(&cluster).map(|it| audit(&it)) {
+    for (place, (cause, fix, cluster)) in weak().into_iter().enumerate() {
+        for report in forms(place, &cluster).map(|it| audit(&it)) {
             let decisive = report.findings.iter().filter(|it| it.fails);
             assert_eq!(
                 Vec::from_iter(decisive.map(|it| &it.cause)),

@@ -12,8 +12,10 @@ use audit::{Audit, Options, Played, Report, Subject};
 use import::{Input, Listed};
 use play::report::{RunReport, Verdict};
 
-/// `LOOKSALIVE_CLUSTERS` sets how many cases a seeded property tries.
-fn seeds(usual: u64) -> std::ops::Range<u64> {
+/// `LOOKSALIVE_CLUSTERS` sets how many cases a seeded property tries. A sample is a sixth of
+/// the `full` search.
+fn seeds(full: u64) -> std::ops::Range<u64> {
+    let usual = depth::choose(full.div_ceil(6), full);
     0..std::env::var("LOOKSALIVE_CLUSTERS").map_or(usual, |it| it.parse().unwrap())
 }
 

@@ -193,7 +193,7 @@ pub(super) fn seeds(default: &str) -> std::ops::RangeInclusive<u64> {
 #[test]
 fn a_fault_is_named_and_no_other_cause_is_proven_also_with_rows_missing() {
     let mut tallies = BTreeMap::new();
-    let wrong: Vec<String> = seeds("1-120")
+    let wrong: Vec<String> = seeds(depth::choose("1-12", "1-120"))
         .flat_map(|seed| check(seed, &mut tallies))
         .collect();
     tallies

@@ -143,7 +143,7 @@ fn every_two_kinds_of_operation_end_as_one_of_their_serial_orders() {
         let mut acts = drawer.preparation(|_| true);
         let rest = &OPERATIONS[usize::try_from(seed).unwrap()..];
         acts.push((TRIGGER_AT, drawer.operation(rest[0].template, 0).unwrap()));
-        let rivals = rest.iter().map(|it| drawer.operation(it.template, 1));
+        let rivals = depth::sample(12, rest).map(|it| drawer.operation(it.template, 1));
         let rivals: Vec<Act> = rivals.flatten().collect();
         let race = Race {
             plan: plan(seed, lab.clone(), acts),

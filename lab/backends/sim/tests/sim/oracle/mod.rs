@@ -19,13 +19,11 @@ use std::sync::Mutex;
 use tally::Tally;
 use trial::{Class, Outcome};
 
-/// The seeds of the default tier.
-const QUICK: RangeInclusive<u64> = 1..=700;
-
 #[test]
 fn no_lab_passes_against_the_oracle() {
     let chosen = std::env::var("ORACLE_SEEDS").ok();
-    let seeds = chosen.as_deref().map_or(QUICK, parse_seeds);
+    let usual = depth::choose(1..=70, 1..=700);
+    let seeds = chosen.as_deref().map_or(usual, parse_seeds);
     let tally = search(seeds.clone());
     let is_single = seeds.start() == seeds.end();
     let examples = tally.examples(|it| is_single || it >= Class::FalseAlarm);
