@@ -159,12 +159,15 @@ fn every_command_and_flag_of_an_example_exists() {
                 }
                 let own = words.take_while(|it| !["--", "#", "|", ">", "&", "&&"].contains(it));
                 let own: Vec<&str> = own.collect();
+                count += 1;
+                if count % depth::choose(8, 1) != 0 {
+                    continue;
+                }
                 let help = help_of(&own);
                 for flag in own.iter().filter(|it| it.starts_with("--")) {
                     let flag = flag.split('=').next().unwrap();
                     assert!(help.contains(flag), "{}: {line}: {flag}", page.display());
                 }
-                count += 1;
             }
         }
     }

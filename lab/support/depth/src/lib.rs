@@ -3,16 +3,23 @@
 use std::env::{VarError, var};
 
 /// Returns `full` if the variable `LOOKSALIVE_SEARCH` is `full`, and otherwise `sample`.
+/// `UPDATE_GOLDEN` also chooses `full`, since a sample would write only a part of a file.
 ///
 /// # Panics
 ///
 /// If the variable is neither `full` nor `sample`, since a mistyped value would test less.
 pub fn choose<T>(sample: T, full: T) -> T {
     match var("LOOKSALIVE_SEARCH").as_deref() {
+        _ if var("UPDATE_GOLDEN").is_ok() => full,
         Ok("full") => full,
         Ok("sample" | "") | Err(VarError::NotPresent) => sample,
         other => panic!("LOOKSALIVE_SEARCH is `sample` or `full`, and not {other:?}"),
     }
+}
+
+/// Returns whether searches go all the way.
+pub fn is_full() -> bool {
+    choose(false, true)
 }
 
 /// Returns all cases in a full search, and otherwise every `step`th, from the first.

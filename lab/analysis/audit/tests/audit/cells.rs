@@ -193,7 +193,7 @@ const WRAPS: [(&str, bool, Wrap); 8] = [
 #[test]
 fn a_wrapped_listing_keeps_its_verdict_or_does_not_pass() {
     let (sound, weak, options) = (sound(), weak(), Options::default());
-    for (seed, (name, is_whole, wrap)) in (0..).zip(WRAPS) {
+    for (seed, (name, is_whole, wrap)) in depth::sample(3, (0..).zip(WRAPS)) {
         let mut rng = Rng::new(seed, 0);
         for _ in seeds(2) {
             let ((kind, good), (cause, _, bad)) =

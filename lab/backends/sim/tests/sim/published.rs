@@ -283,11 +283,16 @@ fn vendor(text: &mut String) {
 fn the_published_table_is_what_the_simulator_plays_and_the_vendor_states() {
     let mut text = HEAD.to_owned();
     vendor(&mut text);
+    // A sample plays the release for which the vendor has a table.
+    let is_played = |it: &(Generation, _)| depth::is_full() || it.0 == Generation::V2012R2;
+    let releases = Vec::from_iter(RELEASES.into_iter().filter(is_played));
     let played = thread::scope(|scope| {
-        let threads = RELEASES.map(|(generation, _)| scope.spawn(move || release(generation)));
-        threads.map(|it| it.join().expect("a release that can be played"))
+        let start = |&(generation, _): &(Generation, _)| scope.spawn(move || release(generation));
+        let threads = Vec::from_iter(releases.iter().map(start)).into_iter();
+        Vec::from_iter(threads.map(|it| it.join().expect("a release that can be played")))
     });
-    for ((generation, title), rows) in RELEASES.into_iter().zip(played) {
+    let head = text.len();
+    for ((generation, title), rows) in releases.into_iter().zip(played) {
         if generation == Generation::V2012R2 {
             for (nodes, witness, says) in STATED {
                 assert_eq!(stated(&rows[&(nodes, witness)]), says, "{nodes} {witness}");
@@ -301,7 +306,7 @@ fn the_published_table_is_what_the_simulator_plays_and_the_vendor_states() {
     }
     let published = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
-        published == text,
+        depth::choose(published.contains(&text[head..]), published == text),
         "docs/quorum-table.md is not what is played"
     );
 }

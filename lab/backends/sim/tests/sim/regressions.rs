@@ -1,6 +1,7 @@
 //! Defects of the cluster that the swarm found and that were repaired. Each lab in
 //! `fixtures/regressions` says in its first line what must hold.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use file::model::Seed;
@@ -10,8 +11,9 @@ use sim::swarm::{SwarmPlan, run_caught};
 fn plans_that_once_broke_a_rule_break_none() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../fixtures/regressions");
     let (mut count, mut failures) = (0, Vec::new());
-    for entry in std::fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
+    let entries = std::fs::read_dir(folder).unwrap();
+    let paths = BTreeSet::from_iter(entries.map(|it| it.unwrap().path()));
+    for path in depth::sample(20, paths) {
         let name = path.file_name().unwrap().to_string_lossy();
         let checked = file::check(&name, &std::fs::read(&path).unwrap());
         let problems = file::render::render(&checked, false);

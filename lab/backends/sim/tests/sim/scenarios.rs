@@ -220,7 +220,7 @@ fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() 
     ] {
         for (evicted, after) in [1, 2]
             .into_iter()
-            .flat_map(|it| (0..60).map(move |ms| (it, ms)))
+            .flat_map(|it| depth::sample(10, 0..60).map(move |ms| (it, ms)))
         {
             let mut world = formed(&Shape {
                 nodes: 2,

@@ -60,7 +60,7 @@ fn passing(lab: &Lab) -> [RunReport; 3] {
 
 #[test]
 fn every_lab_after_a_published_report_passes() {
-    for path in labs("fixtures/observed") {
+    for path in depth::sample(6, labs("fixtures/observed")) {
         passing(&lab(&path));
     }
 }
@@ -69,7 +69,7 @@ fn every_lab_after_a_published_report_passes() {
 #[test]
 fn every_built_in_lab_passes_and_logs_its_listed_events_with_any_seed() {
     let mut lines = BTreeSet::new();
-    for lab in labs("topologies").iter().map(|it| lab(it)) {
+    for lab in depth::sample(6, labs("topologies")).map(|it| lab(&it)) {
         let ids = |it: RunReport| it.log.events().iter().filter_map(|it| it.id).collect();
         let [one, two, three]: [BTreeSet<u16>; 3] = passing(&lab).map(ids);
         let always = &(&one & &two) & &three;
@@ -86,7 +86,10 @@ fn every_built_in_lab_passes_and_logs_its_listed_events_with_any_seed() {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &list).unwrap();
     }
-    assert_eq!(fs::read_to_string(path).unwrap(), list);
+    let listed = fs::read_to_string(path).unwrap();
+    let is_played = |line: &&str| depth::is_full() || list.contains(*line);
+    let listed: String = listed.split_inclusive('\n').filter(is_played).collect();
+    assert_eq!(listed, list);
 }
 
 #[test]
