@@ -77,6 +77,7 @@ impl Checkout {
 }
 
 #[test]
+#[cfg_attr(not(has_git), ignore = "needs git")]
 fn an_edit_selects_the_stages_whose_input_it_is() {
     let edits = [
         ("target/README.md", "2", ""),
@@ -102,6 +103,7 @@ fn an_edit_selects_the_stages_whose_input_it_is() {
 }
 
 #[test]
+#[cfg_attr(not(has_git), ignore = "needs git")]
 fn a_pass_holds_while_the_inputs_stay_and_again_when_they_return() {
     let checkout = Checkout::new();
     checkout.write("target/lib.rs", "2");
@@ -117,6 +119,7 @@ fn a_pass_holds_while_the_inputs_stay_and_again_when_they_return() {
 }
 
 #[test]
+#[cfg_attr(not(has_git), ignore = "needs git")]
 fn a_stage_that_failed_was_skipped_interrupted_or_edited_runs_again() {
     let failed = Verdict::Failed("1".to_owned());
     for verdict in [Some(failed), Some(Verdict::Skipped(Vec::new())), None] {
