@@ -1,4 +1,4 @@
-//! Each rule is shown a planted fault and must name it; the workspace itself must be tidy.
+//! Each rule is shown a planted fault and must name it. The stage `tidy` checks the workspace.
 
 use super::config::Config;
 use super::source::Sources;
@@ -30,13 +30,6 @@ fn lines(problems: &[Problem]) -> Vec<(&str, usize)> {
         .iter()
         .map(|problem| (problem.rule, problem.line))
         .collect()
-}
-
-#[test]
-fn the_workspace_is_tidy() {
-    let problems = super::problems(&Tree::of_workspace().unwrap()).unwrap();
-    let shown: Vec<String> = problems.iter().map(Problem::to_string).collect();
-    assert!(shown.is_empty(), "\n{}", shown.join("\n"));
 }
 
 #[test]
