@@ -15,14 +15,15 @@ pub(crate) mod supervisor;
 #[cfg(test)]
 mod tests;
 
-use crate::tree;
-use anyhow::{Result, ensure};
+use crate::{tree, verdict};
+use anyhow::{Context, Result, ensure};
 use inputs::Files;
 use options::Options;
 use passed::Passed;
 use runner::Runner;
 use stages::Stage;
 use std::collections::BTreeSet;
+use std::fs::{self, File, TryLockError};
 use std::time::Instant;
 
 /// Runs the stages that the arguments select.
@@ -51,13 +52,33 @@ fn run(args: &[String], counts: fn(&Stage) -> bool) -> Result<()> {
         }
     }
     if options.list {
-        let is_listed = |it: &&Stage| options.shard.is_none() || wanted.contains(&it.name);
+        // Without a selection, the list has both tiers.
+        let is_whole = options.shard.is_none() && options.names.is_empty();
+        let is_listed = |it: &&Stage| match is_whole {
+            true => !options.except.iter().any(|name| it.is_named(name)),
+            false => wanted.contains(&it.name),
+        };
         for stage in candidates.iter().filter(is_listed) {
             println!("{}", stages::listing(stage));
         }
         return Ok(());
     }
+    ensure!(!wanted.is_empty(), "these arguments leave no stage to run");
+    let _lock = lock_checkout()?;
     run_stages(table, wanted, &options)
+}
+
+/// Keeps out a second run, which would use the same logs, ports and program.
+fn lock_checkout() -> Result<File> {
+    let logs = verdict::logs();
+    fs::create_dir_all(&logs).with_context(|| format!("create {}", logs.display()))?;
+    let file = File::create(logs.join("lock"))?;
+    let is_taken = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
+    ensure!(
+        !is_taken,
+        "scripts/test is already running in this checkout; wait for it, or stop it"
+    );
+    Ok(file)
 }
 
 fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) -> Result<()> {

@@ -9,6 +9,7 @@ use crate::{built, tree};
 use anyhow::Result;
 use std::ffi::OsString;
 use std::fs;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -51,12 +52,15 @@ pub(super) struct Runner {
 pub(super) struct Interruption(pub Arc<AtomicBool>);
 
 impl Interruption {
-    /// Keeps further stages from starting, and stops those that run.
-    pub(super) fn request(&self) {
-        if !self.0.swap(true, Ordering::SeqCst) {
-            eprintln!("\nstopping the stages; each may take two minutes to clean up");
+    /// Keeps further stages from starting, and stops those that run until the process ends.
+    pub(super) fn request(&self) -> ! {
+        self.0.store(true, Ordering::SeqCst);
+        eprintln!("\nstopping the stages; each may take two minutes to clean up");
+        // Again and again, because a stage may be just starting.
+        loop {
+            supervisor::interrupt_children();
+            std::thread::sleep(Duration::from_secs(1));
         }
-        supervisor::interrupt_children();
     }
 
     pub(super) fn is_requested(&self) -> bool {
@@ -133,14 +137,19 @@ impl Runner {
         let (name, start) = (stage.name.clone(), Instant::now());
         let file = name.replace(':', "-");
         let [log, times] = ["log", "times"].map(|it| self.logs.join(format!("{file}.{it}")));
-        let not_run = |why: String| (Verdict::Failed(format!("not run, {why}")), String::new());
+        let not_run = |why: String| (Verdict::Failed(why), String::new());
         let (verdict, output) = match failed {
-            _ if self.interruption.is_requested() => not_run("interrupted".to_owned()),
-            Some(need) => not_run(format!("because {need} failed")),
+            _ if self.interruption.is_requested() => not_run(String::new()),
+            Some(need) => not_run(format!("not run, because {need} failed")),
             None => {
                 println!("== {name}: started");
                 verdict::run(self.command(stage, port, limit, &times), &log)
             }
+        };
+        let verdict = match verdict {
+            Verdict::Passed => verdict,
+            _ if self.interruption.is_requested() => Verdict::Failed("interrupted".to_owned()),
+            _ => verdict,
         };
         let cpu_seconds = fs::read_to_string(&times).ok();
         let cpu_seconds = cpu_seconds.and_then(|it| it.parse().ok()).unwrap_or(0.0);
@@ -166,7 +175,8 @@ impl Runner {
         let limit = format!("{limit}m");
         let tools: Vec<&str> = stage.tools.iter().map(String::as_str).collect();
         let mut command = Command::new(&self.xtask);
-        command.arg("supervise").arg(times);
+        // In a group of its own, it outlives a SIGKILL to the runner's, and ends its stage.
+        command.arg("supervise").arg(times).process_group(0);
         command.args(["setsid", "sh", "-c", WITH_NICENESS, niceness]);
         command.args(["timeout", "--verbose", "--kill-after=2m", &limit]);
         command.args(["sh", "-euc", &script]);

@@ -54,7 +54,7 @@ impl Stage {
     }
 
     /// Returns whether a name is that of this stage, or of the entry that it is a part of.
-    fn is_named(&self, name: &str) -> bool {
+    pub(super) fn is_named(&self, name: &str) -> bool {
         self.name == name || self.name.split(':').next() == Some(name)
     }
 

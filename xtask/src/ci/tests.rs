@@ -198,5 +198,5 @@ fn no_stage_starts_after_an_interruption() {
         runner.interruption.0.store(true, Ordering::SeqCst)
     });
     let verdicts = Vec::from_iter(outcomes.iter().map(|it| it.verdict.to_string()));
-    assert_eq!(verdicts, ["passed", "failed: not run, interrupted"]);
+    assert_eq!(verdicts, ["passed", "failed: interrupted"]);
 }
