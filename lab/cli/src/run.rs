@@ -12,7 +12,6 @@ mod tap;
 mod text;
 mod warnings;
 
-use std::fs::OpenOptions;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -66,8 +65,8 @@ pub(crate) struct Run {
     /// The seed of all random choices; overrides the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// On `local` and `docker`, run the clocks of the lab N times faster; your own programs keep
-    /// their speed, and so seem N times slower to the cluster
+    /// On `local` and `docker`, run the clocks of the lab N times faster, a whole number from 1 to
+    /// 100; your own programs keep their speed, and so seem N times slower to the cluster
     #[arg(long, value_name = "N", value_parser = units::speed())]
     speed: Option<u32>,
     /// Output format
@@ -265,7 +264,7 @@ impl Run {
         for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
             let Some(path) = path else { continue };
             // Find out before a long run whether the file can be written.
-            let room = OpenOptions::new().append(true).create(true).open(path);
+            let room = folder::check_writable(path);
             room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
         }
         Ok(())

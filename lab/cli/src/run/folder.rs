@@ -54,11 +54,22 @@ pub(super) fn prepare(folder: &Path) -> anyhow::Result<()> {
     }
     fs::create_dir_all(folder)?;
     for name in [JSON_FILE, JUNIT_FILE, EVENTS_FILE] {
-        let mut open = OpenOptions::new();
-        let file = open.append(true).create(true).open(folder.join(name));
-        file.with_context(|| name)?;
+        check_writable(&folder.join(name)).with_context(|| name)?;
     }
     Ok(())
+}
+
+/// Checks that a file can be written. It leaves no empty one, which after an interrupted run would
+/// look like a damaged result.
+pub(super) fn check_writable(path: &Path) -> io::Result<()> {
+    match fs::File::create_new(path) {
+        Ok(_) => fs::remove_file(path),
+        Err(_) => OpenOptions::new()
+            .append(true)
+            .create(true)
+            .open(path)
+            .map(drop),
+    }
 }
 
 /// Writes all files of a report.
@@ -75,9 +86,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     if keeps(wanted.report.keep_trace) {
         files.push((EVENTS_FILE.to_owned(), lines(&report.log.events())?));
         files.extend(histories(report)?);
-    } else {
-        // Remove the unwanted file, which `prepare` created only to test that the folder is
-        // writable.
+    } else if folder.join(EVENTS_FILE).exists() {
+        // It is that of an earlier run.
         fs::remove_file(folder.join(EVENTS_FILE))?;
     }
     if keeps(wanted.report.keep_logs) {

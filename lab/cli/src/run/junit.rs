@@ -16,6 +16,7 @@ pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
     ] {
         suite.add_property((key, value.as_str()));
     }
+    suite.add_properties(run.speed.map(|it| ("speed".to_owned(), it.to_string())));
     of_cases(suite, cases(run))
 }
 

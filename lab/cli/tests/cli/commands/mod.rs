@@ -311,6 +311,21 @@ fn shrink_says_when_there_is_nothing_to_reduce_and_completions_are_printed() {
     }
 }
 
+#[test]
+fn the_version_and_a_report_name_the_commit() {
+    let number = env!("CARGO_PKG_VERSION");
+    let name = match env!("LOOKSALIVE_COMMIT") {
+        "" => format!("looksalive {number}"),
+        commit => format!("looksalive {number} ({commit})"),
+    };
+    assert_eq!(text(&looksalive(&["--version"]).stdout).trim(), name);
+    let folder = tempfile::tempdir().unwrap();
+    let page = folder.path().join("audit.html");
+    let listing = "fixtures/released/collector-3.json";
+    looksalive(&["audit", listing, "--html", page.to_str().unwrap()]);
+    assert!(std::fs::read_to_string(page).unwrap().contains(&name));
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn an_interrupt_ends_in_130() {
