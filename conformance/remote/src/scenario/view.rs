@@ -79,10 +79,9 @@ impl RealTarget<'_> {
     }
 
     fn look(&self) -> Observed<&Look> {
-        Ok(self
-            .polls
+        self.polls
             .cluster()
-            .ok_or_else(|| "no node that answers has quorum".to_owned())?)
+            .ok_or_else(|| Mismatch::False("no node that answers has quorum".to_owned()))
     }
 
     /// A network whose adapters are all up is up; otherwise polls cannot tell.
@@ -111,7 +110,9 @@ impl RealTarget<'_> {
                 .iter()
                 .find(|it| Some(&it.name) == group.as_ref())
         });
-        let found = found.ok_or_else(|| format!("SQL Server on {name} shows no such replica"))?;
+        let found = found.ok_or_else(|| {
+            Mismatch::False(format!("SQL Server on {name} shows no such replica"))
+        })?;
         if is.is_some_and(|it| it != ReplicaState::Synchronized) {
             return Err(unknown("why a replica is not synchronized"));
         }
@@ -119,7 +120,10 @@ impl RealTarget<'_> {
             && (is.is_none() || found.state == "Synchronized")
         {
             true => Ok(()),
-            false => Err(format!("the replica on {name} is {}, {}", found.by, found.state).into()),
+            false => Err(Mismatch::False(format!(
+                "the replica on {name} is {}, {}",
+                found.by, found.state
+            ))),
         }
     }
 }
@@ -266,7 +270,11 @@ impl ClusterView for RealTarget<'_> {
     }
 
     fn inspect(&mut self, claim: &Claim) -> Truth {
-        let select = |nodes| self.binding.select(nodes, &self.owners());
+        let select = |nodes| {
+            self.binding
+                .select(nodes, &self.owners())
+                .map_err(Mismatch::False)
+        };
         match claim {
             Claim::Replica {
                 group,
@@ -293,7 +301,7 @@ impl ClusterView for RealTarget<'_> {
                 if runs || self.migration_host(role).is_some() {
                     Ok(())
                 } else {
-                    Err(format!("{group}/{resource} is not online").into())
+                    Err(Mismatch::False(format!("{group}/{resource} is not online")))
                 }
             }
             Claim::Nic { nics, is } => {
@@ -304,10 +312,10 @@ impl ClusterView for RealTarget<'_> {
                 adapters
                     .find(|it| it.state != is.label())
                     .map_or(Ok(()), |it| {
-                        Err(
-                            format!("the adapter of {} on {} is {}", it.by, it.name, it.state)
-                                .into(),
-                        )
+                        Err(Mismatch::False(format!(
+                            "the adapter of {} on {} is {}",
+                            it.by, it.name, it.state
+                        )))
                     })
             }
             Claim::Network { networks, is } if is.label() == "Up" => self.network_is_up(networks),

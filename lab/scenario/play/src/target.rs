@@ -1,8 +1,9 @@
 //! The cluster that a scenario is played on.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::Timestamp;
+use base::{GroupId, Timestamp};
 use file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
 use surroundings::net::Station;
 
@@ -35,6 +36,17 @@ pub trait Target: ClusterView {
     fn observed_at(&self) -> Timestamp {
         self.now()
     }
+    /// Returns whether a fault or action may begin now. If not, it is asked for again later.
+    fn is_ready_for(&mut self, _step: &Step) -> bool {
+        true
+    }
+    /// Returns whether the target has ended the run, which leaves the open steps undecided.
+    fn has_stopped(&self) -> bool {
+        false
+    }
+    /// Learns that a client on the workstation has had no answer from its roles since a time, or
+    /// with `None` that it has one again.
+    fn note_client(&mut self, _name: &str, _roles: BTreeSet<GroupId>, _since: Option<Timestamp>) {}
     /// Marks the state, and begins a fault or action; `id` identifies it from now on.
     fn start(&mut self, _id: usize, _step: &Step) {}
     /// Returns whether a fault or action has had its effect, once it has ended.

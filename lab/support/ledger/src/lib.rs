@@ -19,7 +19,7 @@ const DIE_AT: &str = "LOOKSALIVE_DIE_AT_DEED";
 pub struct Ledger {
     file: File,
     written: u32,
-    /// Whether the last line is incomplete, because the disk was full.
+    /// Whether the last line may be incomplete, as after a full disk.
     torn: bool,
     /// The entry number at which the process kills itself, and whether that happens after the
     /// change.
@@ -32,14 +32,30 @@ impl Ledger {
     /// # Errors
     /// The file exists already, or cannot be created.
     pub fn create(path: &Path) -> io::Result<Self> {
-        Ok(Self {
-            file: File::options().create_new(true).append(true).open(path)?,
+        let file = File::options().create_new(true).append(true).open(path)?;
+        Ok(Self::in_file(file, false))
+    }
+
+    /// Continues the ledger of another process, whose last line may be incomplete.
+    ///
+    /// # Errors
+    /// The file cannot be opened.
+    pub fn resume(path: &Path) -> io::Result<Self> {
+        Ok(Self::in_file(
+            File::options().append(true).open(path)?,
+            true,
+        ))
+    }
+
+    fn in_file(file: File, torn: bool) -> Self {
+        Self {
+            file,
             written: 0,
-            torn: false,
+            torn,
             die_at: std::env::var(DIE_AT)
                 .ok()
                 .and_then(|text| parse_die_at(&text)),
-        })
+        }
     }
 
     /// Writes and syncs an entry, and then makes its change.

@@ -139,7 +139,7 @@ impl RealTarget<'_> {
                 .then(|| outcomes.try_for_each(|effect| self.shows(effect, it.began)))?;
             return match (found, answer) {
                 (Err(_), _) if it.job.is_manual() && self.now < *ended_at + MANUAL_MAX => None,
-                (Err(found), Err(error)) => Some(Err(format!("{found}: {error}").into())),
+                (Err(found), Err(error)) => Some(Err(Mismatch::False(format!("{found}: {error}")))),
                 (found, _) => Some(found.map_err(Mismatch::False).and(answer.clone())),
             };
         }

@@ -5,7 +5,7 @@ use base::{
 };
 use file::model::{GroupClaim, NodeChange, ResourceClaim, WitnessState};
 
-use super::{Evaluator, Observed, Truth, contains, refuted, text, within};
+use super::{Evaluator, Mismatch, Observed, Truth, contains, refuted, unselected, within};
 use crate::observation::GroupSeen;
 use crate::session::{groups_from, groups_of};
 
@@ -13,7 +13,7 @@ impl Evaluator<'_> {
     pub(super) fn groups(&mut self, claim: &GroupClaim, blocker: &mut GroupId) -> Truth {
         let first = groups_from(self.view.plan(), &claim.groups, *blocker).next();
         first.map_or(Ok(()), |it| self.group(it, claim))?;
-        let groups = groups_of(self.view.plan(), &claim.groups).map_err(text)?;
+        let groups = groups_of(self.view.plan(), &claim.groups).map_err(unselected)?;
         let (before, after) = groups.split_at(groups.partition_point(|it| it < blocker));
         for group in after.iter().chain(before).skip(1) {
             self.group(*group, claim)
@@ -106,7 +106,11 @@ impl Evaluator<'_> {
         let fits = match change {
             NodeChange::Changed => before.is_some_and(|before| before != owner),
             NodeChange::Unchanged => before == Some(owner),
-            NodeChange::Is(nodes) => self.view.select(nodes).map_err(text)?.contains(&owner),
+            NodeChange::Is(nodes) => self
+                .view
+                .select(nodes)
+                .map_err(unselected)?
+                .contains(&owner),
         };
         if fits {
             return Ok(());
@@ -149,7 +153,8 @@ impl Evaluator<'_> {
         let plan = self.view.plan();
         let id = plan.names.resource(group, resource);
         let id = id.filter(|it| plan.model.resources.contains_key(it));
-        let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
+        let id =
+            id.ok_or_else(|| Mismatch::False(format!("there is no resource {group}/{resource}")))?;
         let state = self.view.resource(id)?;
         let label = state.map_or("on several nodes", ResourceState::label);
         if is.is_some_and(|is| !state.is_some_and(|it| is.holds_in(it))) {
@@ -178,7 +183,8 @@ impl Evaluator<'_> {
 
     pub(super) fn witness(&self, is: WitnessState) -> Truth {
         let resource = self.view.plan().witness_resource;
-        let resource = resource.ok_or_else(|| "the cluster has no witness".to_owned())?;
+        let resource =
+            resource.ok_or_else(|| Mismatch::False("the cluster has no witness".to_owned()))?;
         let state = self.view.resource(resource)?;
         let wanted = match is {
             WitnessState::Online => ResourceState::Online,

@@ -34,12 +34,6 @@ impl Mismatch {
     }
 }
 
-impl From<String> for Mismatch {
-    fn from(found: String) -> Self {
-        Self::False(found)
-    }
-}
-
 /// The value of a claim; `Ok` if it is true.
 pub type Truth = Result<(), Mismatch>;
 
@@ -115,10 +109,14 @@ impl Evaluator<'_> {
 }
 
 /// Returns the nodes that a selector picks; all without one.
-fn asked(view: &mut dyn ClusterView, nodes: Option<&Selector>) -> Result<NodeSet, String> {
+fn asked(view: &mut dyn ClusterView, nodes: Option<&Selector>) -> Observed<NodeSet> {
     match nodes {
         None => Ok(view.plan().all()),
-        Some(nodes) => Ok(view.select(nodes).map_err(text)?.into_iter().collect()),
+        Some(nodes) => Ok(view
+            .select(nodes)
+            .map_err(unselected)?
+            .into_iter()
+            .collect()),
     }
 }
 
@@ -135,6 +133,14 @@ fn contains(text: &str, wanted: &str) -> bool {
     text.to_lowercase().contains(&wanted.to_lowercase())
 }
 
-fn text(why: Unfit) -> String {
+fn text(why: impl ToString) -> String {
     why.to_string()
+}
+
+/// Returns the value of a claim whose selector has picked nothing.
+fn unselected(why: Unfit) -> Mismatch {
+    match why {
+        Unfit::NobodyToAsk => Mismatch::Unknown(why.to_string()),
+        _ => Mismatch::False(why.to_string()),
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use base::{Generation, NodeSet, NodeStanding, NodeState};
 use file::model::{ClusterState, NodeClaim, Selector};
 
-use super::{Evaluator, Membership, NodeView, Observed, Truth, asked, refuted, text};
+use super::{Evaluator, Membership, NodeView, Observed, Truth, asked, refuted, unselected};
 
 impl Evaluator<'_> {
     pub(super) fn cluster(&mut self, is: ClusterState, at: Option<&Selector>) -> Truth {
@@ -49,7 +49,7 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn nodes(&mut self, nodes: &Selector, is: NodeClaim) -> Truth {
-        for node in self.view.select(nodes).map_err(text)? {
+        for node in self.view.select(nodes).map_err(unselected)? {
             let plan = self.view.plan();
             let name = plan.names.of_node(node);
             // A spare server has not been added to the cluster.
@@ -70,7 +70,7 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn vote(&mut self, nodes: &Selector, has_vote: bool) -> Truth {
-        let nodes = self.view.select(nodes).map_err(text)?;
+        let nodes = self.view.select(nodes).map_err(unselected)?;
         nodes.into_iter().try_for_each(|node| {
             let name = self.view.plan().names.of_node(node);
             match self.view.has_vote(node)? {

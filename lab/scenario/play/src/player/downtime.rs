@@ -18,13 +18,23 @@ use crate::serving;
 /// The least time between two checks of all roles.
 pub(super) const RESOLUTION: Duration = Duration::from_millis(100);
 
-/// A time in which a role was not served although no administrator had taken it offline.
+/// One uninterrupted period in which a role served no client, in a lab or in a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Outage {
-    pub(super) role: String,
-    pub(super) time: Range<Timestamp>,
-    /// It lasted to the end of the run.
-    pub(super) is_open: bool,
+pub struct Outage {
+    /// The role's name.
+    pub role: String,
+    /// From when it went down until it was back, or was last observed.
+    pub time: Range<Timestamp>,
+    /// Whether it was still down when it was last observed.
+    pub is_open: bool,
+}
+
+impl Outage {
+    /// Returns how long the role was down.
+    #[must_use]
+    pub fn length(&self) -> Duration {
+        self.time.end.since(self.time.start)
+    }
 }
 
 /// The outages of a run that are longer than a limit.
@@ -76,7 +86,7 @@ impl Downtime {
         names.retain(|name| ![CORE_GROUP, AVAILABLE_STORAGE].contains(&name.as_str()));
         let of_role = |role: String| {
             let own = || outages.iter().filter(|it| it.role == role);
-            let lengths = own().map(|it| it.time.end.since(it.time.start).as_millis());
+            let lengths = own().map(|it| it.length().as_millis());
             RoleDowntime {
                 outages_ms: lengths
                     .map(|it| it.try_into().unwrap_or(u64::MAX))

@@ -90,7 +90,7 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
     let unmeasured = outages
         .iter()
         .filter(|it| !failovers.iter().any(|one| measures(one, it)));
-    let lengths = unmeasured.map(|it| Millis::from(it.time.end.since(it.time.start)).0);
+    let lengths = unmeasured.map(|it| Millis::from(it.length()).0);
     let mut all: Vec<f64> = failed.map(took).chain(lengths).collect();
     all.sort_by(f64::total_cmp);
     percentile(&all, 99).map(Millis)

@@ -59,7 +59,7 @@ use acts::ManualActs;
 pub use acts::{Act, Acts};
 use check::Check;
 use confirmation::Unconfirmed;
-pub use downtime::Downtime;
+pub use downtime::{Downtime, Outage};
 pub use expecting::Expecting;
 pub(crate) use failover::count as failover_count;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
@@ -347,7 +347,7 @@ impl<'p> Player<'p> {
     }
 
     fn goes_on(&mut self) -> bool {
-        self.target.world().is_none_or(|it| (self.watch)(it))
+        !self.target.has_stopped() && self.target.world().is_none_or(|it| (self.watch)(it))
     }
 
     fn now(&self) -> Timestamp {

@@ -34,19 +34,35 @@ pub(super) fn check_clients(claim: &Claim, facts: &Facts<'_>) -> Truth {
         );
         if let Some(role) = roles.into_iter().find(|it| own.contains(it)) {
             let owner = facts.target.group(role)?.owners;
-            return Err(format!(
+            return Err(Mismatch::False(format!(
                 "{} is Online on {}, but workload {} gets no answer",
                 plan.names.of_group(role),
                 plan.names.of_nodes(owner),
                 client.name()
-            )
-            .into());
+            )));
         }
     }
     Ok(())
 }
 
 impl Player<'_> {
+    /// Returns whether a step begins with a fault or action that the target is not ready for. The
+    /// whole step waits, so that this time does not count towards its `within`.
+    pub(super) fn awaits_target(&mut self, step: &Step) -> bool {
+        if self.target.session().is_some()
+            || self.first_failure.is_some()
+            || !step.backends.includes(self.target.name())
+        {
+            return false;
+        }
+        match &step.kind {
+            StepKind::Fault(_) | StepKind::Do(..) => !self.target.is_ready_for(step),
+            StepKind::Serial(steps) => steps.first().is_some_and(|it| self.awaits_target(it)),
+            StepKind::Parallel(steps) => steps.iter().any(|it| self.awaits_target(it)),
+            _ => false,
+        }
+    }
+
     /// Hands a fault or action to a target without a session. Returns its row, and whether it was
     /// begun; `None` for other steps and targets.
     pub(super) fn hand_over(&mut self, step: &Step) -> Option<(usize, bool)> {

@@ -96,6 +96,7 @@ impl<'s> Task<'s> {
         let is_over = match self {
             Self::Starting(starting) => starting.poll(player),
             Self::Waiting(step) if player.defers_checks && waits_for_faults(step, player) => false,
+            Self::Waiting(step) if player.awaits_target(step) => false,
             Self::Waiting(step) if needs_read(step) && !player.clients_have_read() => false,
             Self::Waiting(step) => {
                 if changes_lab(step) {

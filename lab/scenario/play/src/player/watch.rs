@@ -64,7 +64,7 @@ impl Facts<'_> {
             ),
             None => Err(format!("{name} has had no answer at all")),
         };
-        Ok(found?)
+        found.map_err(Mismatch::False)
     }
 }
 
@@ -379,7 +379,7 @@ impl Watch {
             Mismatch::False(it) if may_be_missed => {
                 Mismatch::Unknown(format!("{it}; polls can miss a passing state"))
             }
-            Mismatch::False(it) => self.explain(it).into(),
+            Mismatch::False(it) => Mismatch::False(self.explain(it)),
             Mismatch::Unknown(_) => why,
         })
     }

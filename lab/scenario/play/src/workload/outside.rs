@@ -40,7 +40,11 @@ impl Record {
             Worker::Commands(client) => client.work(now, machine),
             _ => machine.probes(&self.workload.name),
         };
+        let silent_since = self.silent_since;
         looks.into_iter().for_each(|it| self.see(it));
+        if self.silent_since != silent_since {
+            target.note_client(self.name(), self.roles(target.plan()), self.silent_since);
+        }
         self.last = self.last.max(now);
     }
 

@@ -64,7 +64,7 @@ impl Inspector<'_> {
             Claim::Log { text, node } => self.log(text, node.as_ref()),
             _ => return Err(Mismatch::Unknown("this claim has no evaluator".to_owned())),
         };
-        Ok(found?)
+        found.map_err(Mismatch::False)
     }
 
     /// Checks the state of `nodes` according to the views of the nodes `at`.
@@ -125,7 +125,7 @@ impl Inspector<'_> {
     }
 
     fn log(&mut self, wanted: &str, node: Option<&Selector>) -> Found {
-        let asked = asked(&mut Emulated(self.session), node)?;
+        let asked = asked(&mut Emulated(self.session), node).map_err(text)?;
         let since = self.session.mark().entry;
         let names = &self.session.world().plan.names;
         let mut notices = self.session.world().log.notices(since);

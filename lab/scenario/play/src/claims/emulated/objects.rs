@@ -21,7 +21,7 @@ impl Inspector<'_> {
         is: VolumeKeyword,
     ) -> Found {
         let asked = match nodes {
-            Some(nodes) => asked(&mut Emulated(self.session), Some(nodes))?,
+            Some(nodes) => asked(&mut Emulated(self.session), Some(nodes)).map_err(text)?,
             None => self.session.world().live(),
         };
         let plan = &self.session.world().plan;
@@ -67,7 +67,7 @@ impl Inspector<'_> {
 
     pub(super) fn nics(&mut self, nics: &NicSelector, is: InterfaceState) -> Found {
         let networks = self.session.networks(Some(&nics.network)).map_err(text)?;
-        let nodes: NodeSet = asked(&mut Emulated(self.session), Some(&nics.node))?;
+        let nodes: NodeSet = asked(&mut Emulated(self.session), Some(&nics.node)).map_err(text)?;
         let plan = &self.session.world().plan;
         let mut found = Err("none of these nodes has an adapter on these networks".to_owned());
         for node in nodes.iter() {

@@ -10,7 +10,7 @@ use surroundings::RunState;
 
 use super::{Inspector, member};
 use crate::backend::Backend;
-use crate::claims::{ClusterView, Membership, NodeView, Observed, Truth};
+use crate::claims::{ClusterView, Membership, Mismatch, NodeView, Observed, Truth};
 use crate::observation::{GroupSeen, authority};
 use crate::player::{failover_count, status_messages};
 use crate::session::{Mark, Unfit};
@@ -91,13 +91,16 @@ impl ClusterView for Emulated<'_> {
         let votes = authority(world)
             .and_then(|it| it.tally)
             .or_else(|| tallies.max_by_key(|it| (it.have, it.total)));
-        Ok(votes.ok_or_else(|| "no running node counts votes".to_owned())?)
+        votes.ok_or_else(|| Mismatch::False("no running node counts votes".to_owned()))
     }
 
     fn has_vote(&self, node: NodeId) -> Observed<bool> {
-        let settings = Settings::read(&member(self.0.world())?.hive);
+        let settings = Settings::read(&member(self.0.world()).map_err(Mismatch::False)?.hive);
         if !settings.nodes.contains_key(&node) {
-            return Err(format!("there is no node {}", self.plan().names.of_node(node)).into());
+            return Err(Mismatch::False(format!(
+                "there is no node {}",
+                self.plan().names.of_node(node)
+            )));
         }
         let tally = Configuration::of(&settings).tally(NodeSet::one(node), false);
         Ok(tally.have > 0)

@@ -69,7 +69,7 @@ impl Target for Polled<'_> {
             underway
                 .poll(self.0.0.world_mut())?
                 .error()
-                .map_or(Ok(()), |it| Err(it.into())),
+                .map_or(Ok(()), |it| Err(play::claims::Mismatch::False(it))),
         )
     }
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
