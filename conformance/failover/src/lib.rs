@@ -11,18 +11,20 @@ mod record;
 mod rehearsal;
 mod workstation;
 
+use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use file::RealCluster;
 use file::model::Lab;
 use import::Model;
+use play::Workstation;
+use play::claims::Mismatch;
 use play::report::{Step, Verdict};
-use remote::scenario::{Binding, Connection, RealTarget};
+use remote::scenario::{Binding, Connection, RealTarget, Trace};
 
 use measure::Run;
 pub use preview::Preview;
-pub use record::{Impact, Record, RecordedStep, Times};
-pub use workstation::abort;
+pub use record::{Circumstances, Impact, Record, RecordedStep, Times};
 use workstation::{Client, ThisMachine};
 
 /// A plan that has been rehearsed, and can be carried out on its cluster.
@@ -63,6 +65,12 @@ impl Test {
         })
     }
 
+    /// Returns what keeps the cluster from being ready, besides the defects of its health check.
+    #[must_use]
+    pub fn obstacles(&self) -> Vec<String> {
+        self.binding.obstacles()
+    }
+
     /// Checks that the clients reach their servers.
     ///
     /// # Errors
@@ -71,52 +79,94 @@ impl Test {
         self.clients.iter().try_for_each(Client::check)
     }
 
-    /// Plays the plan up to its first failure, and restores the cluster.
+    /// Plays the plan up to its first failure, or until `is_interrupted` is set, and restores the
+    /// cluster.
     ///
     /// # Errors
     /// The cluster is no longer as it was rehearsed; nothing was changed.
     pub fn run(
-        self,
+        mut self,
         file: &RealCluster,
+        is_interrupted: &AtomicBool,
         progress: &mut dyn FnMut(&Step),
     ) -> Result<Record, String> {
-        let (binding, zero) = (&self.binding, Instant::now());
-        let mut machine = ThisMachine::start(self.clients, file, binding.aliases().collect(), zero);
-        let mut target = RealTarget::open(
-            &self.cluster,
-            binding,
-            self.preview.touched.clone(),
-            &mut machine,
-            zero,
-        )?;
-        let mut played = play::play_on(&mut target, progress);
-        let trace = target.finish();
-        let (mut verdict, why, workloads) = played.conclude(
-            &binding.lab,
-            &binding.plan,
-            &measure::starts(&trace.states, binding),
+        let (clients, aliases) = (
+            std::mem::take(&mut self.clients),
+            self.binding.aliases().collect(),
         );
-        verdict = match verdict {
-            _ if trace.split_brain.is_some() => Verdict::Failed,
-            Verdict::Passed if trace.doubt.is_some() => Verdict::Inconclusive,
-            other => other,
-        };
+        let mut machine = ThisMachine::start(clients, file, aliases, Instant::now());
+        self.run_with(&mut machine, is_interrupted, progress)
+    }
+
+    /// Runs like [`Self::run`] with other clients, whose times count from this call.
+    ///
+    /// # Errors
+    /// As for [`Self::run`].
+    pub fn run_with(
+        self,
+        clients: &mut dyn Workstation,
+        is_interrupted: &AtomicBool,
+        progress: &mut dyn FnMut(&Step),
+    ) -> Result<Record, String> {
+        let (binding, terms) = (&self.binding, self.preview.terms.clone());
+        let mut target = RealTarget::open(self.cluster, binding, terms, clients, is_interrupted)?;
+        let mut played = play::play_on(&mut target, progress);
+        let was_stopped = play::Target::has_stopped(&target);
+        let is_open = |it: &Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
+        let mut trace = target.finish(!played.steps.iter().any(is_open));
+        let starts = measure::starts(&trace.states, binding);
+        let (verdict, why, workloads) = played.conclude(&binding.lab, &binding.plan, &starts);
         let measured = Run {
             steps: played.steps,
-            states: trace.states,
+            states: std::mem::take(&mut trace.states),
             workloads,
         };
         let mut record = Record::of(binding, &measured, &self.predicted, &trace.errors);
         record.thresholds = self.preview.thresholds_after(binding, &measured);
-        record.failed_on = trace
-            .failed_moves
-            .iter()
-            .map(|(role, node)| (binding.role_name(*role), binding.plan.names.of_node(*node)))
-            .collect();
-        record.problems = [trace.split_brain, why, trace.doubt]
-            .into_iter()
-            .flatten()
-            .collect();
-        Ok(Record { verdict, ..record })
+        // The clients of a run that was stopped have had no time for their last answer.
+        (record.verdict, record.problems) = match was_stopped {
+            true => (record.verdict_so_far(), Vec::new()),
+            false => (verdict, Vec::from_iter(why)),
+        };
+        record.conclude(binding, trace);
+        record.circumstances.max_outage_s = self.preview.max_outage_s;
+        Ok(record)
+    }
+}
+
+impl Record {
+    /// Returns the verdict of a run that has not reached its end.
+    fn verdict_so_far(&self) -> Verdict {
+        let mut steps = self.steps.iter();
+        match steps.any(|it| it.step.verdict == Verdict::Failed || it.lost_writes > 0) {
+            true => Verdict::Failed,
+            false => Verdict::Inconclusive,
+        }
+    }
+
+    /// Adds the supervisor's findings, any of which prevents a pass.
+    fn conclude(&mut self, binding: &Binding, trace: Trace) {
+        self.verdict = match (&trace.alarm, self.verdict) {
+            (Some(Mismatch::False(_)), _) => Verdict::Failed,
+            (alarm, Verdict::Passed) if alarm.is_some() || trace.doubt.is_some() => {
+                Verdict::Inconclusive
+            }
+            (_, other) => other,
+        };
+        self.problems
+            .splice(0..0, trace.alarm.map(|it| it.to_string()));
+        self.problems.extend(trace.doubt);
+        for (role, node) in trace.failed_on {
+            let place = (binding.role_name(role), binding.plan.names.of_node(node));
+            self.failed_on
+                .extend(Some(place).filter(|it| !self.failed_on.contains(it)));
+        }
+        self.circumstances = Circumstances {
+            software: binding.software(),
+            before: trace.before,
+            after: trace.after,
+            not_restored: trace.not_restored,
+            ..Circumstances::of_this_run(trace.took)
+        };
     }
 }

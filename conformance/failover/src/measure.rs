@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use base::{GroupId, Timestamp};
+use play::Outage;
 use play::report::writes::FailoverRef;
 use play::report::{Millis, Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
@@ -76,6 +77,36 @@ pub(crate) fn starts(states: &[RoleState], binding: &Binding) -> Vec<(GroupId, F
     starts
 }
 
+/// Describes the `states` that a role has passed through after a step that began at `start`.
+fn impact(
+    binding: &Binding,
+    start: Timestamp,
+    was: RoleState,
+    states: &[RoleState],
+    down_from: Option<Timestamp>,
+) -> Option<Impact> {
+    let after = |it: &RoleState| it.at.since(start).as_secs_f64();
+    let node = |it: &RoleState| it.owner.map(|it| binding.plan.names.of_node(it));
+    let (role, last) = (binding.role_name(was.role), states.last()?);
+    let placed = states
+        .iter()
+        .find(|it| it.owner == last.owner && it.owner != was.owner);
+    Some(Impact {
+        from: node(&was),
+        to: node(last),
+        noticed_s: states.first().map(after),
+        placed_s: placed.map(after),
+        online_s: last.is_up.then(|| after(last)),
+        outage: Outage {
+            role: role.clone(),
+            time: down_from.unwrap_or(last.at)..last.at,
+            is_open: !last.is_up,
+        },
+        predicted_s: None,
+        role,
+    })
+}
+
 impl Run {
     pub(crate) fn periods(&self) -> BTreeMap<Place, Period> {
         let acts = Vec::from_iter(self.steps.iter().enumerate().filter(|(_, it)| {
@@ -140,54 +171,30 @@ impl Run {
         Some(own.take_while(|it| !it.is_up).last()?.at).filter(|it| *it >= time(first.at))
     }
 
-    /// Returns the roles that have changed in a period.
-    pub(crate) fn impacts(&self, period: &Period, binding: &Binding) -> BTreeMap<GroupId, Impact> {
+    /// Returns the changes of roles in a period. A role has one for each time that it came online,
+    /// as after a failover and again after its failback, and one more if it ended down.
+    pub(crate) fn impacts(&self, period: &Period, binding: &Binding) -> Vec<(GroupId, Impact)> {
         let Range { start, end } = period.time;
         let changes = &self.states[self.count_before(start)..self.count_before(end)];
-        let (after, node) = (
-            |it: &RoleState| it.at.since(start).as_secs_f64(),
-            |it: &RoleState| it.owner.map(|it| binding.plan.names.of_node(it)),
-        );
-        let impact = |(role, was): (GroupId, RoleState)| {
-            let own = Vec::from_iter(changes.iter().filter(|it| it.role == role));
-            let last = *own.last()?;
-            let is_down = |it: &&&RoleState| !it.is_up;
-            // Polls show a fault only when the cluster has noticed it.
-            let down_from = if !was.is_up {
-                self.down_since(role, start)
-                    .map(|it| -start.since(it).as_secs_f64())
-            } else if self.steps[period.row].step == StepType::Fault {
-                Some(0.0)
-            } else {
-                own.iter().find(is_down).map(|it| after(it))
-            };
-            Some((
-                role,
-                Impact {
-                    role: binding.role_name(role),
-                    from: node(&was),
-                    to: node(last),
-                    noticed_s: own.first().map(|it| after(it)),
-                    placed_s: own
-                        .iter()
-                        .find(|it| it.owner == last.owner && it.owner != was.owner)
-                        .map(|it| after(it)),
-                    online_s: last.is_up.then(|| after(last)),
-                    down_s: last
-                        .is_up
-                        .then(|| down_from.map_or(0.0, |from| after(last) - from)),
-                    ..Impact::default()
-                },
-            ))
-        };
-        self.before(start)
-            .into_iter()
-            .filter(|it| {
-                it.0 != play::CORE_GROUP
-                    && (it.1.is_up || changes.iter().any(|now| now.role == it.0 && now.is_up))
-            })
-            .filter_map(impact)
-            .collect()
+        let mut impacts = Vec::new();
+        for (role, mut was) in self.before(start) {
+            let own = Vec::from_iter(changes.iter().copied().filter(|it| it.role == role));
+            if role == play::CORE_GROUP || !(was.is_up || own.iter().any(|it| it.is_up)) {
+                continue;
+            }
+            for (number, states) in own.split_inclusive(|it| it.is_up).enumerate() {
+                let first_down = states.iter().find(|it| !it.is_up).map(|it| it.at);
+                let down_from = match number {
+                    0 if !was.is_up => self.down_since(role, start),
+                    // Polls show a fault only when the cluster has noticed it.
+                    0 if self.steps[period.row].step == StepType::Fault => Some(start),
+                    _ => first_down,
+                };
+                impacts.extend(impact(binding, start, was, states, down_from).map(|it| (role, it)));
+                was = states.last().copied().unwrap_or(was);
+            }
+        }
+        impacts
     }
 
     /// Returns, for each client, the seconds of the outages that lie mostly in a period.

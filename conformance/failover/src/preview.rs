@@ -1,21 +1,27 @@
 //! Decides whether a plan may be played, and describes what it will do.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
 use base::{GroupId, NodeSet, Timestamp};
-use file::model::{Action, Backends, Step, StepKind};
+use file::model::{Action, Backends, Claim, Step, StepKind};
 use play::report::{StepType, Verdict};
-use remote::scenario::{Binding, Translator};
+use remote::scenario::{Binding, Terms, Translator};
 use serde::Serialize;
 
 use crate::measure::{Place, Places, Run, time};
+
+/// The default of the longest outage is this much more than twice the longest predicted one.
+const OUTAGE_MARGIN: Duration = Duration::from_secs(60);
 
 /// What a plan will do to a cluster.
 #[derive(Debug, Default, Serialize)]
 pub struct Preview {
     /// The roles that it interrupts, each with the predicted seconds of each interruption.
     pub roles: BTreeMap<String, Vec<f64>>,
+    /// The outage at which it fails and restores the service, in seconds.
+    pub max_outage_s: f64,
     /// What it uses of FailoverThreshold and QuarantineThreshold.
     pub thresholds: Vec<String>,
     /// The steps that fail in the simulator.
@@ -26,7 +32,7 @@ pub struct Preview {
     /// Every command, given the predicted owners; those of the rollback come last.
     pub commands: Vec<String>,
     #[serde(skip)]
-    pub(crate) touched: BTreeSet<GroupId>,
+    pub(crate) terms: Terms,
     /// The steps that are no graceful stops, with the nodes that each takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
@@ -51,16 +57,24 @@ impl Preview {
         let mut preview = Self::default();
         preview.translate(binding, predicted)?;
         check_roles(binding, predicted)?;
-        for period in predicted.periods().values() {
+        for ((line, column, _), period) in &predicted.periods() {
             for (role, it) in predicted
                 .impacts(period, binding)
                 .into_iter()
                 .filter(|it| binding.is_service(it.0))
             {
-                preview.touched.insert(role);
-                preview.roles.entry(it.role).or_default().extend(it.down_s);
+                preview.terms.allowed.insert(role);
+                preview
+                    .terms
+                    .predicted
+                    .entry((*line, *column))
+                    .or_default()
+                    .insert(role);
+                let seconds = (!it.outage.is_open).then(|| it.outage.length().as_secs_f64());
+                preview.roles.entry(it.role).or_default().extend(seconds);
             }
         }
+        preview.choose_limit(binding, predicted);
         let failed = predicted
             .steps
             .iter()
@@ -83,6 +97,64 @@ impl Preview {
             .extend((!expects).then(|| "the plan has no `expect`, so it cannot pass".to_owned()));
         preview.thresholds = preview.thresholds_after(binding, predicted);
         Ok(preview)
+    }
+
+    /// Returns the seconds of the longest predicted outage of a role.
+    fn longest_s(&self) -> f64 {
+        self.roles.values().flatten().copied().fold(0.0, f64::max)
+    }
+
+    /// Sets the default of the longest outage. It is no shorter than the plan's own limits.
+    fn choose_limit(&mut self, binding: &Binding, predicted: &Run) {
+        let clients = predicted.workloads.iter().map(|it| it.longest_outage_s);
+        let longest =
+            Duration::from_secs_f64((clients.fold(self.longest_s(), f64::max) * 2.0).ceil());
+        let (mut limit, mut steps) = (
+            longest + OUTAGE_MARGIN,
+            Vec::from_iter(&binding.lab.scenario),
+        );
+        while let Some(step) = steps.pop() {
+            steps.extend(step.kind.inner());
+            let StepKind::Expect(expectations) = &step.kind else {
+                continue;
+            };
+            for it in expectations {
+                let own = match it.claim {
+                    Claim::Workload { pause_max, .. } => {
+                        self.terms.times_clients = true;
+                        pause_max
+                    }
+                    Claim::Group(_) | Claim::Resource { .. } | Claim::Guest { .. } => {
+                        it.timing.within
+                    }
+                    _ => None,
+                };
+                limit = limit.max(own.unwrap_or_default());
+            }
+        }
+        (self.terms.outage_max, self.max_outage_s) = (limit, limit.as_secs_f64());
+    }
+
+    /// Replaces the default of the longest outage.
+    ///
+    /// # Errors
+    /// A longer outage is predicted, so the test would fail.
+    pub fn limit_outages(&mut self, limit: Duration) -> Result<(), String> {
+        let longest = self.longest_s();
+        if limit.as_secs_f64() <= longest {
+            return Err(format!(
+                "an outage of {longest:.1} s is predicted, which the longest outage of {} \
+                 does not allow",
+                file::span_text(limit)
+            ));
+        }
+        (self.terms.outage_max, self.max_outage_s) = (limit, limit.as_secs_f64());
+        Ok(())
+    }
+
+    /// Sets how long a restarted role stays on its node, instead of one IsAlive interval.
+    pub fn stay_for(&mut self, time: Duration) {
+        self.terms.stay = Some(time);
     }
 
     fn translate(&mut self, binding: &Binding, predicted: &Run) -> Result<(), String> {
@@ -114,7 +186,7 @@ impl Preview {
                     self.commands.extend(job.commands(binding));
                     self.losses
                         .extend((!job.is_graceful()).then_some((place, job.lost)));
-                    self.touched.extend(job.roles);
+                    self.terms.allowed.extend(job.roles);
                 }
                 Err(why) => {
                     refusals.push(format!("line {}:{}: {why}", position.line, position.column))
@@ -125,9 +197,10 @@ impl Preview {
             }
         }
         self.commands
-            .extend(translator.rollback(&self.touched).commands(binding));
+            .extend(translator.rollback(&self.terms.allowed).commands(binding));
         let services = self
-            .touched
+            .terms
+            .allowed
             .iter()
             .filter(|it| binding.is_service(**it) && !binding.was_offline(**it));
         self.roles = services
@@ -153,7 +226,10 @@ impl Preview {
             let is_failure = (step.step == StepType::Fault && self.losses.contains_key(&place))
                 || step.text.starts_with("fail,");
             // A role that fails on the target of its move comes back by a failover.
-            let counted = run.impacts(&period, binding).into_iter().filter(|(_, it)| {
+            let mut impacts = run.impacts(&period, binding);
+            // A later move in the same period is a failback, which does not count.
+            impacts.dedup_by_key(|it| it.0);
+            let counted = impacts.into_iter().filter(|(_, it)| {
                 (is_failure && it.from != it.to)
                     || (step.verdict == Verdict::Failed && it.from == it.to)
             });
@@ -283,6 +359,12 @@ impl fmt::Display for Preview {
                 "  and once more each that has to be moved back afterwards"
             )?;
         }
+        writeln!(
+            f,
+            "\nLongest outage: {}\n  a longer one fails the test, which then restores the \
+             service; --max-outage changes it",
+            file::span_text(self.terms.outage_max)
+        )?;
         crate::record::section(f, "Thresholds that it uses up", &self.thresholds)?;
         crate::record::section(f, "Warnings", &self.warnings)
     }

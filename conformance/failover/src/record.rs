@@ -1,5 +1,6 @@
 //! The record of a failover test; these types also define its JSON.
 
+mod circumstances;
 mod compare;
 mod page;
 
@@ -7,12 +8,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use base::Timestamp;
+use play::Outage;
 use play::report::{Step, Verdict, WorkloadSeen};
 use remote::scenario::Binding;
 use serde::Serialize;
 
 use crate::measure::{Period, Run, time};
 
+pub use circumstances::Circumstances;
 pub use compare::Times;
 
 /// The version of the JSON format.
@@ -21,7 +24,7 @@ const VERSION: u32 = 1;
 const QUOTED_MAX: usize = 5;
 
 /// What a step has done to a role. Times are seconds from the start of the step to a poll.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Impact {
     /// The role's name in the cluster.
     pub role: String,
@@ -33,11 +36,11 @@ pub struct Impact {
     pub noticed_s: Option<f64>,
     /// When it had its new owner.
     pub placed_s: Option<f64>,
-    /// When it was online for good; absent if it was not.
+    /// When it was online again; absent if it was not.
     pub online_s: Option<f64>,
-    /// How long it was down.
+    /// The time for which it was down.
     #[serde(skip)]
-    pub(crate) down_s: Option<f64>,
+    pub(crate) outage: Outage,
     /// The simulator's `online_s`.
     pub predicted_s: Option<f64>,
 }
@@ -79,7 +82,7 @@ pub struct Record {
     pub nodes: Vec<String>,
     /// The nodes on which each role was seen online.
     pub online_on: BTreeMap<String, Vec<String>>,
-    /// The roles whose move has failed, each with its target.
+    /// The roles that have failed on a node or did not answer there, each with that node.
     pub failed_on: Vec<(String, String)>,
     /// The steps that were begun.
     pub steps: Vec<RecordedStep>,
@@ -89,6 +92,9 @@ pub struct Record {
     pub thresholds: Vec<String>,
     /// The comparison with an earlier record.
     pub slower: Vec<String>,
+    /// Who has run the test, when, and on which terms.
+    #[serde(flatten)]
+    pub circumstances: Circumstances,
 }
 
 impl RecordedStep {
@@ -98,13 +104,16 @@ impl RecordedStep {
         (run, period): (&Run, &Period),
         predicted: Option<(&Run, &Period)>,
     ) {
-        let expected = predicted
+        let mut expected = predicted
             .map(|(run, it)| run.impacts(it, binding))
             .unwrap_or_default();
         let impacts = run.impacts(period, binding).into_iter();
         self.roles = impacts
             .map(|(role, it)| Impact {
-                predicted_s: expected.get(&role).and_then(|it| it.online_s),
+                predicted_s: expected
+                    .extract_if(.., |it| it.0 == role)
+                    .next()
+                    .and_then(|it| it.1.online_s),
                 ..it
             })
             .collect();
@@ -268,6 +277,7 @@ impl Record {
             workloads: measured.workloads.clone(),
             thresholds: Vec::new(),
             slower: Vec::new(),
+            circumstances: Circumstances::default(),
         }
     }
 
@@ -307,13 +317,17 @@ impl Record {
     }
 
     /// Returns the sections that follow the steps.
-    fn sections(&self) -> [(&'static str, Vec<String>); 3] {
+    fn sections(&self) -> [(&'static str, Vec<String>); 4] {
         let writes = self.workloads.iter().flat_map(|it| {
             it.write_lines()
                 .into_iter()
                 .map(|line| format!("{}: {line}", it.name))
         });
         [
+            (
+                "Not as before the test",
+                self.circumstances.not_restored.clone(),
+            ),
             ("Writes", writes.collect()),
             ("Thresholds used up", self.thresholds.clone()),
             ("Slower than before", self.slower.clone()),

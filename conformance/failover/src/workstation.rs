@@ -26,14 +26,6 @@ const GRACE: Duration = Duration::from_secs(30);
 /// The station on which the first client's commands are started; nodes have lower numbers.
 const FIRST_CLIENT: u8 = 128;
 
-static IS_ABORTED: AtomicBool = AtomicBool::new(false);
-
-/// Ends the clients' commands and removes their files, because the process is about to exit.
-pub fn abort() {
-    IS_ABORTED.store(true, Ordering::Relaxed);
-    share::remove_all();
-}
-
 /// A workload as this machine runs it.
 #[derive(Debug)]
 pub(crate) struct Client {
@@ -231,8 +223,7 @@ impl Shell for ThisMachine {
             },
         );
         std::thread::spawn(move || {
-            let stops =
-                || is_cancelled.load(Ordering::Relaxed) || IS_ABORTED.load(Ordering::Relaxed);
+            let stops = || is_cancelled.load(Ordering::Relaxed);
             let finished = match (node, file) {
                 _ if stops() => Finished::silent(End::Interrupted),
                 (Some(node), _) => {

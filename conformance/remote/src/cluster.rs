@@ -4,16 +4,18 @@
 //! allowed on it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
+use base::Timestamp;
 use file::RealCluster;
-use sessions::{Answer, DIAGNOSIS_MAX, Link, Session, Sessions};
+use sessions::{Answer, DIAGNOSIS_MAX, Secrets};
 
 use crate::dialect;
-use crate::hook::Hook;
+use crate::environment::{Channel, Clock, Environment, Network, Request};
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
+use crate::polls::{POLL_MAX, Polls};
 use crate::roles::Manual;
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
@@ -25,28 +27,35 @@ const AWAY_MAX: Duration = Duration::from_millis(200);
 const LOST_AFTER: Duration = Duration::from_secs(30);
 /// The timeout of a request that does not involve the cluster service.
 const QUICK_MAX: Duration = Duration::from_secs(1);
+/// How long a rollback that has a service to bring back waits for a node while others answer.
+const SLOW_AFTER: Duration = Duration::from_secs(3);
+/// Records that no log reaches, after which there is no event.
+const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
+const NO_MEMBER: &str = "no node is a member with quorum";
 
 /// Each node's status report, or the error in getting it, by its alias in the subject file.
 pub(crate) type Looks = BTreeMap<String, Result<Look, String>>;
 /// A node's status report and its configuration.
 type Description = Result<(Look, Result<Setup, String>), String>;
 
-/// An operation that was begun.
-enum Begun {
-    Hook(Hook),
-    Sent,
-    /// The operator has been told what to do.
-    Told,
+/// An operation that was begun, with the channel on which its answer comes.
+#[derive(Debug)]
+pub(crate) struct Begun {
+    pub(crate) operation: RemoteOperation,
+    pub(crate) alias: String,
+    channel: Channel,
 }
 
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) file: RealCluster,
-    sessions: Sessions,
-    /// The start time of the unfinished poll, and the replies so far.
-    round: Option<(Instant, Looks)>,
+    pub(crate) clock: Clock,
+    environment: Arc<dyn Environment>,
+    secrets: Secrets,
+    /// The unfinished poll of all nodes.
+    round: Option<Polls>,
     /// An overall deadline that replaces the timeouts of requests.
-    pub(crate) deadline: Option<Instant>,
+    pub(crate) deadline: Option<Timestamp>,
     /// The nodes that were powered off or rebooted, and have not answered since.
     pub(crate) away: BTreeSet<String>,
     /// The nodes that have answered, and do not belong to another cluster.
@@ -56,16 +65,27 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(file: RealCluster) -> Self {
+    pub(crate) fn new(file: &RealCluster) -> Self {
+        Self::within(file, Arc::new(Network::new(file)))
+    }
+
+    pub(crate) fn within(file: &RealCluster, environment: Arc<dyn Environment>) -> Self {
         Self {
-            sessions: Sessions::new(file.clone(), dialect::of(&file).agent(&file)),
-            file,
+            file: file.clone(),
+            clock: Clock::start(&environment),
+            environment,
+            secrets: Secrets::of(file),
             round: None,
             deadline: None,
             away: BTreeSet::new(),
             known: BTreeSet::new(),
             speaker: None,
         }
+    }
+
+    /// Counts all times from now on.
+    pub(crate) fn restart_clock(&mut self) {
+        self.clock = Clock::start(&self.environment);
     }
 
     /// Polls all nodes at once. A node with an entry in `after` also returns the events that it has
@@ -86,94 +106,132 @@ impl Cluster {
         after: &BTreeMap<String, Records>,
         wait: Duration,
     ) -> Option<Looks> {
-        let (began, mut looks) = self.round.take().unwrap_or_else(|| self.ask_all(after));
-        let (end, pause) = (self.limit(began), Instant::now() + wait);
-        for alias in self.aliases() {
-            if looks.contains_key(&alias) {
-                continue;
+        let mut round = self.round.take().unwrap_or_else(|| self.ask_all(after));
+        let pause = self.clock.now() + wait;
+        for (alias, began) in round.awaited() {
+            if !self.away.contains(&alias) {
+                round.receive(self, &alias, pause, self.limit(began));
+            } else if !round.receive(self, &alias, began + AWAY_MAX, Timestamp::NEVER) {
+                round.note(
+                    &alias,
+                    Err("it does not answer".to_owned()),
+                    self.clock.now(),
+                );
             }
-            let answer = match self.away.contains(&alias) {
-                true => self
-                    .sessions
-                    .receive(&alias, Session::Main, began + AWAY_MAX)
-                    .transpose(),
-                false if pause < end => self
-                    .sessions
-                    .receive(&alias, Session::Main, pause)
-                    .transpose(),
-                false => Some(self.sessions.answer(&alias, end)),
-            };
-            let silent = self
-                .away
-                .contains(&alias)
-                .then(|| Err("it does not answer".to_owned()));
-            if let Some(answer) = answer.or(silent) {
-                let look = answer.and_then(|it| self.read_look(&alias, it));
-                looks.insert(alias, look);
+            if round.of(&alias).is_some() {
+                self.away.remove(&alias);
+                self.known.insert(alias);
             }
         }
-        if looks.len() < self.aliases().len() {
-            self.round = Some((began, looks));
+        if !round.awaited().is_empty() {
+            self.round = Some(round);
             return None;
         }
-        self.speaker = speaker(&looks);
-        Some(looks)
+        self.speaker.clone_from(&round.speaker);
+        Some(round.looks())
+    }
+
+    /// Polls like [`Self::look`], but counts the nodes that are slow to answer as away once a
+    /// member has answered.
+    pub(crate) fn look_past_silent_nodes(&mut self) -> Looks {
+        self.abandon_poll();
+        let end = self.clock.now() + POLL_MAX;
+        loop {
+            if let Some(looks) = self.poll(&BTreeMap::new(), SLOW_AFTER) {
+                return looks;
+            }
+            let round = self
+                .round
+                .iter()
+                .filter(|it| it.speaker.is_some() || self.clock.now() > end);
+            self.away
+                .extend(round.flat_map(Polls::awaited).map(|it| it.0));
+        }
+    }
+
+    /// Polls the speaker for all of the user's objects.
+    pub(crate) fn roles(&mut self) -> Result<Look, String> {
+        let alias = self.speaker.clone().ok_or(NO_MEMBER)?;
+        self.roles_of(&alias, false)
+    }
+
+    /// Polls any member for all of the user's objects, and outlasts a short loss of contact.
+    pub(crate) fn roles_of_any(&mut self) -> Result<Look, String> {
+        let end = self.clock.now() + POLL_MAX;
+        loop {
+            match self.roles() {
+                Err(_) if self.clock.now() < end => self.clock.sleep(QUICK_MAX),
+                look => return look,
+            }
+            self.look_past_silent_nodes();
+        }
+    }
+
+    /// Polls a member for all of the user's objects.
+    pub(crate) fn roles_of(&mut self, alias: &str, with_storage: bool) -> Result<Look, String> {
+        let answer = self.ask(
+            alias,
+            Request::Roles {
+                after: NO_EVENTS,
+                with_storage,
+            },
+            POLL_MAX,
+        )?;
+        let look = Some(self.read_look(answer)?).filter(|it| it.member().is_some());
+        look.ok_or_else(|| NO_MEMBER.to_owned())
     }
 
     /// Lists the programs on each powered node during an unfinished poll; `None` unless all answer.
     pub(crate) fn programs(&mut self) -> Option<BTreeMap<String, Vec<Program>>> {
-        let dialect = dialect::of(&self.file);
-        let (_, heard) = self.round.as_ref()?;
-        let session = |alias: String| match heard.contains_key(&alias) {
-            true => (alias, Session::Main),
-            false => (alias, Session::Watch),
+        let heard = &self.round.as_ref()?.reports;
+        let channel = |alias: String| match heard.contains_key(&alias) {
+            true => (alias, Channel::Main),
+            false => (alias, Channel::Watch),
         };
         let powered = self
             .aliases()
             .into_iter()
             .filter(|it| !self.away.contains(it));
-        let sessions: Vec<_> = powered.map(session).collect();
-        for (alias, session) in &sessions {
-            self.link(alias, *session)
-                .ok()?
-                .send(dialect.ask_programs());
+        let channels: Vec<_> = powered.map(channel).collect();
+        for (alias, channel) in &channels {
+            self.send(alias, *channel, Request::Programs).ok()?;
         }
-        let end = Instant::now() + QUICK_MAX;
-        let read = |(alias, session): (String, Session)| {
-            let answer = self
-                .sessions
-                .receive(&alias, session, end)
-                .ok()??
-                .done()
-                .ok()?;
-            Some((alias, dialect.look(&answer).ok()?.programs))
+        let end = self.clock.now() + QUICK_MAX;
+        let read = |(alias, channel): (String, Channel)| {
+            let answer = self.receive(&alias, channel, end, Timestamp::NEVER)?;
+            let look = dialect::of(&self.file).look(&answer.and_then(Answer::done).ok()?);
+            Some((alias, look.ok()?.programs))
         };
-        sessions.into_iter().map(read).collect()
+        channels.into_iter().map(read).collect()
     }
 
-    /// Runs a command on a node, and waits for at most `timeout`.
+    /// Sends a request to a node, and waits for at most `timeout`.
     pub(crate) fn ask(
         &mut self,
         alias: &str,
-        command: &str,
+        request: Request<'_>,
         timeout: Duration,
     ) -> Result<Answer, String> {
-        self.link(alias, Session::Main)?.send(command);
-        self.sessions.answer(alias, Instant::now() + timeout)
+        self.send(alias, Channel::Main, request)?;
+        self.answer(alias, Channel::Main, self.clock.now() + timeout)
     }
 
-    /// Replaces the sessions of a node that was away and is known to answer again.
+    /// Closes the session for commands to a node, because it may have died unnoticed.
+    pub(crate) fn renew(&self, alias: &str) {
+        self.environment.close(alias, Channel::Main, None);
+    }
+
+    /// Replaces the session of a node that was away and is known to answer again.
     pub(crate) fn note_return(&mut self, alias: &str) {
         if self.away.remove(alias) {
-            self.sessions.close(|it, _| it == alias);
+            self.renew(alias);
         }
     }
 
     /// Lets one node search its processes, as a poll does once a case has a program.
     pub(crate) fn search_programs(&mut self) {
-        let command = dialect::of(&self.file).ask_programs();
         if let Some(node) = self.speaker.clone() {
-            let _only_timed = self.ask(&node, command, DIAGNOSIS_MAX);
+            let _only_timed = self.ask(&node, Request::Programs, DIAGNOSIS_MAX);
         }
     }
 
@@ -185,21 +243,22 @@ impl Cluster {
         // A node that hangs must not use up the time of the others.
         let looks = loop {
             let looks = self.poll(&after, AWAY_MAX);
-            let heard = looks.as_ref().or(self.round.as_ref().map(|(_, it)| it));
-            for (alias, look) in heard.cloned().unwrap_or_default() {
+            let heard = looks.clone().or(self.round.as_ref().map(Polls::looks));
+            for (alias, look) in heard.unwrap_or_default() {
                 if look.is_ok_and(|it| it.member().is_some()) && asked.insert(alias.clone()) {
-                    let link = self.link(&alias, Session::Main);
-                    link.into_iter().for_each(|it| it.send(dialect.ask_setup()));
+                    let _its_answer_fails = self.send(&alias, Channel::Main, Request::Setup);
                 }
             }
             if let Some(looks) = looks {
                 break looks;
             }
         };
-        let end = self.limit(Instant::now());
+        let end = self.limit(self.clock.now());
         let describe = |(alias, look): (String, Result<Look, String>)| {
             let setup = match asked.contains(&alias) {
-                true => self.sessions.answer(&alias, end).and_then(Answer::done),
+                true => self
+                    .answer(&alias, Channel::Main, end)
+                    .and_then(Answer::done),
                 false => Err("it is not a member".to_owned()),
             };
             (
@@ -218,16 +277,14 @@ impl Cluster {
         through: Option<&str>,
     ) -> Result<Answer, String> {
         let begun = self.begin(operation, through)?;
-        self.finish(operation, begun)
+        self.finish(&begun)
     }
 
     /// Starts operations at the same time, each through a different node, and returns all answers.
     pub(crate) fn run_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Answer, String>> {
-        let mut nodes = self.aliases().into_iter().filter(|_| batch.len() > 1);
-        let begin = |operation| self.begin(operation, nodes.next().as_deref());
-        let begun: Vec<_> = batch.iter().map(begin).collect();
+        let begun = self.begin_each(batch);
         let finish = |(operation, begun): (&RemoteOperation, Result<_, _>)| {
-            let answer = self.finish(operation, begun?)?;
+            let answer = self.finish(&begun?)?;
             match operation.place().filter(|_| !answer.ok) {
                 Some(node) => Err(format!("{}: {}", node.alias, answer.text)),
                 None => Ok(answer),
@@ -249,118 +306,153 @@ impl Cluster {
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
         let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
         nodes.retain(|it| self.begin(&ask(it), None).is_ok());
-        let end = Instant::now() + QUICK_MAX;
-        nodes.retain(|it| {
-            matches!(
-                self.sessions.receive(&it.alias, Session::Main, end),
-                Ok(Some(_))
-            )
-        });
+        let end = self.clock.now() + QUICK_MAX;
+        let answer = |it: &Member| self.receive(&it.alias, Channel::Main, end, Timestamp::NEVER);
+        nodes.retain(|it| matches!(answer(it), Some(Ok(_))));
         nodes
+    }
+
+    /// Starts operations like [`Self::run_each`], without waiting for them.
+    pub(crate) fn begin_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Begun, String>> {
+        let mut nodes = self.aliases().into_iter().filter(|_| batch.len() > 1);
+        let begin = |operation| self.begin(operation, nodes.next().as_deref());
+        batch.iter().map(begin).collect()
+    }
+
+    /// Returns the answer to an operation, or `None` if it has not come by `until`. At `limit` its
+    /// outcome is unknown.
+    pub(crate) fn result(
+        &mut self,
+        begun: &Begun,
+        until: Timestamp,
+        limit: Timestamp,
+    ) -> Option<Result<Answer, String>> {
+        let Begun {
+            operation,
+            alias,
+            channel,
+        } = begun;
+        let answer = self.receive(alias, *channel, until, limit)?;
+        if matches!(
+            operation,
+            RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
+        ) {
+            self.environment.close(alias, Channel::Watch, None);
+            self.away.insert(alias.clone());
+        }
+        Some(answer.map_err(|why| match channel {
+            Channel::Local => why,
+            _ => format!("{alias}: {why}"),
+        }))
     }
 
     fn begin(
         &mut self,
         operation: &RemoteOperation,
         through: Option<&str>,
-    ) -> Result<(String, Begun), String> {
+    ) -> Result<Begun, String> {
         self.abandon_poll();
-        let command = dialect::command(operation, &self.file).map_err(|why| why.to_string())?;
-        if let RemoteOperation::Manual(Manual {
-            on: None,
-            is_command,
-            ..
-        }) = operation
-        {
-            if *is_command {
-                return Ok((
-                    String::new(),
-                    Begun::Hook(Hook::start("`by`", "", &command)?),
-                ));
-            }
-            let _no_terminal = writeln!(std::io::stderr(), "\n>>> Now: {command}\n");
-            return Ok((String::new(), Begun::Told));
-        }
-        let place = operation
-            .place()
-            .or(operation.sql_host())
+        let place = operation.place().or(operation.sql_host());
+        let alias = place
             .map(|it| it.alias.as_str())
-            .or(through);
-        let alias = place.map(str::to_owned).or_else(|| self.speaker.clone());
-        let alias = alias.ok_or("no node is a member with quorum")?;
-        let begun = match operation {
-            RemoteOperation::Node(_, Turn::PowerOff) => {
-                Begun::Hook(Hook::start("power-off", &alias, &command)?)
-            }
-            RemoteOperation::Node(_, Turn::PowerOn) => {
-                Begun::Hook(Hook::start("power-on", &alias, &command)?)
-            }
-            _ => {
-                self.link(&alias, Session::Main)?.send(&command);
-                Begun::Sent
-            }
+            .or(through)
+            .or(self.speaker.as_deref());
+        let (alias, channel) = match operation {
+            RemoteOperation::Manual(Manual { on: None, .. }) => ("", Channel::Local),
+            _ if operation.is_hook() => (alias.ok_or(NO_MEMBER)?, Channel::Local),
+            _ => (alias.ok_or(NO_MEMBER)?, Channel::Main),
         };
-        Ok((alias, begun))
+        self.send(alias, channel, Request::Operation(operation))?;
+        Ok(Begun {
+            operation: operation.clone(),
+            alias: alias.to_owned(),
+            channel,
+        })
     }
 
-    fn finish(
-        &mut self,
-        operation: &RemoteOperation,
-        (alias, begun): (String, Begun),
-    ) -> Result<Answer, String> {
-        let end = self.limit(Instant::now());
-        let answer = match begun {
-            Begun::Told => Ok(Answer {
-                ok: true,
-                ..Answer::default()
-            }),
-            Begun::Hook(hook) => Ok(hook.finish(end)),
-            Begun::Sent => self
-                .sessions
-                .answer(&alias, end)
-                .map_err(|why| format!("{alias}: {why}")),
-        };
-        if matches!(
-            operation,
-            RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
-        ) {
-            self.sessions
-                .close(|node, it| node == alias && it == Session::Watch);
-            self.away.insert(alias);
+    fn finish(&mut self, begun: &Begun) -> Result<Answer, String> {
+        let end = self.limit(self.clock.now());
+        loop {
+            if let Some(answer) = self.result(begun, end, end) {
+                return answer;
+            }
         }
-        answer
     }
 
     /// Abandons an unfinished poll, and closes the sessions that it blocks.
     fn abandon_poll(&mut self) {
-        if let Some((_, heard)) = self.round.take() {
-            self.sessions.close(|alias, _| !heard.contains_key(alias));
+        for (alias, _) in self.round.take().iter().flat_map(Polls::awaited) {
+            self.renew(&alias);
+            self.environment.close(&alias, Channel::Watch, None);
         }
     }
 
-    fn ask_all(&mut self, after: &BTreeMap<String, Records>) -> (Instant, Looks) {
-        let mut failed = Looks::new();
+    fn ask_all(&self, after: &BTreeMap<String, Records>) -> Polls {
+        let (mut round, now) = (Polls::on(Channel::Main), self.clock.now());
         for alias in self.aliases() {
-            let command = dialect::of(&self.file).ask_look(after.get(&alias).copied());
-            let is_away = self.away.contains(&alias);
-            match self.link(&alias, Session::Main) {
-                Ok(link) if is_away && link.awaits(&command) => {}
-                Ok(link) => link.send(&command),
-                Err(why) => drop(failed.insert(alias, Err(why))),
+            round.ask(
+                self,
+                &alias,
+                Request::Status(after.get(&alias).copied()),
+                now,
+            );
+        }
+        round
+    }
+
+    /// Sends a request, unless it is a poll that a node which is away has yet to answer.
+    pub(crate) fn send(
+        &self,
+        alias: &str,
+        channel: Channel,
+        request: Request<'_>,
+    ) -> Result<(), String> {
+        if self.away.contains(alias) {
+            self.environment.close(alias, channel, Some(LOST_AFTER));
+            if matches!(request, Request::Status(_))
+                && self.environment.awaits(alias, channel, request)
+            {
+                return Ok(());
             }
         }
-        (Instant::now(), failed)
+        self.environment.send(alias, channel, request)
     }
 
-    pub(crate) fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
+    /// Returns the answer on a channel, or `None` if it has not come by `until`. If that is `limit`
+    /// or later, the channel is given up instead.
+    pub(crate) fn receive(
+        &self,
+        alias: &str,
+        channel: Channel,
+        until: Timestamp,
+        limit: Timestamp,
+    ) -> Option<Result<Answer, String>> {
+        if until >= limit {
+            return Some(self.answer(alias, channel, limit));
+        }
+        let until = self.clock.outside(until);
+        self.environment.receive(alias, channel, until).transpose()
+    }
+
+    fn answer(&self, alias: &str, channel: Channel, limit: Timestamp) -> Result<Answer, String> {
+        let answer = self
+            .environment
+            .receive(alias, channel, self.clock.outside(limit))?;
+        answer.ok_or_else(|| self.environment.give_up(alias, channel))
+    }
+
+    /// Parses a status report; its groups are sorted by name.
+    pub(crate) fn read_look(&self, answer: Answer) -> Result<Look, String> {
         let mut look = dialect::of(&self.file).look(&answer.done()?)?;
+        look.groups.sort_by(|one, other| one.name.cmp(&other.name));
         for text in look
             .events
             .iter_mut()
             .map(|it| &mut it.text)
-            .chain([&mut look.why])
+            .chain(look.failures.iter_mut().map(|it| &mut it.text))
+            .chain([&mut look.why, &mut look.sql_error])
         {
-            *text = self.sessions.hide_secrets(text);
+            *text = self.secrets.hide(text);
         }
         let is_other = |name: &&String| look.quorate && !name.eq_ignore_ascii_case(&look.cluster);
         if let Some(wanted) = self.file.name.as_ref().filter(is_other) {
@@ -369,8 +461,6 @@ impl Cluster {
                 "it belongs to the cluster {name}, and the file says {wanted}"
             ));
         }
-        self.away.remove(alias);
-        self.known.insert(alias.to_owned());
         Ok(look)
     }
 
@@ -379,25 +469,7 @@ impl Cluster {
     }
 
     /// Returns the deadline of a request that was sent at the time `sent`.
-    fn limit(&self, sent: Instant) -> Instant {
+    fn limit(&self, sent: Timestamp) -> Timestamp {
         self.deadline.unwrap_or(sent + ANSWER_MAX)
     }
-
-    fn link(&mut self, alias: &str, session: Session) -> Result<&mut Link, String> {
-        if self.away.contains(alias) {
-            self.sessions.close_if_silent(alias, session, LOST_AFTER);
-        }
-        self.sessions.link(alias, session)
-    }
-}
-
-/// Chooses the member to send commands through: the one with the smallest membership view, which
-/// after a node loss is the newest.
-fn speaker(looks: &Looks) -> Option<String> {
-    let told = looks
-        .iter()
-        .filter_map(|(alias, it)| Some((alias, it.as_ref().ok()?)));
-    let members = told.filter(|(_, it)| it.member().is_some());
-    let newest = members.min_by_key(|(_, it)| it.view().count());
-    newest.map(|(alias, _)| alias.clone())
 }

@@ -23,7 +23,7 @@ pub(crate) trait Dialect: Sync {
     fn ask_programs(&self) -> &'static str;
     /// Returns the command that reads a status like [`Self::ask_look`], with all of the user's
     /// objects.
-    fn ask_roles(&self, after: Records) -> String;
+    fn ask_roles(&self, after: Records, with_storage: bool) -> String;
     /// Returns the command that runs a line of the user's. If that fails, the error begins with
     /// `exit code N`.
     fn run_line(&self, line: &str) -> String;

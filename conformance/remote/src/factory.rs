@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use base::Generation;
+use base::{Generation, Timestamp};
 use conformance::{
     Case, Factory, Refusal, Row, Selection, Shaped, Subject, TestedCluster, Timed, Verdict,
     simulated_times,
@@ -20,6 +20,7 @@ use sessions::transcript;
 
 use crate::broken;
 use crate::cluster::Cluster;
+use crate::environment::Clock;
 use crate::journal::Journal;
 use crate::rehearsal::Forecast;
 use crate::subject::{OUT_OF_TIME, QUARANTINED, Real};
@@ -39,11 +40,12 @@ pub(crate) const CHANGES_STAND: &str =
 #[derive(Debug)]
 pub struct Remote {
     shared: Shared,
+    clock: Clock,
     survey: Arc<Survey>,
     timeout: Duration,
     /// The time after which the run ends, provided that `has_problem` is set, which means that some
     /// case has not passed.
-    deadline: Option<Instant>,
+    deadline: Option<Timestamp>,
     has_problem: AtomicBool,
     /// The results of rehearsals, by case and release. A rehearsal runs a case in the simulator to
     /// forecast whether it applies and what it would do to the real cluster.
@@ -72,7 +74,7 @@ impl Remote {
             return Err(broken(CHANGES_STAND));
         }
         // If the subject file only allows reading, do not even roll back.
-        if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.is_empty() {
+        if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.commands.is_empty() {
             progress("took back what an earlier run had left on the cluster");
         }
         let survey = Arc::new(
@@ -80,9 +82,9 @@ impl Remote {
                 .map_err(broken)?
                 .timed(&mut guarded.cluster),
         );
-        let shared = share(guarded);
         Ok(Self {
-            shared,
+            clock: guarded.cluster.clock.clone(),
+            shared: share(guarded),
             survey,
             timeout,
             deadline: None,
@@ -101,7 +103,7 @@ impl Remote {
     /// inconclusive. A slow cluster that passes is tested to the end.
     #[must_use]
     pub fn with_time_limit(self, limit: Duration) -> Self {
-        let deadline = Instant::now().checked_add(limit);
+        let deadline = Some(self.clock.now() + limit);
         Self { deadline, ..self }
     }
 
@@ -168,7 +170,7 @@ impl Factory for Remote {
         let deadline = self
             .deadline
             .filter(|_| self.has_problem.load(Ordering::Relaxed));
-        if deadline.is_some_and(|it| Instant::now() > it) {
+        if deadline.is_some_and(|it| self.clock.now() > it) {
             return Err(broken(OUT_OF_TIME));
         }
         if !self
@@ -182,16 +184,13 @@ impl Factory for Remote {
             return Err(broken(CHANGES_STAND));
         }
         let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));
-        Ok(Box::new(Real::new(shared, survey, deadline)))
+        Ok(Box::new(Real::new(
+            shared,
+            self.clock.clone(),
+            survey,
+            deadline,
+        )))
     }
-}
-
-/// Rolls back the changes that a killed run has left on a cluster, and returns the commands.
-///
-/// # Errors
-/// When another run is using the cluster, or the rollback is incomplete.
-pub fn take_back(file: &RealCluster, progress: fn(&str)) -> Result<Vec<String>, Refusal> {
-    guard(file, progress)?.take_back().map_err(broken)
 }
 
 /// Rolls back this process's changes to all clusters. The clusters stay locked afterwards, so the
@@ -210,7 +209,7 @@ pub fn take_all_back() {
 }
 
 /// Registers a cluster for [`take_all_back`].
-pub(crate) fn share(guarded: Guarded) -> Shared {
+fn share(guarded: Guarded) -> Shared {
     let shared = Arc::new(Mutex::new(guarded));
     TAKEN.lock().push(Arc::downgrade(&shared));
     shared
@@ -220,7 +219,7 @@ pub(crate) fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, R
     let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
     let journal = journal.map_err(broken)?;
     Ok(Guarded {
-        cluster: Cluster::new(file.clone()),
+        cluster: Cluster::new(file),
         journal,
         progress,
     })

@@ -46,6 +46,7 @@ impl Journal {
     ) -> io::Result<T> {
         let ledger = match self.ledger.take() {
             Some(ledger) => ledger,
+            None if self.path.exists() => Ledger::resume(&self.path)?,
             None => Ledger::create(&self.path)?,
         };
         self.ledger.insert(ledger).enter(&undo, || Ok(act()))

@@ -6,21 +6,24 @@
 //! records their rollback, a `dialect` translates them to commands, and the agent on a node runs
 //! those. `observer` turns the nodes' status reports (`look`) into observations for the case.
 //!
-//! [`scenario`] plays a lab file on the user's own roles through the same layers.
+//! [`scenario`] plays a lab file on the user's own roles through the same layers. All time and
+//! transport come from an [`environment`], which may be a simulated cluster.
 //!
 //! Not supported: forming a cluster, and any change that could not be rolled back.
 
 mod cluster;
 mod dialect;
+pub mod environment;
 mod factory;
 mod guard;
 mod hazards;
-mod hook;
 mod journal;
+mod leftovers;
 mod look;
 mod observer;
 mod operation;
 mod pacemaker;
+mod polls;
 mod recorder;
 mod rehearsal;
 mod roles;
@@ -38,9 +41,11 @@ mod windows;
 #[cfg(test)]
 mod tests;
 
-pub use factory::{Remote, take_all_back, take_back};
+pub use factory::{Remote, take_all_back};
+pub use leftovers::Leftovers;
 pub use rehearsal::Forecast;
 pub use survey::{Survey, diagnose, examine};
+pub use undo::Rollback;
 
 use conformance::Refusal;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 /// The number of the last record in the System log, and in the cluster's operational log.
-pub(crate) type Records = [u64; 2];
+pub type Records = [u64; 2];
 
 /// The configuration of a cluster, which does not change while a case runs.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -68,6 +68,13 @@ pub(crate) struct Look {
     pub(crate) adapters: Vec<Held>,
     /// The replicas on this node, each named after its group; `by` has its role in SQL Server.
     pub(crate) replicas: Vec<Held>,
+    /// The error of a SQL Server on this node that could not be asked for its replicas.
+    pub(crate) sql_error: String,
+    /// The virtual disks that lack a copy; `None` without pooled storage, or if it was not read.
+    pub(crate) degraded: Option<Vec<String>>,
+    /// The failed operations that Pacemaker remembers. Windows logs events instead.
+    #[serde(skip)]
+    pub(crate) failures: Vec<Failure>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -106,6 +113,15 @@ pub(crate) struct Program {
     pub(crate) process: u32,
 }
 
+/// A failed operation of a resource.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Failure {
+    pub(crate) resource: String,
+    pub(crate) node: String,
+    /// The operation with its time, and the agent's reason.
+    pub(crate) text: String,
+}
+
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct Logged {
     /// The index of its log in [`Records`].
@@ -135,6 +151,24 @@ impl Look {
             .iter()
             .filter(|it| it.state == "Quarantined")
             .map(|it| &it.name)
+    }
+
+    /// Returns the state of a node, or an empty text if it is not listed.
+    pub(crate) fn state_of(&self, node: &str) -> &str {
+        let listed = self
+            .nodes
+            .iter()
+            .find(|it| it.name.eq_ignore_ascii_case(node));
+        listed.map_or("", |it| &it.state)
+    }
+
+    /// Returns a group of a report whose groups are sorted by name.
+    pub(crate) fn group(&self, name: &str) -> Option<&Held> {
+        self.groups.get(
+            self.groups
+                .binary_search_by(|it| it.name.as_str().cmp(name))
+                .ok()?,
+        )
     }
 
     /// Returns whether the node has quorum and sees all nodes as members.

@@ -13,14 +13,14 @@
 use file::May;
 use serde::{Deserialize, Serialize};
 
-use crate::roles::{Manual, Role, RoleCommand, RoleKind};
+use crate::roles::{Manual, Placement, Role, RoleCommand, RoleKind};
 use crate::spare::SpareCommand;
 
 const PREFIX: &str = "la-";
 
 /// The name of an object that the suite creates: the group `la-app`, or the resource `la-app.prog`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Own(String);
+pub struct Own(String);
 
 impl Own {
     pub(crate) fn group(name: &str) -> Self {
@@ -46,17 +46,17 @@ impl std::fmt::Display for Own {
 
 /// A node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Member {
+pub struct Member {
     /// Its name in the subject file.
-    pub(crate) alias: String,
+    pub alias: String,
     /// Its name in the cluster.
-    pub(crate) name: String,
+    pub name: String,
 }
 
 /// An object that has properties.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Object {
+pub enum Object {
     Cluster,
     Node(Member),
     Type(String),
@@ -66,15 +66,15 @@ pub(crate) enum Object {
 
 /// A property by its documented name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Property {
-    pub(crate) of: Object,
-    pub(crate) name: String,
+pub struct Property {
+    pub of: Object,
+    pub name: String,
 }
 
 /// An action on a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Turn {
+pub enum Turn {
     Pause,
     Drain,
     /// Drains it, and returns when that has ended.
@@ -99,7 +99,7 @@ pub(crate) enum Turn {
 /// A file whose presence makes the recording resource misbehave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Flag {
+pub enum Flag {
     /// LooksAlive fails.
     LooksAlive,
     /// IsAlive fails.
@@ -119,7 +119,7 @@ impl std::fmt::Display for Flag {
 /// An operation on the files of the recording resource on one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Files {
+pub enum Files {
     Install,
     /// Removes the script and all records, if they are there.
     Uninstall,
@@ -134,7 +134,7 @@ pub(crate) enum Files {
 /// A probe of a node that shows whether a fault is in effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Verify {
+pub enum Verify {
     /// Answers at once, if the node has power.
     Power,
     /// Answers with a text that changes when the node boots.
@@ -148,7 +148,7 @@ pub(crate) enum Verify {
 /// One command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RemoteOperation {
+pub enum RemoteOperation {
     Read(Property),
     Set(Property, String),
     /// Sets a property if it has another value.
@@ -200,6 +200,11 @@ pub(crate) enum RemoteOperation {
     Manual(Manual),
     /// An entry of the ledger that cancels a manual undo, which must not run twice.
     Undone(Manual),
+    /// An entry of the ledger that cancels an earlier one, whose change is over.
+    Done(Box<Self>),
+    /// An entry of the ledger that says how a step has left a role. If that has changed, somebody
+    /// else has decided about the role, and the earlier entry that restores it does not apply.
+    Left(Placement),
     /// Schedules the node to remove a firewall rule after the subject file's `partition-timeout`.
     /// This operation is sent before the rule is added.
     Expire {

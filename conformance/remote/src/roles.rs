@@ -3,12 +3,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::look::Held;
 use crate::operation::Member;
 
 /// The way in which a role is moved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RoleKind {
+pub enum RoleKind {
     Plain,
     /// By live migration.
     Guest,
@@ -20,15 +21,15 @@ pub(crate) enum RoleKind {
 
 /// A role by its name in the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Role {
-    pub(crate) name: String,
-    pub(crate) kind: RoleKind,
+pub struct Role {
+    pub name: String,
+    pub kind: RoleKind,
 }
 
 /// A command for a role. Each returns when the cluster has carried it out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RoleCommand {
+pub enum RoleCommand {
     Move(Option<Member>),
     /// Starts or stops one resource, or the whole role.
     Switch(Option<String>, bool),
@@ -41,12 +42,33 @@ pub(crate) enum RoleCommand {
     },
 }
 
+/// The owner and state of a role at some time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// The role's name in the cluster.
+    pub role: String,
+    /// The name of its owner.
+    pub owner: String,
+    /// Its state, by the name that Windows has for it.
+    pub state: String,
+}
+
+impl Placement {
+    pub(crate) fn of(role: &Held) -> Self {
+        Self {
+            role: role.name.clone(),
+            owner: role.by.clone(),
+            state: role.state.clone(),
+        }
+    }
+}
+
 /// A command of the user's, or an instruction for the operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Manual {
-    pub(crate) text: String,
-    pub(crate) is_command: bool,
+pub struct Manual {
+    pub text: String,
+    pub is_command: bool,
     /// The node that runs the command, instead of this machine.
-    pub(crate) on: Option<Member>,
-    pub(crate) undo: Option<String>,
+    pub on: Option<Member>,
+    pub undo: Option<String>,
 }

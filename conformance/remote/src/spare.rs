@@ -9,7 +9,7 @@ pub(crate) const ROLE: &str = "spare";
 /// One command. Those that are sent to each node act only on the owner.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum SpareCommand {
+pub enum SpareCommand {
     AddAddress(String),
     /// Removes the address from the TCP/IP stack, without telling the cluster.
     RemoveAddress(String),

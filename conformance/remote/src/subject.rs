@@ -4,13 +4,14 @@
 //! A *subject* is the interface through which a conformance case drives the cluster under test.
 
 use std::sync::Arc;
-use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use base::Timestamp;
 use conformance::{Health, Observation, Of, PollChecks, Refusal, Shape, Subject, Told, Violation};
 use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
+use crate::environment::Clock;
 use crate::factory::Shared;
 use crate::hazards::{split_brain, weakness};
 use crate::look::Look;
@@ -51,7 +52,8 @@ pub(crate) struct Real {
     shared: Shared,
     script: Script,
     observer: Observer,
-    began: Instant,
+    clock: Clock,
+    began: Timestamp,
     /// The time span of the last fault or command.
     done: Span,
     /// The time span of the last poll.
@@ -71,7 +73,7 @@ pub(crate) struct Real {
     faults: Faults,
     checks: PollChecks,
     /// The deadline of the run.
-    deadline: Option<Instant>,
+    deadline: Option<Timestamp>,
     /// Whether the case has taken nodes or links away from a healthy cluster.
     has_disturbed: bool,
     /// A reason why a failure would not be the cluster's fault.
@@ -81,12 +83,18 @@ pub(crate) struct Real {
 }
 
 impl Real {
-    pub(crate) fn new(shared: Shared, survey: Arc<Survey>, deadline: Option<Instant>) -> Self {
+    pub(crate) fn new(
+        shared: Shared,
+        clock: Clock,
+        survey: Arc<Survey>,
+        deadline: Option<Timestamp>,
+    ) -> Self {
         Self {
             shared,
             script: Script::new(Arc::clone(&survey)),
             observer: Observer::new(survey),
-            began: Instant::now(),
+            began: clock.now(),
+            clock,
             done: Span::default(),
             looked: Span::default(),
             is_fresh: false,
@@ -105,7 +113,7 @@ impl Real {
     }
 
     fn now(&self) -> Duration {
-        self.began.elapsed() * self.script.survey.file.speed
+        self.clock.since(self.began) * self.script.survey.file.speed
     }
 
     /// Runs operations batch by batch, and stops at the first refusal.
@@ -164,12 +172,12 @@ impl Real {
             .before_healing(&mut guarded.cluster, batch, is_timed)?;
         let began = self.now();
         let answer = guarded.change(batch, &survey.members)?;
-        let ended = Instant::now();
+        let ended = self.clock.now();
         let ended = self
             .faults
             .after(&mut guarded.cluster, batch)?
             .unwrap_or(ended);
-        Ok((answer, (began, (ended - self.began) * survey.file.speed)))
+        Ok((answer, (began, ended.since(self.began) * survey.file.speed)))
     }
 
     fn distrust(&mut self, why: &str) {
@@ -291,7 +299,7 @@ impl Real {
 
     /// Returns whether the outcome of the case is known, whatever it still waits for.
     fn is_decided(&mut self, ends_at_violation: bool) -> bool {
-        if self.deadline.is_some_and(|it| Instant::now() > it) {
+        if self.deadline.is_some_and(|it| self.clock.now() > it) {
             self.distrust(OUT_OF_TIME);
         }
         self.doubt.is_some() || (ends_at_violation && !self.checks.violations().is_empty())
@@ -311,7 +319,12 @@ impl Subject for Real {
             checks: std::mem::take(&mut self.checks),
             // The survey was a poll.
             is_routable: true,
-            ..Self::new(Arc::clone(&self.shared), Arc::new(survey), self.deadline)
+            ..Self::new(
+                Arc::clone(&self.shared),
+                self.clock.clone(),
+                Arc::new(survey),
+                self.deadline,
+            )
         };
         self.checks.restart();
         let operations = self.script.adopt(lab)?;
@@ -346,7 +359,7 @@ impl Subject for Real {
                     "the cluster has not recovered after the rollback: {why}"
                 ));
             }
-            sleep(REST * 10);
+            self.clock.sleep(REST * 10);
         }
     }
 
@@ -471,7 +484,8 @@ impl Subject for Real {
                 return false;
             }
             let next = self.script.next_due().map_or(end, |it| it.min(end));
-            sleep(self.rest().min(next.saturating_sub(self.now()) / speed));
+            self.clock
+                .sleep(self.rest().min(next.saturating_sub(self.now()) / speed));
             self.is_fresh = false;
         }
         true

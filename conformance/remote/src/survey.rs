@@ -1,7 +1,7 @@
 //! Surveys a cluster before it is changed, and checks that it can be tested.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base::Generation;
 use file::{ClusterKind, May, RealCluster, Transport};
@@ -36,18 +36,18 @@ pub struct Survey {
 /// the survey if all nodes answer.
 #[must_use]
 pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
-    examine_until(file, None)
+    examine_within(file, None)
 }
 
 /// Checks like [`examine`], but returns within 30 seconds however many nodes hang.
 #[must_use]
 pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
-    examine_until(file, Some(Instant::now() + DIAGNOSIS_MAX))
+    examine_within(file, Some(DIAGNOSIS_MAX))
 }
 
-fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>, Option<Survey>) {
-    let mut cluster = Cluster::new(file.clone());
-    cluster.deadline = deadline;
+fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {
+    let mut cluster = Cluster::new(file);
+    cluster.deadline = time.map(|it| cluster.clock.now() + it);
     let (mut findings, survey) = take(&mut cluster);
     let survey = survey.map(|it| it.timed(&mut cluster));
     findings.extend(survey.iter().flat_map(Survey::for_faults));
@@ -160,13 +160,13 @@ impl Survey {
 
     /// Measures a poll. The first poll of a session is no measure, because it loads modules.
     pub(crate) fn timed(self, cluster: &mut Cluster) -> Self {
-        let began = Instant::now();
+        let began = cluster.clock.now();
         cluster.look(&self.records);
         if is_harmless(&self.file) {
             cluster.search_programs();
         }
         Self {
-            poll: began.elapsed(),
+            poll: cluster.clock.since(began),
             ..self
         }
     }

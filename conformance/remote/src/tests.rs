@@ -24,6 +24,7 @@ use crate::undo::in_order;
 
 mod detection;
 mod evidence;
+mod ledger;
 mod shapes;
 mod stand_in;
 mod tuned;

@@ -6,9 +6,9 @@
 //! allowed on it. Its *hooks* are commands that switch the power of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use base::Timestamp;
 use file::ClusterKind;
 
 use crate::cluster::{Cluster, Looks};
@@ -30,7 +30,7 @@ struct Rule {
     node: Member,
     name: Own,
     from: Vec<String>,
-    made: Instant,
+    made: Timestamp,
     is_checked: bool,
 }
 
@@ -43,14 +43,14 @@ pub(crate) struct Faults {
     /// The nodes that must reboot, each with the id of its previous boot.
     boots: BTreeMap<String, (Member, String)>,
     /// The time at which each node was last powered on or rebooted.
-    started: BTreeMap<String, Instant>,
+    started: BTreeMap<String, Timestamp>,
     /// A booting node that has not answered the last poll.
     booting: Option<String>,
     /// Nodes whose service the case has stopped.
     stopped: BTreeSet<String>,
     /// The nodes whose service is down although the case has not stopped it, each with the time
     /// since when.
-    down: BTreeMap<String, Instant>,
+    down: BTreeMap<String, Timestamp>,
     /// A node whose service Windows has not restarted in time.
     not_restarted: Option<String>,
 }
@@ -82,7 +82,7 @@ impl Faults {
         &mut self,
         cluster: &mut Cluster,
         batch: &[RemoteOperation],
-    ) -> Result<Option<Instant>, String> {
+    ) -> Result<Option<Timestamp>, String> {
         let mut off = Vec::new();
         for operation in batch {
             match operation.clone() {
@@ -94,7 +94,7 @@ impl Faults {
                     node,
                     name: rule,
                     from,
-                    made: Instant::now(),
+                    made: cluster.clock.now(),
                     is_checked: false,
                 }),
                 RemoteOperation::Reconnect { node, rule } => {
@@ -115,13 +115,13 @@ impl Faults {
         batch: &[RemoteOperation],
         is_timed: bool,
     ) -> Result<(), String> {
-        let lifetime = cluster.file.partition_timeout / 2;
+        let (lifetime, now) = (cluster.file.partition_timeout / 2, cluster.clock.now());
         self.check_rules(cluster, |rule| {
             let ends = |it: &RemoteOperation| match it {
                 RemoteOperation::Reconnect { node, rule: name } => rule.is(node, name),
                 _ => false,
             };
-            let is_known = is_timed && rule.is_checked && rule.made.elapsed() < lifetime;
+            let is_known = is_timed && rule.is_checked && now.since(rule.made) < lifetime;
             batch.iter().any(ends) && !is_known
         })
     }
@@ -129,6 +129,7 @@ impl Faults {
     /// Checks a poll's results against the active faults, and verifies new rules.
     pub(crate) fn watch(&mut self, cluster: &mut Cluster, looks: &Looks) -> Result<(), String> {
         self.booting = None;
+        let now = cluster.clock.now();
         for (alias, look) in looks {
             let started = self
                 .started
@@ -137,7 +138,7 @@ impl Faults {
             match (look, started) {
                 (Ok(_), _) if self.off.contains(alias) => return Err(still_on(alias)),
                 (Ok(look), _) => self.watch_service(alias, look.service, cluster),
-                (Err(why), Some(it)) if it.elapsed() > cluster.file.boot_timeout => {
+                (Err(why), Some(it)) if now.since(*it) > cluster.file.boot_timeout => {
                     return Err(format!("{alias} is not back within `boot-timeout`: {why}"));
                 }
                 (Err(_), Some(_)) => self.booting = Some(alias.clone()),
@@ -146,7 +147,7 @@ impl Faults {
             }
         }
         self.check_rules(cluster, |it| {
-            !it.is_checked && it.made.elapsed() >= FIRST_CHECK
+            !it.is_checked && now.since(it.made) >= FIRST_CHECK
         })
     }
 
@@ -188,7 +189,7 @@ impl Faults {
             Turn::PowerOff => drop(self.off.insert(alias)),
             Turn::PowerOn | Turn::Reboot => {
                 self.off.remove(&alias);
-                self.started.insert(alias, Instant::now());
+                self.started.insert(alias, cluster.clock.now());
             }
             Turn::Stop => drop(self.stopped.insert(alias)),
             Turn::StopCluster => self.stopped.extend(cluster.aliases()),
@@ -216,8 +217,8 @@ impl Faults {
         let since = self
             .down
             .entry(alias.to_owned())
-            .or_insert_with(Instant::now);
-        if since.elapsed() * cluster.file.speed > RESTART_MAX {
+            .or_insert(cluster.clock.now());
+        if cluster.clock.since(*since) * cluster.file.speed > RESTART_MAX {
             self.not_restarted = Some(alias.to_owned());
         }
     }
@@ -249,16 +250,21 @@ impl Rule {
 
 /// Waits until these nodes stop answering: a management controller may confirm a power-off before
 /// it has acted. Returns the last time at which any of the nodes answered.
-fn await_silence(cluster: &mut Cluster, mut nodes: Vec<Member>) -> Result<Option<Instant>, String> {
-    let (began, mut answered) = (Instant::now(), None);
+fn await_silence(
+    cluster: &mut Cluster,
+    mut nodes: Vec<Member>,
+) -> Result<Option<Timestamp>, String> {
+    let (began, mut answered) = (cluster.clock.now(), None);
     loop {
         nodes = cluster.answering(nodes);
         match nodes.first() {
             None => return Ok(answered),
-            Some(node) if began.elapsed() > POWER_OFF_MAX => return Err(still_on(&node.alias)),
-            Some(_) => sleep(Duration::from_millis(100)),
+            Some(node) if cluster.clock.since(began) > POWER_OFF_MAX => {
+                return Err(still_on(&node.alias));
+            }
+            Some(_) => cluster.clock.sleep(Duration::from_millis(100)),
         }
-        answered = Some(Instant::now());
+        answered = Some(cluster.clock.now());
     }
 }
 

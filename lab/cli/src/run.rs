@@ -124,6 +124,16 @@ pub(crate) struct RealFlags {
     /// Go on although something in the cluster is broken, or an action fails in the simulator
     #[arg(long, requires = "real_cluster")]
     pub(crate) despite_defects: bool,
+    /// Fail, and restore the service, once a role or client has been down this long [default: a
+    /// minute more than twice the longest predicted outage]
+    #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
+    #[arg(requires = "real_cluster")]
+    pub(crate) max_outage: Option<Duration>,
+    /// How long a restarted role stays on its new node before the next step [default: its IsAlive
+    /// interval]
+    #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
+    #[arg(requires = "real_cluster")]
+    pub(crate) stay: Option<Duration>,
     /// Show what has become slower since this earlier report: its page, JSON or folder
     #[arg(long, value_name = "REPORT", requires = "real_cluster")]
     pub(crate) compare: Option<PathBuf>,

@@ -48,6 +48,13 @@ impl Record {
             self.sections()
                 .map(|(title, lines)| html::list(title, &lines)),
         );
+        let facts = &self.circumstances;
+        body += &html::list("Before the test", &facts.before);
+        body += &html::list("After the test", &facts.after);
+        body += &format!(
+            "<details><summary>The plan</summary><pre>{}</pre></details>",
+            Text(&facts.plan)
+        );
         let line = |who| [who, "", "", ""].map(Cell::plain).into();
         body += &("<h2>Signatures</h2>".to_owned()
             + &html::table(
@@ -63,7 +70,10 @@ impl Record {
             title: format!("Failover test of {}", self.cluster),
             verdict: (self.verdict.label().to_owned(), tone(self.verdict)),
             lead: Some(self.headline()),
-            facts: vec![("Plan", self.lab.clone()), ("Nodes", self.nodes.join(", "))],
+            facts: [("Plan", self.lab.clone()), ("Nodes", self.nodes.join(", "))]
+                .into_iter()
+                .chain(facts.facts())
+                .collect(),
             body,
         }
         .to_string()

@@ -39,7 +39,7 @@ impl Dialect for Pacemaker {
         "look".to_owned()
     }
 
-    fn ask_roles(&self, _after: Records) -> String {
+    fn ask_roles(&self, _after: Records, _with_storage: bool) -> String {
         self.ask_look(None)
     }
 
@@ -184,6 +184,25 @@ mod tests {
     use std::process::Command;
 
     use super::*;
+
+    #[test]
+    fn a_failed_operation_is_read_with_its_reason_and_a_failed_probe_is_not() {
+        let status = "<pacemaker-result><failures>
+            <failure op_key='my_web_start_0' node='p2' exitstatus='error' task='start'
+                exitreason='no licence' last-rc-change='noon'/>
+            <failure op_key='db_monitor_0' node='p2' exitstatus='not installed' task='monitor'/>
+            </failures></pacemaker-result>";
+        let texts = Pacemaker
+            .look(status)
+            .unwrap()
+            .failures
+            .into_iter()
+            .map(|it| it.text);
+        assert_eq!(
+            Vec::from_iter(texts),
+            ["the start of my_web failed on p2 at noon: error no licence"]
+        );
+    }
 
     #[test]
     fn quotes_and_backslashes_pass_through_the_agent() {

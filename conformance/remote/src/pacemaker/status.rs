@@ -7,7 +7,7 @@ use base::GroupState;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use crate::look::{Adapter, Held, Look, Node, Program, Setup};
+use crate::look::{Adapter, Failure, Held, Look, Node, Program, Setup};
 use crate::observer::resource_state;
 
 pub(super) fn setup(text: &str) -> Result<Setup, String> {
@@ -110,6 +110,7 @@ fn take(look: &mut Look, it: &Element) {
             resource: it.text("of"),
             process: 0,
         }),
+        "failures/failure" => look.failures.extend(failure(it)),
         "summary/current_dc" => look.quorate = it.is("with_quorum"),
         "nodes/node" if it.text("type") == "member" => look.nodes.push(node(it)),
         // A fencing resource belongs to the cluster, and does not count as a role.
@@ -135,6 +136,23 @@ fn take(look: &mut Look, it: &Element) {
         }
         _ => {}
     }
+}
+
+/// Reads a failed operation. A probe fails wherever a resource is not installed, which harms no
+/// role.
+fn failure(it: &Element) -> Option<Failure> {
+    let (key, task, node) = (it.text("op_key"), it.text("task"), it.text("node"));
+    let (resource, interval) = key.rsplit_once(&format!("_{task}_"))?;
+    let reason = format!("{} {}", it.text("exitstatus"), it.text("exitreason"));
+    (task != "monitor" || interval != "0").then(|| Failure {
+        text: format!(
+            "the {task} of {resource} failed on {node} at {}: {}",
+            it.text("last-rc-change"),
+            reason.trim()
+        ),
+        resource: resource.to_owned(),
+        node,
+    })
 }
 
 fn node(it: &Element) -> Node {

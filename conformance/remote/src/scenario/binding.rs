@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use base::{GroupId, NodeId, ResourceId};
+use base::{GroupId, NodeId, NodeSet, ResourceId};
 use file::ClusterKind;
 use file::model::{Lab, Selector};
 use plan::Plan;
@@ -24,6 +24,8 @@ pub struct Binding {
     pub plan: Plan,
     pub(super) survey: Arc<Survey>,
     pub(super) found: Look,
+    /// The report of each node at the time of `found`.
+    pub(super) reports: BTreeMap<String, Look>,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) roles: BTreeMap<GroupId, Role>,
     pub(super) resources: BTreeMap<ResourceId, String>,
@@ -96,6 +98,7 @@ impl Binding {
                 .map(|it| (it.clone(), real(it)))
                 .collect(),
             survey: Arc::clone(&cluster.survey),
+            reports: cluster.reports.clone(),
             lab,
             plan,
             found,
@@ -181,6 +184,18 @@ impl Binding {
         self.survey.file.kind == ClusterKind::Windows
     }
 
+    /// Returns the name of the cluster's software, with its version if that is known.
+    #[must_use]
+    pub fn software(&self) -> String {
+        match self.survey.setup.builds.iter().min() {
+            Some(build) => format!(
+                "Windows Server {}, build {build}",
+                self.survey.generation.label()
+            ),
+            None => "Pacemaker".to_owned(),
+        }
+    }
+
     /// Returns the running roles of the cluster that the lab lacks.
     pub(super) fn unknown_roles(&self) -> Vec<String> {
         let running = self
@@ -221,9 +236,31 @@ impl Binding {
     }
 
     pub(super) fn group<'l>(&self, look: &'l Look, role: GroupId) -> Option<&'l Held> {
-        let name = &self.roles.get(&role)?.name;
-        look.groups
-            .get(look.groups.binary_search_by(|it| it.name.cmp(name)).ok()?)
+        look.group(&self.roles.get(&role)?.name)
+    }
+
+    /// Returns the nodes that a report counts as members.
+    pub(super) fn view(&self, look: &Look) -> NodeSet {
+        look.view().filter_map(|it| self.node(&it.name)).collect()
+    }
+
+    /// Returns a node's name in the subject file.
+    pub(super) fn alias(&self, node: NodeId) -> &str {
+        self.members.get(&node).map_or("", |it| &it.alias)
+    }
+
+    pub(super) fn is_guest(&self, role: GroupId) -> bool {
+        self.roles
+            .get(&role)
+            .is_some_and(|it| it.kind == RoleKind::Guest)
+    }
+
+    /// Returns whether a role is a service that was found running, wholly or in part.
+    pub(super) fn was_serving(&self, role: GroupId) -> bool {
+        self.is_service(role)
+            && self
+                .group(&self.found, role)
+                .is_some_and(|it| it.state.ends_with("Online"))
     }
 
     /// Returns the members that a selector picks.
@@ -263,8 +300,12 @@ impl Binding {
     }
 
     /// Returns the operations that give these roles the owners and states that they were found
-    /// with.
-    pub(super) fn restoration(&self, roles: &BTreeSet<GroupId>) -> Vec<RemoteOperation> {
+    /// with. They stop resources only of the roles that the test has `started`.
+    pub(super) fn restoration(
+        &self,
+        roles: &BTreeSet<GroupId>,
+        started: &BTreeSet<GroupId>,
+    ) -> Vec<RemoteOperation> {
         let restore = |id: &GroupId| {
             let (role, found) = (self.roles.get(id)?, self.group(&self.found, *id)?);
             let owner = self.members.get(&self.node(&found.by)?)?.clone();
@@ -276,7 +317,7 @@ impl Binding {
             };
             let [online, offline] = ["Online", "Offline"].map(|state| {
                 own()
-                    .filter(|it| it.state == state)
+                    .filter(|it| it.state == state && (state == "Online" || started.contains(id)))
                     .map(|it| it.name.clone())
                     .collect()
             });

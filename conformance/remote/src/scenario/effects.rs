@@ -2,6 +2,7 @@
 
 use base::{GroupId, NodeSet, Timestamp};
 use file::model::Selector;
+use play::claims::{Mismatch, Observed, Truth};
 
 use super::RealTarget;
 use crate::look::{Held, Look};
@@ -64,20 +65,23 @@ impl Effect {
     }
 }
 
-fn unless(is_wrong: bool, found: impl FnOnce() -> String) -> Result<(), String> {
-    if is_wrong { Err(found()) } else { Ok(()) }
+fn unless(is_wrong: bool, found: impl FnOnce() -> String) -> Truth {
+    if is_wrong {
+        Err(Mismatch::False(found()))
+    } else {
+        Ok(())
+    }
 }
 
 impl RealTarget<'_> {
-    /// Checks an effect of a job that began at `since`; an error says what was found instead.
-    pub(super) fn shows(&self, effect: &Effect, since: Timestamp) -> Result<(), String> {
+    /// Checks an effect of a job that began at `since`.
+    pub(super) fn shows(&self, effect: &Effect, since: Timestamp) -> Truth {
         let (binding, none) = (self.binding, Look::default());
-        let (look, names) = (self.polls.cluster().unwrap_or(&none), &binding.plan.names);
-        let members: NodeSet = look
-            .view()
-            .filter_map(|it| binding.node(&it.name))
-            .collect();
-
+        let (look, names) = (
+            self.sight_for(effect)?.unwrap_or(&none),
+            &binding.plan.names,
+        );
+        let members = binding.view(look);
         let all_but = |wrong: NodeSet, what: &str| {
             unless(!wrong.is_empty(), || {
                 format!("{} {what}", names.of_nodes(wrong))
@@ -88,16 +92,7 @@ impl RealTarget<'_> {
             Effect::Switched(id, resource, on) => {
                 self.is_switched(look, *id, resource.as_ref(), *on)
             }
-            Effect::Failure(id, resource) => {
-                let is_logged = self
-                    .events
-                    .iter()
-                    .any(|(at, _, it)| *at >= since && it.text.contains(resource));
-                unless(
-                    !is_logged && !self.states.iter().any(|it| it.at > since && it.role == *id),
-                    || format!("the cluster has noticed no failure of {resource}"),
-                )
-            }
+            Effect::Failure(id, resource) => self.has_failed(*id, resource, since),
             Effect::Paused(nodes, is_paused) => {
                 let state = if *is_paused { "Paused" } else { "Up" };
                 let right = look
@@ -117,7 +112,12 @@ impl RealTarget<'_> {
             }),
             Effect::Back(nodes) => all_but(
                 nodes.difference(
-                    members.intersection(self.polls.members().map(|it| it.0).collect()),
+                    members.intersection(
+                        self.polls
+                            .members()
+                            .filter_map(|it| binding.node(&it.1.host))
+                            .collect(),
+                    ),
                 ),
                 "has not joined",
             ),
@@ -130,19 +130,52 @@ impl RealTarget<'_> {
                 look.witness.as_ref().is_some_and(|it| it.state == "Online"),
                 || "the witness is still online".to_owned(),
             ),
-            Effect::Over(effect) => unless(self.shows(effect, since).is_ok(), || {
-                "the fault still shows".to_owned()
-            }),
+            Effect::Over(effect) => match self.shows(effect, since) {
+                Err(Mismatch::False(_)) => Ok(()),
+                shown => shown.and(unless(true, || "the fault still shows".to_owned())),
+            },
         }
     }
 
-    fn role<'l>(&self, look: &'l Look, id: GroupId) -> Result<&'l Held, String> {
-        self.binding
-            .group(look, id)
-            .ok_or_else(|| "the cluster has no quorum".to_owned())
+    /// Answers like [`Self::sight`]. That nodes have left also shows if all others answer without
+    /// quorum.
+    fn sight_for(&self, effect: &Effect) -> Observed<Option<&Look>> {
+        match effect {
+            Effect::Gone { nodes, .. }
+                if !self
+                    .binding
+                    .plan
+                    .all()
+                    .is_subset(nodes.union(self.planned.gone)) =>
+            {
+                self.sight_without(nodes.union(self.planned.gone))
+            }
+            _ => self.sight(),
+        }
     }
 
-    fn has_arrived(&self, look: &Look, id: GroupId, nodes: NodeSet) -> Result<(), String> {
+    fn has_failed(&self, id: GroupId, resource: &str, since: Timestamp) -> Truth {
+        let is_logged = self
+            .events
+            .iter()
+            .any(|(at, _, it)| *at >= since && it.text.contains(resource));
+        let has_changed = self
+            .seen
+            .states
+            .iter()
+            .any(|it| it.at > since && it.role == id);
+        unless(!is_logged && !has_changed, || {
+            format!("the cluster has noticed no failure of {resource}")
+        })
+    }
+
+    fn role<'l>(&self, look: &'l Look, id: GroupId) -> Observed<&'l Held> {
+        self.binding
+            .group(look, id)
+            .ok_or_else(|| Mismatch::False("the cluster has no quorum".to_owned()))
+    }
+
+    fn has_arrived(&self, look: &Look, id: GroupId, nodes: NodeSet) -> Truth {
         let it = self.role(look, id)?;
         let is_there = self
             .binding
@@ -153,7 +186,11 @@ impl RealTarget<'_> {
                 .resources
                 .iter()
                 .any(|own| own.by == it.name && own.state == "Failed");
-        unless(!is_there || has_failed, || {
+        // A role that ran before has not arrived while it is still starting, or has stopped.
+        let is_down = self.binding.was_serving(id)
+            && !self.progress.stopped.contains(&id)
+            && !it.state.ends_with("Online");
+        unless(!is_there || has_failed || is_down, || {
             format!(
                 "{} did not come online on {}; it is {} on {}",
                 it.name,
@@ -164,13 +201,7 @@ impl RealTarget<'_> {
         })
     }
 
-    fn is_switched(
-        &self,
-        look: &Look,
-        id: GroupId,
-        resource: Option<&String>,
-        on: bool,
-    ) -> Result<(), String> {
+    fn is_switched(&self, look: &Look, id: GroupId, resource: Option<&String>, on: bool) -> Truth {
         let role = self.role(look, id)?;
         let it = look
             .resources
@@ -182,7 +213,7 @@ impl RealTarget<'_> {
         })
     }
 
-    fn is_drained(&self, look: &Look, nodes: NodeSet) -> Result<(), String> {
+    fn is_drained(&self, look: &Look, nodes: NodeSet) -> Truth {
         let mut roles = self
             .binding
             .roles
@@ -196,7 +227,10 @@ impl RealTarget<'_> {
                     .is_some_and(|it| nodes.contains(it))
         });
         left.map_or(Ok(()), |it| {
-            Err(format!("{} is still on {}", it.name, it.by))
+            Err(Mismatch::False(format!(
+                "{} is still on {}",
+                it.name, it.by
+            )))
         })
     }
 }

@@ -1,16 +1,18 @@
-//! Sends the commands of jobs from a thread of its own, through the ledger, and verifies that
+//! Sends the commands of jobs, one job after the other and through the ledger, and verifies that
 //! faults are in effect.
+//!
+//! Commands are not waited for, because the caller polls and drives clients meanwhile. Only the
+//! short probes that verify a fault are.
 
-use std::sync::Arc;
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::thread::{JoinHandle, sleep};
-use std::time::{Duration, Instant};
+use std::collections::VecDeque;
+use std::time::Duration;
 
-use play::claims::{Mismatch, Truth};
+use base::Timestamp;
+use sessions::Answer;
 
-use super::{Connection, Job};
-use crate::factory::Shared;
-use crate::hook::Hook;
+use super::Job;
+use crate::cluster::{Begun, Cluster};
+use crate::environment::{Channel, Request};
 use crate::operation::RemoteOperation;
 use crate::survey::Survey;
 use crate::undo::{Guarded, MOVE_MAX};
@@ -18,131 +20,264 @@ use crate::verify::Faults;
 
 /// How long the operator or the user's command has until the fault must show.
 pub(super) const MANUAL_MAX: Duration = Duration::from_secs(600);
-/// How many parallel steps may wait for their turn.
-const QUEUED_MAX: usize = 1_024;
+/// The timeout of a probe that verifies a fault.
+const PROBE_MAX: Duration = Duration::from_secs(60);
+/// The pause before the user's `check` is run again.
+const CHECK_AGAIN: Duration = Duration::from_secs(1);
+/// ERROR_ACCESS_DENIED.
+const DENIED: u32 = 5;
 
-/// A job with what the polls know of the nodes, which are named as in the subject file.
+/// The reason why the commands of a job have not all succeeded.
+#[derive(Debug, Clone)]
+pub(super) enum Setback {
+    /// The cluster has answered with this error.
+    Refused(String),
+    /// No answer has come, so a command may or may not have been carried out.
+    Unanswered(String),
+    /// The job could not be carried out or verified, which says nothing about the cluster.
+    Hindered(String),
+}
+
+/// A job that waits for its turn.
 #[derive(Debug)]
-pub(super) struct Request {
+pub(super) struct Order {
     pub(super) id: usize,
     pub(super) job: Job,
-    /// The ledger's entries for the roles that no earlier job has touched.
-    pub(super) restoration: Vec<RemoteOperation>,
-    pub(super) members: Vec<String>,
     /// The nodes whose sessions the user's own means may end.
     pub(super) endangered: Vec<String>,
 }
 
 #[derive(Debug)]
+enum Stage {
+    /// The next batch is due.
+    Sending,
+    /// A batch was sent, and these of its operations have no answer yet.
+    Awaiting(Vec<RemoteOperation>, Vec<Begun>),
+    /// The user's `check` is run from this time on; `None` while it runs.
+    Checking(Option<Timestamp>),
+}
+
+#[derive(Debug)]
+struct Running {
+    order: Order,
+    batches: VecDeque<Vec<RemoteOperation>>,
+    stage: Stage,
+    /// The time at which the stage is given up.
+    limit: Timestamp,
+    setback: Option<Setback>,
+}
+
+#[derive(Debug, Default)]
 pub(super) struct Jobs {
-    pub(super) requests: SyncSender<Request>,
-    pub(super) results: Receiver<(usize, Truth)>,
-    thread: JoinHandle<Faults>,
-    shared: Shared,
+    queue: VecDeque<Order>,
+    running: Option<Running>,
+    pub(super) faults: Faults,
 }
 
 impl Jobs {
-    pub(super) fn start(cluster: &Connection) -> Self {
-        let ((requests, queue), (sender, results)) = (
-            sync_channel::<Request>(QUEUED_MAX),
-            sync_channel(QUEUED_MAX),
-        );
-        let (shared, survey) = (Arc::clone(&cluster.shared), Arc::clone(&cluster.survey));
-        let thread = std::thread::spawn(move || {
-            let mut faults = Faults::default();
-            for request in queue {
-                let mut guarded = shared.lock();
-                let result = run(&request, &mut guarded, &mut faults, &survey);
-                guarded.cluster.deadline = None;
-                // After Ctrl-C the rollback must get the cluster before the next job does.
-                parking_lot::MutexGuard::unlock_fair(guarded);
-                let result =
-                    result.and_then(|()| request.job.check.as_deref().map_or(Ok(()), await_check));
-                if sender.send((request.id, result)).is_err() {
-                    break;
-                }
-            }
-            faults
-        });
-        Self {
-            requests,
-            results,
-            thread,
-            shared: Arc::clone(&cluster.shared),
+    pub(super) fn push(&mut self, order: Order) {
+        self.queue.push_back(order);
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.queue.is_empty() && self.running.is_none()
+    }
+
+    /// Returns whether a job waits only for the next call of [`Self::advance`].
+    pub(super) fn is_due(&self) -> bool {
+        self.running.is_none() && !self.queue.is_empty()
+    }
+
+    /// Returns whether an answer is awaited from a node.
+    pub(super) fn uses(&self, alias: &str) -> bool {
+        let stage = self.running.as_ref().map(|it| &it.stage);
+        matches!(stage, Some(Stage::Awaiting(_, open)) if open.iter().any(|it| it.alias == alias))
+    }
+
+    /// Drops the jobs that have not begun, and the commands that the running one has not sent.
+    pub(super) fn cancel(&mut self) {
+        self.queue.clear();
+        if let Some(it) = self.running.as_mut().filter(|it| !it.batches.is_empty()) {
+            it.setback = Some(Setback::Hindered("the test has ended".to_owned()));
         }
     }
 
-    /// Rolls everything back. An error says what was not restored, or which fault had no effect.
-    pub(super) fn finish(self, members: &[String]) -> Result<(), String> {
-        drop((self.requests, self.results));
-        let mut faults = self.thread.join().unwrap_or_default();
-        let guarded = &mut *self.shared.lock();
-        members
-            .iter()
-            .for_each(|it| guarded.cluster.note_return(it));
-        guarded.take_back()?;
-        faults.after_rollback(&mut guarded.cluster)
+    /// Stops waiting for the running job.
+    pub(super) fn abandon(&mut self, cluster: &mut Cluster) {
+        let now = cluster.clock.now();
+        match self.running.take().map(|it| it.stage) {
+            Some(Stage::Awaiting(_, open)) => {
+                open.iter()
+                    .for_each(|it| drop(cluster.result(it, now, now)));
+            }
+            Some(Stage::Checking(None)) => drop(cluster.receive("", Channel::Local, now, now)),
+            _ => {}
+        }
+    }
+
+    /// Sends what is due, and returns a job that has ended.
+    pub(super) fn advance(
+        &mut self,
+        guarded: &mut Guarded,
+        survey: &Survey,
+    ) -> Option<(usize, Result<(), Setback>)> {
+        if self.running.is_none() {
+            let order = self.queue.pop_front()?;
+            self.running = Some(Running {
+                batches: survey.batches(&order.job.operations).into(),
+                order,
+                stage: Stage::Sending,
+                limit: Timestamp::NEVER,
+                setback: None,
+            });
+        }
+        guarded.cluster.deadline = Some(guarded.cluster.clock.now() + PROBE_MAX);
+        let result = self
+            .running
+            .as_mut()?
+            .advance(guarded, &mut self.faults, survey);
+        guarded.cluster.deadline = None;
+        let result = match result {
+            Ok(false) => return None,
+            other => other.map(drop),
+        };
+        Some((self.running.take()?.order.id, result))
     }
 }
 
-fn run(request: &Request, guarded: &mut Guarded, faults: &mut Faults, survey: &Survey) -> Truth {
-    let Request { job, members, .. } = request;
-    members
-        .iter()
-        .for_each(|it| guarded.cluster.note_return(it));
-    guarded.cluster.speaker = members.first().cloned();
-    guarded.cluster.deadline = Some(Instant::now() + MOVE_MAX);
-    guarded
-        .owe(&request.restoration)
-        .map_err(Mismatch::Unknown)?;
-    for batch in survey.batches(&job.operations) {
-        if job.is_repair && matches!(batch.first(), Some(RemoteOperation::Manual(_))) {
-            for it in &batch {
-                if let RemoteOperation::Manual(undo) = it {
-                    guarded.undo_manually(undo).map_err(Mismatch::Unknown)?;
-                }
-            }
-            continue;
+impl Running {
+    /// Goes on as far as possible, and returns whether the job is done.
+    fn advance(
+        &mut self,
+        guarded: &mut Guarded,
+        faults: &mut Faults,
+        survey: &Survey,
+    ) -> Result<bool, Setback> {
+        if !self.collect(guarded, faults)? {
+            return Ok(false);
         }
-        faults
-            .before(&mut guarded.cluster, survey, &batch)
-            .map_err(Mismatch::Unknown)?;
-        let answer = guarded
-            .change(&batch, &survey.members)
-            .map_err(Mismatch::Unknown)?;
-        answer.done().map_err(if job.is_manual() {
-            Mismatch::Unknown
+        if let Stage::Sending = self.stage {
+            if let Some(batch) = self.batches.pop_front() {
+                self.send(batch, guarded, faults, survey)
+                    .map_err(Setback::Hindered)?;
+                return Ok(false);
+            }
+            self.verify(&mut guarded.cluster, faults)
+                .map_err(Setback::Hindered)?;
+        }
+        self.check(&guarded.cluster).map_err(Setback::Hindered)
+    }
+
+    fn send(
+        &mut self,
+        batch: Vec<RemoteOperation>,
+        guarded: &mut Guarded,
+        faults: &mut Faults,
+        survey: &Survey,
+    ) -> Result<(), String> {
+        let begun = if self.undoes_manually(&batch) {
+            guarded.cluster.begin_each(&batch)
         } else {
-            Mismatch::False
-        })?;
+            faults.before(&mut guarded.cluster, survey, &batch)?;
+            let begun = guarded.enter(&batch, &survey.members, |it| it.begin_each(&batch))?;
+            begun.map_err(|refusal| refusal.text)?
+        };
+        let unsent = |why| self.setback = Some(Setback::Unanswered(why));
+        begun
+            .iter()
+            .filter_map(|it| it.as_ref().err().cloned())
+            .for_each(unsent);
+        self.limit = guarded.cluster.clock.now() + MOVE_MAX;
+        self.stage = Stage::Awaiting(batch, begun.into_iter().flatten().collect());
+        Ok(())
+    }
+
+    /// Takes the answers that have come, and returns whether none is missing.
+    fn collect(&mut self, guarded: &mut Guarded, faults: &mut Faults) -> Result<bool, Setback> {
+        let Stage::Awaiting(batch, open) = &mut self.stage else {
+            return self.setback.take().map_or(Ok(true), Err);
+        };
+        let (now, mut answers) = (guarded.cluster.clock.now(), Vec::new());
+        open.retain(|it| {
+            let answer = guarded.cluster.result(it, now, self.limit);
+            answer
+                .map(|answer| answers.push((it.operation.clone(), answer)))
+                .is_none()
+        });
+        let finished = open.is_empty().then(|| std::mem::take(batch));
+        for (operation, answer) in answers {
+            let setback = self.take(&operation, answer, guarded).err();
+            self.setback = self.setback.take().or(setback);
+        }
+        let Some(batch) = finished else {
+            return Ok(false);
+        };
+        self.setback.take().map_or(Ok(()), Err)?;
+        self.stage = Stage::Sending;
         faults
             .after(&mut guarded.cluster, &batch)
-            .map_err(Mismatch::Unknown)?;
+            .map_err(Setback::Hindered)?;
+        Ok(true)
     }
-    guarded
-        .cluster
-        .away
-        .extend(request.endangered.iter().cloned());
-    // This checks the rules of a partition that has just begun.
-    let ends = Vec::from_iter(job.operations.iter().filter_map(RemoteOperation::opposite));
-    faults
-        .before_healing(&mut guarded.cluster, &ends, false)
-        .map_err(Mismatch::Unknown)
-}
 
-fn await_check(command: &str) -> Truth {
-    let end = Instant::now() + MANUAL_MAX;
-    while !Hook::start("`check`", "", command)
-        .map_err(Mismatch::Unknown)?
-        .finish(end)
-        .ok
-    {
-        if Instant::now() > end {
-            return Err(Mismatch::Unknown(
-                "its `check` has not succeeded, so the fault was not in effect".to_owned(),
-            ));
+    fn take(
+        &self,
+        operation: &RemoteOperation,
+        answer: Result<Answer, String>,
+        guarded: &mut Guarded,
+    ) -> Result<(), Setback> {
+        let Answer { ok, text, code } = answer.map_err(Setback::Unanswered)?;
+        match (operation, operation.place()) {
+            (RemoteOperation::Manual(undo), _) if ok && self.order.job.is_repair => guarded
+                .owe(&[RemoteOperation::Undone(undo.clone())])
+                .map_err(Setback::Hindered),
+            _ if ok => Ok(()),
+            (_, Some(node)) => Err(Setback::Hindered(format!("{}: {text}", node.alias))),
+            (RemoteOperation::Manual(_), _) => Err(Setback::Hindered(text)),
+            _ if code == DENIED => Err(Setback::Hindered(format!(
+                "your account lacks a right: {text}"
+            ))),
+            _ => Err(Setback::Refused(text)),
         }
-        sleep(Duration::from_secs(1));
     }
-    Ok(())
+
+    fn undoes_manually(&self, batch: &[RemoteOperation]) -> bool {
+        self.order.job.is_repair && matches!(batch.first(), Some(RemoteOperation::Manual(_)))
+    }
+
+    /// Checks the rules of a partition that has just begun.
+    fn verify(&mut self, cluster: &mut Cluster, faults: &mut Faults) -> Result<(), String> {
+        cluster.away.extend(self.order.endangered.iter().cloned());
+        let operations = self.order.job.operations.iter();
+        let ends = Vec::from_iter(operations.filter_map(RemoteOperation::opposite));
+        faults.before_healing(cluster, &ends, false)?;
+        let now = cluster.clock.now();
+        (self.stage, self.limit) = (Stage::Checking(Some(now)), now + MANUAL_MAX);
+        Ok(())
+    }
+
+    /// Runs the user's `check` again and again, and returns whether it has succeeded.
+    fn check(&mut self, cluster: &Cluster) -> Result<bool, String> {
+        let (Some(command), Stage::Checking(due)) = (&self.order.job.check, &mut self.stage) else {
+            return Ok(true);
+        };
+        let now = cluster.clock.now();
+        if due.take_if(|it| *it <= now).is_some() {
+            cluster.send("", Channel::Local, Request::Line(command))?;
+        }
+        if due.is_some() {
+            return Ok(false);
+        }
+        match cluster.receive("", Channel::Local, now, self.limit) {
+            Some(Ok(answer)) if answer.ok => return Ok(true),
+            Some(_) if now >= self.limit => {
+                return Err(
+                    "its `check` has not succeeded, so the fault was not in effect".to_owned(),
+                );
+            }
+            Some(_) => *due = Some(now + CHECK_AGAIN),
+            None => {}
+        }
+        Ok(false)
+    }
 }

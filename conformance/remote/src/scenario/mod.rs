@@ -1,19 +1,31 @@
 //! Plays the scenario of a lab file on the user's own roles in a real cluster.
 //!
 //! Start at [`Connection`]. A [`Binding`] maps the lab's objects to the cluster's, and `steps`
-//! translates each fault or action into a job. [`RealTarget`] is the player's target. It never
-//! blocks, because it also drives the clients: `jobs` sends the commands from one thread, and
-//! `polls` has a thread for each node. `effects` reads from the polls whether a job has done what
-//! it should.
+//! translates each fault or action into a job. [`RealTarget`] is the player's target, and
+//! supervises the run. It runs in one thread and does not wait for answers, because it also drives
+//! the clients: `jobs` sends the commands while the nodes are polled. `effects` reads from the
+//! polls whether a job has done what it should.
+//!
+//! The supervisor's rules have a file each: `sight` says what the polls prove, `ready` when a step
+//! may begin, `unplanned` which changes no step explains, `limit` when an outage is too long, and
+//! `ending` what is restored.
 
 mod binding;
 mod effects;
+mod ending;
 mod jobs;
-mod polls;
+mod limit;
+mod progress;
+mod ready;
+mod settling;
+mod sight;
 mod steps;
 mod target;
+mod unplanned;
 mod view;
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,22 +34,26 @@ use play::shell::{End, Finished};
 use sessions::DIAGNOSIS_MAX;
 
 use crate::cluster::Cluster;
-use crate::dialect;
-use crate::factory::{self, Shared};
+use crate::environment::{Environment, Request};
+use crate::factory;
 use crate::look::Look;
 use crate::survey::{self, Survey};
+use crate::undo::Guarded;
 
 pub use binding::Binding;
+pub use ending::Trace;
 pub use steps::{Job, Owners, Translator};
-pub use target::{RealTarget, RoleState, Trace};
+pub use target::{RealTarget, RoleState, Terms};
 
 /// A real cluster that is locked against other runs, and has not been changed.
 #[derive(Debug)]
 pub struct Connection {
-    shared: Shared,
+    guarded: Guarded,
     survey: Arc<Survey>,
     /// The roles as they were found.
     found: Look,
+    /// The report of each node at that time, by its name in the subject file.
+    reports: BTreeMap<String, Look>,
 }
 
 impl Connection {
@@ -46,21 +62,42 @@ impl Connection {
     /// # Errors
     /// A node is not up, another run has the cluster, or a killed run has left changes.
     pub fn open(file: &RealCluster, progress: fn(&str)) -> Result<Self, String> {
-        let mut guarded = factory::guard(file, progress).map_err(|why| why.to_string())?;
-        if !guarded
-            .journal
-            .owed()
-            .map_err(|why| why.to_string())?
-            .is_empty()
-        {
+        Self::of(factory::guard(file, progress).map_err(|why| why.to_string())?)
+    }
+
+    /// Connects like [`Self::open`] in any environment, with the ledger in `folder`.
+    ///
+    /// # Errors
+    /// As for [`Self::open`].
+    pub fn within(
+        file: &RealCluster,
+        environment: Arc<dyn Environment>,
+        folder: &Path,
+    ) -> Result<Self, String> {
+        Self::of(Guarded::within(file, environment, folder)?)
+    }
+
+    fn of(mut guarded: Guarded) -> Result<Self, String> {
+        if !guarded.owed()?.is_empty() {
             return Err(factory::CHANGES_STAND.to_owned());
         }
         let survey = Arc::new(survey::fit(&mut guarded.cluster)?);
-        let found = polls::any(&mut guarded.cluster, &survey)?;
+        let report = |alias: &String| Ok((alias.clone(), guarded.cluster.roles_of(alias, true)?));
+        let reports: BTreeMap<_, _> = survey
+            .records
+            .keys()
+            .map(report)
+            .collect::<Result<_, String>>()?;
+        let found = reports
+            .values()
+            .next()
+            .ok_or("the cluster has no node")?
+            .clone();
         Ok(Self {
-            shared: factory::share(guarded),
+            guarded,
             survey,
             found,
+            reports,
         })
     }
 
@@ -74,8 +111,7 @@ impl Connection {
 /// Runs a command line on a node, which is named as in the subject file, in a session of its own.
 #[must_use]
 pub fn run_on_node(file: &RealCluster, alias: &str, line: &str, timeout: Duration) -> Finished {
-    let command = dialect::of(file).run_line(line);
-    let answer = match Cluster::new(file.clone()).ask(alias, &command, timeout + DIAGNOSIS_MAX) {
+    let answer = match Cluster::new(file).ask(alias, Request::Line(line), timeout + DIAGNOSIS_MAX) {
         Ok(answer) => answer,
         Err(why) => return Finished::silent(End::NotStarted(why)),
     };

@@ -85,6 +85,32 @@ impl Job {
             .any(|it| matches!(it, RemoteOperation::Manual(_)))
     }
 
+    /// Returns whether it acts on single roles only.
+    pub(super) fn is_confined(&self) -> bool {
+        !self.is_repair
+            && self
+                .operations
+                .iter()
+                .all(|it| matches!(it, RemoteOperation::Role(..)))
+    }
+
+    /// Returns whether it breaks something, instead of asking the cluster for a change.
+    pub(super) fn is_fault(&self) -> bool {
+        let breaks = |it: &Effect| !it.is_outcome() && !matches!(it, Effect::Back(_));
+        !self.is_repair && (self.effects.is_empty() || self.effects.iter().any(breaks))
+    }
+
+    /// Returns whether it gives back a node, a path or a service that an earlier step took away.
+    pub(super) fn gives_back(&self) -> bool {
+        let gives = |it: &Effect| {
+            matches!(
+                it,
+                Effect::Back(_) | Effect::Paused(_, false) | Effect::Switched(_, _, true)
+            )
+        };
+        self.is_repair || self.effects.iter().any(gives)
+    }
+
     /// Returns the job that ends these faults.
     fn repair(faults: impl Iterator<Item = Self>) -> Self {
         let mut job = Self {
@@ -106,13 +132,15 @@ impl Job {
 }
 
 /// Translates the steps of one run, in their order.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Translator<'b> {
     binding: &'b Binding,
     owners: Owners,
     partitions: u32,
     /// The faults in force, each with the id of its step.
     standing: Vec<(usize, Job)>,
+    /// The roles that a step has brought online, wholly or in part.
+    pub(super) started: BTreeSet<GroupId>,
 }
 
 impl<'b> Translator<'b> {
@@ -124,6 +152,7 @@ impl<'b> Translator<'b> {
             owners: Owners::new(),
             partitions: 0,
             standing: Vec::new(),
+            started: BTreeSet::new(),
         }
     }
 
@@ -149,17 +178,17 @@ impl<'b> Translator<'b> {
             None => {}
         }
         job.operations.iter().try_for_each(|it| self.admit(it))?;
-        let is_confined = job
-            .operations
-            .iter()
-            .all(|it| matches!(it, RemoteOperation::Role(..)));
-        if !is_confined
+        if !job.is_confined()
+            && !job.operations.is_empty()
             && !self.binding.is_windows()
             && let Some(role) = self.binding.unknown_roles().first()
         {
             return Err(format!(
                 "it may interrupt {role}, which the file lacks; add that role"
             ));
+        }
+        if let [Effect::Switched(role, _, true)] = job.effects[..] {
+            self.started.insert(role);
         }
         if matches!(step.kind, StepKind::Fault(_)) && !job.is_repair {
             self.standing.push((id, job.clone()));
@@ -172,11 +201,20 @@ impl<'b> Translator<'b> {
         Job::repair(self.standing.extract_if(.., |it| it.0 == id).map(|it| it.1))
     }
 
+    /// Returns whether a fault is in force that may reach a role at any time, such as one of an
+    /// array.
+    pub(super) fn has_latent_fault(&self) -> bool {
+        let is_prompt = |it: &Effect| matches!(it, Effect::Gone { .. } | Effect::Split(_));
+        let mut faults = self.standing.iter().map(|it| &it.1);
+        faults.any(|it| it.is_manual() && !it.effects.iter().any(is_prompt))
+    }
+
     /// Returns the job that ends all faults and restores these roles, as the rollback does.
     #[must_use]
     pub fn rollback(self, roles: &BTreeSet<GroupId>) -> Job {
         let mut job = Job::repair(self.standing.into_iter().map(|it| it.1));
-        job.operations.extend(self.binding.restoration(roles));
+        job.operations
+            .extend(self.binding.restoration(roles, &self.started));
         job
     }
 

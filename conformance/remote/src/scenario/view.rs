@@ -79,8 +79,7 @@ impl RealTarget<'_> {
     }
 
     fn look(&self) -> Observed<&Look> {
-        self.polls
-            .cluster()
+        self.sight()?
             .ok_or_else(|| Mismatch::False("no node that answers has quorum".to_owned()))
     }
 
@@ -105,13 +104,19 @@ impl RealTarget<'_> {
             names.group(group).map(|it| self.binding.role_name(it)),
             names.of_node(node),
         );
-        let found = self.polls.of(node).and_then(|it| {
-            it.replicas
-                .iter()
-                .find(|it| Some(&it.name) == group.as_ref())
-        });
-        let found = found.ok_or_else(|| {
-            Mismatch::False(format!("SQL Server on {name} shows no such replica"))
+        let Some(look) = self.polls.of(self.binding.alias(node)) else {
+            return Err(match self.planned.gone.contains(node) {
+                true => Mismatch::False(format!("{name} is down")),
+                false => Mismatch::Unknown(format!("there is no contact with {name}")),
+            });
+        };
+        let found = look
+            .replicas
+            .iter()
+            .find(|it| Some(&it.name) == group.as_ref());
+        let found = found.ok_or_else(|| match look.sql_error.as_str() {
+            "" => Mismatch::False(format!("SQL Server on {name} shows no such replica")),
+            why => Mismatch::Unknown(format!("SQL Server on {name} cannot be asked: {why}")),
         })?;
         if is.is_some_and(|it| it != ReplicaState::Synchronized) {
             return Err(unknown("why a replica is not synchronized"));
@@ -138,13 +143,16 @@ impl ClusterView for RealTarget<'_> {
     }
 
     fn select(&mut self, nodes: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        self.binding
-            .select(nodes, &self.owners())
-            .map_err(Unfit::Unplanned)
+        // Without contact no owner is known, which a selector must not take for there being none.
+        let picked = self.binding.select(nodes, &self.owners());
+        match (self.sight(), nodes.fixed_nodes(&self.binding.lab)) {
+            (Err(_), None) => Err(Unfit::NobodyToAsk),
+            _ => picked.map_err(Unfit::Unplanned),
+        }
     }
 
     fn members(&self, nodes: NodeSet, membership: Membership) -> Observed<NodeSet> {
-        let sides = self.polls.cluster().into_iter().chain(self.other_sides());
+        let sides = self.sight()?.into_iter().chain(self.other_sides());
         let active: NodeSet = sides
             .flat_map(Look::view)
             .filter_map(|it| self.binding.node(&it.name))
@@ -157,7 +165,7 @@ impl ClusterView for RealTarget<'_> {
     }
 
     fn node(&self, node: NodeId) -> Observed<NodeView> {
-        let listed = self.polls.cluster().and_then(|it| {
+        let listed = self.sight()?.and_then(|it| {
             it.nodes
                 .iter()
                 .find(|it| self.binding.node(&it.name) == Some(node))
@@ -201,6 +209,10 @@ impl ClusterView for RealTarget<'_> {
         // A role whose owner has left is waiting for that node, or for its next owner.
         let is_orphan =
             held.state == "Online" && !look.view().any(|it| it.name.eq_ignore_ascii_case(&held.by));
+        let is_orphan = is_orphan
+            || (look.state_of(&held.by) == "Isolated"
+                && self.binding.was_serving(group)
+                && held.state != "Failed");
         let state = if is_orphan || held.state.ends_with("Pending") || held.state == "Unmonitored" {
             GroupState::Pending
         } else {
@@ -253,16 +265,27 @@ impl ClusterView for RealTarget<'_> {
         if self.binding.survey.file.kind != ClusterKind::Windows {
             return Err(unknown("events"));
         }
-        Ok(self.events.iter().any(|(at, node, it)| {
+        let is_logged = self.events.iter().any(|(at, node, it)| {
             *at >= self.mark.at && nodes.contains(*node) && u32::from(it.id) == id
-        }))
+        });
+        match nodes
+            .difference(self.planned.gone)
+            .iter()
+            .find(|it| !self.answers(*it))
+        {
+            Some(node) if !is_logged => Err(Mismatch::Unknown(format!(
+                "there is no contact with {}",
+                self.binding.alias(node)
+            ))),
+            _ => Ok(is_logged),
+        }
     }
 
     fn migration_host(&self, group: GroupId) -> Option<NodeId> {
         self.binding
             .roles
             .get(&group)
-            .filter(|it| it.kind == RoleKind::Guest && self.is_migrating())?;
+            .filter(|it| it.kind == RoleKind::Guest && self.progress.is_migrating())?;
         self.group(group)
             .ok()
             .filter(|it| it.state == Some(GroupState::Pending))?
@@ -270,6 +293,7 @@ impl ClusterView for RealTarget<'_> {
     }
 
     fn inspect(&mut self, claim: &Claim) -> Truth {
+        self.sight()?;
         let select = |nodes| {
             self.binding
                 .select(nodes, &self.owners())

@@ -101,7 +101,7 @@ fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
 fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
     let mut survey = two_nodes(&ALL);
     survey.setup.no_logon = Some("vm2: manual".to_owned());
-    let mut cluster = Cluster::new(survey.file.clone());
+    let mut cluster = Cluster::new(&survey.file);
     let mut before = |turn| {
         Faults::default().before(
             &mut cluster,
@@ -128,7 +128,7 @@ fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
 #[test]
 fn only_a_node_without_power_may_be_silent_and_it_must_be() {
     // Without nodes in the file no session is opened.
-    let mut cluster = Cluster::new(two_nodes(&ALL).file);
+    let mut cluster = Cluster::new(&two_nodes(&ALL).file);
     let looks = |look| Looks::from([(member(1).alias, look)]);
     let (answers, silent) = (looks(Ok(Look::default())), looks(Err("silent".to_owned())));
     let (mut faults, turn) = (Faults::default(), |it| {

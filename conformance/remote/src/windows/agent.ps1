@@ -149,7 +149,7 @@ function Test-Service {
     }
 }
 
-function Get-Look([long[]]$After, [switch]$WithRoles) {
+function Get-Look([long[]]$After, [switch]$WithRoles, [switch]$WithStorage) {
     $runs = Test-Service
     $look = @{ why = 'Its cluster service is stopped.' }
     try { if ($runs) { $look = Get-Membership $WithRoles } }
@@ -159,6 +159,7 @@ function Get-Look([long[]]$After, [switch]$WithRoles) {
         throw ("the PowerShell module FailoverClusters cannot be loaded$blocked (PowerShell " +
             "$($PSVersionTable.PSVersion) lacks $($_.Exception.CommandName))")
     } catch { $look.why = "$($_.Exception.Message) (error $(Get-Code $_.Exception))" }
+    if ($WithStorage -and $look.quorate) { $look += Get-StorageState }
     $look.host, $look.service = $env:COMPUTERNAME, $runs
     # The search for processes is the slowest part of a poll.
     $mayRun = $WithFaults -or -not $look.quorate -or $look.has_programs -or $Known.Programs

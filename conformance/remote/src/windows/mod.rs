@@ -59,8 +59,9 @@ impl Dialect for Windows {
         format!("Get-Look @({})", after.unwrap_or_default())
     }
 
-    fn ask_roles(&self, [system, operational]: Records) -> String {
-        format!("Get-Look @({system}, {operational}) -WithRoles")
+    fn ask_roles(&self, [system, operational]: Records, with_storage: bool) -> String {
+        let storage = if with_storage { " -WithStorage" } else { "" };
+        format!("Get-Look @({system}, {operational}) -WithRoles{storage}")
     }
 
     fn run_line(&self, line: &str) -> String {
@@ -161,7 +162,11 @@ impl Dialect for Windows {
             ),
             RemoteOperation::Role(role, command) => of_role(role, command),
             RemoteOperation::Spare(_, it) => of_spare(it),
-            RemoteOperation::Unpin | RemoteOperation::Manual(_) | RemoteOperation::Undone(_) => {
+            RemoteOperation::Unpin
+            | RemoteOperation::Manual(_)
+            | RemoteOperation::Undone(_)
+            | RemoteOperation::Done(_)
+            | RemoteOperation::Left(_) => {
                 return None;
             }
             RemoteOperation::Cut { rule, from, .. } => cut(rule, from),

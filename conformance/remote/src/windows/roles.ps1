@@ -22,7 +22,16 @@ function Get-RoleState {
             @{ name = "$($it.Network)"; by = "$($it.Node)"; state = "$($it.State)" }
         })
         replicas = @(if ($replicated) { Get-LocalReplica $replicated.OwnerGroup.Name })
+        sql_error = "$($Known.SqlError)"
     }
+}
+
+# Windows refuses a drain while a virtual disk of Storage Spaces Direct lacks a copy.
+function Get-StorageState {
+    if (-not (Get-Cluster).S2DEnabled) { return @{} }
+    @{ degraded = @(foreach ($it in Get-VirtualDisk) {
+        if ("$($it.HealthStatus)" -in 'Warning', 'Unhealthy') { "$($it.FriendlyName)" }
+    }) }
 }
 
 # Microsoft documents that this cmdlet needs CredSSP in a remote session. If access is denied, a
@@ -64,6 +73,7 @@ function Get-LocalReplica([string[]]$Groups) {
         JOIN sys.dm_hadr_availability_replica_states AS s ON s.group_id = g.group_id AND s.is_local = 1
         JOIN sys.dm_hadr_database_replica_cluster_states AS c ON c.replica_id = s.replica_id
         GROUP BY g.name, s.role_desc"
+    $Known.SqlError = $null
     $services = Get-Service MSSQLSERVER, 'MSSQL$*' -ErrorAction Ignore | Where-Object Status -eq Running
     foreach ($service in $services) {
         $server = $env:COMPUTERNAME + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')

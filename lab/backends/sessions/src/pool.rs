@@ -104,18 +104,15 @@ impl Sessions {
     /// # Errors
     /// The session has ended, or has not answered by `end`; the next request opens another.
     pub fn answer(&mut self, node: &str, end: Instant) -> Result<Answer, String> {
-        self.receive(node, Session::Main, end)?.ok_or_else(|| {
-            let hung = self.links.remove(&(node.to_owned(), Session::Main));
-            let why = hung.map(|it| it.silence()).unwrap_or_default();
-            transcript::write(node, "error", &why);
-            why
-        })
+        self.receive(node, Session::Main, end)?
+            .ok_or_else(|| self.give_up(node, Session::Main))
     }
 
-    /// Returns text from a node with the secrets of the subject file, and anything that looks like
-    /// a key, hidden.
-    #[must_use]
-    pub fn hide_secrets(&self, text: &str) -> String {
-        self.secrets.hide(text)
+    /// Closes a session whose answer has not come, and returns the reason as far as it is known.
+    pub fn give_up(&mut self, node: &str, session: Session) -> String {
+        let hung = self.links.remove(&(node.to_owned(), session));
+        let why = hung.map(|it| it.silence()).unwrap_or_default();
+        transcript::write(node, "error", &why);
+        why
     }
 }

@@ -3,6 +3,8 @@
 use std::fs;
 use std::io::{self, IsTerminal};
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, bail};
@@ -32,6 +34,20 @@ const BY_CONSENT: [May; 5] = [
     May::Reboot,
 ];
 
+static IS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
+/// Held from the first change of a cluster until the record is written.
+static RUNNING: Mutex<()> = Mutex::new(());
+
+/// Ends a running test, and returns once it has restored the cluster and written its record. No
+/// test begins afterwards, so the process must exit.
+pub(super) fn interrupt() {
+    IS_INTERRUPTED.store(true, Ordering::Relaxed);
+    if RUNNING.try_lock().is_err() {
+        output::error("taking back what was done to the cluster");
+    }
+    std::mem::forget(RUNNING.lock());
+}
+
 /// Runs the test, and writes its record in a format, as a page, and into a folder.
 pub(crate) fn run(
     lab: &Lab,
@@ -40,6 +56,7 @@ pub(crate) fn run(
     (format, page, folder): (Format, Option<&Path>, Option<&Path>),
 ) -> anyhow::Result<Exit> {
     let earlier = flags.compare.as_deref().map(read_times).transpose()?;
+    let mut running = None;
     Contact::during("run", folder, |contact| {
         contact.begin()?;
         let Some(mut cluster) = name.find()? else {
@@ -77,29 +94,43 @@ pub(crate) fn run(
             .iter()
             .flat_map(|it| FILES.map(|name| it.join(name)))
             .try_for_each(|it| remove_outdated(&it))?;
-        let mut began = Instant::now();
-        let mut progress = |it: &Step| {
-            if matches!(it.step, StepType::Fault | StepType::Do) {
-                began = Instant::now();
-                output::error(&format!("{}: {}", it.place(), it.text));
-            }
-        };
+        running = Some(RUNNING.lock().unwrap_or_else(PoisonError::into_inner));
         let mut record = Record {
             broken,
-            ..test.run(&cluster, &mut progress).map_err(Error::msg)?
+            ..play(test, &cluster, contact)?
         };
+        record.circumstances.plan = sessions::Secrets::of(&cluster).hide(&lab.text);
         earlier.iter().for_each(|it| record.compare(it));
-        // Without a logged error, `why` would only describe what the plan itself has done.
-        if let Some(step) = record
-            .steps
-            .iter_mut()
-            .find(|it| !it.reasons.is_empty() && cluster.kind == ClusterKind::Windows)
-        {
-            step.reasons.extend(explain(&cluster, began, contact));
-        }
         write(&record, format, page, folder)?;
-        Ok(crate::run::exit(record.verdict))
+        Ok(match IS_INTERRUPTED.load(Ordering::Relaxed) {
+            true => Exit::Interrupted,
+            false => crate::run::exit(record.verdict),
+        })
     })
+}
+
+/// Plays the plan, and adds what `why` finds to a step that has failed.
+fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Result<Record> {
+    let mut began = Instant::now();
+    let mut progress = |it: &Step| {
+        if matches!(it.step, StepType::Fault | StepType::Do) {
+            began = Instant::now();
+            output::error(&format!("{}: {}", it.place(), it.text));
+        }
+    };
+    let mut record = test
+        .run(cluster, &IS_INTERRUPTED, &mut progress)
+        .map_err(Error::msg)?;
+    let has_logs = cluster.kind == ClusterKind::Windows && !IS_INTERRUPTED.load(Ordering::Relaxed);
+    // Without a logged error, `why` would only describe what the plan itself has done.
+    if let Some(step) = record
+        .steps
+        .iter_mut()
+        .find(|it| has_logs && !it.reasons.is_empty())
+    {
+        step.reasons.extend(explain(cluster, began, contact));
+    }
+    Ok(record)
 }
 
 fn read_times(path: &Path) -> anyhow::Result<Times> {
@@ -131,16 +162,19 @@ fn prepare(
         || admin::defects(&connection.survey().snapshot()),
         |it| admin::defects(&it.snapshot),
     );
-    let broken = Vec::from_iter(defects.into_iter().map(|it| it.text));
-    if !broken.is_empty() && !flags.despite_defects {
-        bail!(
-            "the cluster is not healthy; repair this, or add --despite-defects:\n  {}",
-            broken.join("\n  ")
-        );
-    }
+    let mut broken = Vec::from_iter(defects.into_iter().map(|it| it.text));
+    check_health(&broken, flags)?;
     output::error("rehearsing the plan in the simulator");
     let model = listed.map(|it| import::Model::of(&it, None));
-    let test = Test::prepare(lab, model.as_ref(), connection).map_err(Error::msg)?;
+    let mut test = Test::prepare(lab, model.as_ref(), connection).map_err(Error::msg)?;
+    broken.extend(test.obstacles());
+    check_health(&broken, flags)?;
+    if let Some(limit) = flags.max_outage {
+        test.preview.limit_outages(limit).map_err(Error::msg)?;
+    }
+    if let Some(time) = flags.stay {
+        test.preview.stay_for(time);
+    }
     if test.preview.has_failing_action && !flags.despite_defects {
         bail!(
             "a step is predicted to fail; correct it, or add --despite-defects:\n  {}",
@@ -148,6 +182,16 @@ fn prepare(
         );
     }
     Ok((test, broken))
+}
+
+fn check_health(broken: &[String], flags: &RealFlags) -> anyhow::Result<()> {
+    if !broken.is_empty() && !flags.despite_defects {
+        bail!(
+            "the cluster is not healthy; repair this, or add --despite-defects:\n  {}",
+            broken.join("\n  ")
+        );
+    }
+    Ok(())
 }
 
 /// Shows what will be interrupted; an error says why the test must not begin.
@@ -231,10 +275,11 @@ fn write(
     folder: Option<&Path>,
 ) -> anyhow::Result<()> {
     let (json, html) = (output::json(record)?, record.html());
-    match format {
-        Format::Json => output::print(&json)?,
-        Format::Text => output::print_text(&record.to_string())?,
-    }
+    // The files are written even if the terminal has been closed.
+    let printed = match format {
+        Format::Json => output::print(&json),
+        Format::Text => output::print_text(&record.to_string()),
+    };
     let of_step = |it: &RecordedStep| Case {
         detail: Some(it.lines().join("\n")).filter(|it| !it.is_empty()),
         ..case::of_step(&it.step)
@@ -261,5 +306,6 @@ fn write(
         .chain(page.map(|it| (it.to_owned(), &html)))
         .try_for_each(|(path, text)| {
             fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
-        })
+        })?;
+    Ok(printed?)
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::subject;
+use super::{gc, subject};
 use crate::backend::Backend;
 use crate::cluster_name::{ClusterFlags, ClusterName};
 use crate::contact::Contact;
@@ -50,6 +50,12 @@ pub(crate) struct Doctor {
 pub(crate) struct Gc {
     #[command(flatten)]
     cluster: ClusterFlags,
+    /// Change nothing; show what would be rolled back on the real cluster
+    #[arg(long, requires = "real_cluster")]
+    dry_run: bool,
+    /// Do not ask before a real cluster is rolled back
+    #[arg(long, short)]
+    yes: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -86,7 +92,9 @@ impl Doctor {
 impl Gc {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         match self.cluster.name().or(ClusterName::by_default()) {
-            Some(name) => subject::with(&name, |it| subject::collect(it, self.format)),
+            Some(name) => {
+                subject::with(&name, |it| gc::run(it, self.format, self.dry_run, self.yes))
+            }
             None => real::gc(self.format),
         }
     }

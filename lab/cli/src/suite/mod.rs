@@ -6,6 +6,7 @@
 pub(crate) mod conformance;
 mod explain;
 pub(crate) mod failover;
+mod gc;
 mod maintenance;
 pub(crate) mod merge;
 pub(crate) mod subject;
@@ -15,9 +16,9 @@ use clap::Subcommand;
 
 use crate::exit::Exit;
 
-/// Ends the clients, and rolls back what this process has done to real clusters.
+/// Rolls back what this process has done to real clusters.
 pub(crate) fn roll_back() {
-    ::failover::abort();
+    failover::interrupt();
     remote::take_all_back();
 }
 

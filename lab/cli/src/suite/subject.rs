@@ -1,4 +1,4 @@
-//! Implements `conformance`, `inspect`, `doctor` and `gc` for a real cluster (`--subject`,
+//! Implements `conformance`, `inspect` and `doctor` for a real cluster (`--subject`,
 //! `--cluster`). A subject is the system under test; a subject file describes a real cluster.
 
 mod coverage;
@@ -161,20 +161,6 @@ pub(super) fn show(
     })
 }
 
-/// Rolls back the changes that a killed run has left.
-pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
-    let commands = remote::take_back(cluster, output::error)?;
-    let text = match commands.as_slice() {
-        [] => "nothing was left behind\n".to_owned(),
-        all => format!(
-            "rolled back, each where it was needed:\n    {}\n",
-            all.join("\n    ")
-        ),
-    };
-    print(format, json!({ "taken_back": commands }), &text)?;
-    Ok(Exit::Good)
-}
-
 /// Prints the prerequisites for testing the cluster, and which are missing.
 pub(super) fn doctor(
     name: &ClusterName,
@@ -245,7 +231,7 @@ pub(super) fn doctor(
     Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
 }
 
-fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()> {
+pub(super) fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()> {
     document["version"] = json!(1);
     match format {
         Format::Json => output::print(&format!("{document:#}\n")),

@@ -32,17 +32,26 @@ impl Hook {
         })
     }
 
-    pub(crate) fn finish(mut self, deadline: Instant) -> Answer {
-        let (ok, how) = loop {
+    /// Returns the result, or `None` if the hook has not ended by the deadline.
+    pub(crate) fn result(&mut self, deadline: Instant) -> Option<Answer> {
+        loop {
             match self.shell.try_wait() {
-                Ok(Some(status)) => break (status.success(), format!("ended with {status}")),
-                Ok(None) if Instant::now() < deadline => sleep(Duration::from_millis(5)),
-                _ => {
-                    let _ended_before = self.shell.kill().and_then(|()| self.shell.wait());
-                    break (false, "did not end in time".to_owned());
+                Ok(Some(status)) => {
+                    return Some(self.ended(status.success(), &format!("ended with {status}")));
                 }
+                Ok(None) if Instant::now() < deadline => sleep(Duration::from_millis(5)),
+                _ => return None,
             }
-        };
+        }
+    }
+
+    /// Kills a hook that has not ended, and returns a message that says so.
+    pub(crate) fn kill(mut self) -> String {
+        let _ended_before = self.shell.kill().and_then(|()| self.shell.wait());
+        self.ended(false, "did not end in time").text
+    }
+
+    fn ended(&self, ok: bool, how: &str) -> Answer {
         let text = format!("the {} hook {how}", self.name);
         transcript::write(&self.node, "hook", &text);
         Answer { ok, text, code: 0 }

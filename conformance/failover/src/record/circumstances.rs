@@ -1,0 +1,94 @@
+//! The facts about a failover test that an auditor asks for besides its results.
+
+use std::time::{Duration, SystemTime};
+
+use base::WallTime;
+use serde::Serialize;
+
+/// Who has run a test, when, and on which terms.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Circumstances {
+    /// When the test began, in UTC by this machine's clock, as in `2027-01-03T07:46:55Z`.
+    pub started: String,
+    /// When its rollback ended.
+    pub ended: String,
+    /// The account and the machine that it was run from.
+    pub operator: String,
+    /// The version of looksalive.
+    pub program: String,
+    /// The cluster's software.
+    pub software: String,
+    /// The longest outage that the operator has agreed to, in seconds.
+    pub max_outage_s: f64,
+    /// The nodes and roles before the test, each in a clause.
+    pub before: Vec<String>,
+    /// The same after the rollback; empty if the cluster did not answer.
+    pub after: Vec<String>,
+    /// Those of `after` that differ.
+    pub not_restored: Vec<String>,
+    /// The text of the plan, without what looks like a secret.
+    pub plan: String,
+}
+
+impl Circumstances {
+    /// Describes a test that has just ended, and took this long.
+    pub(crate) fn of_this_run(took: Duration) -> Self {
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        Self {
+            started: clock_time(now.saturating_sub(took)),
+            ended: clock_time(now),
+            operator: operator(),
+            program: format!("looksalive {}", version::full()),
+            ..Self::default()
+        }
+    }
+
+    /// Returns the facts for the head of a page.
+    pub(super) fn facts(&self) -> [(&'static str, String); 6] {
+        [
+            ("Started", self.started.clone()),
+            ("Ended", self.ended.clone()),
+            ("Operator", self.operator.clone()),
+            ("Cluster software", self.software.clone()),
+            ("Program", self.program.clone()),
+            ("Longest outage agreed", format!("{} s", self.max_outage_s)),
+        ]
+    }
+}
+
+/// Formats a time since 1970 as in RFC 3339.
+fn clock_time(since_epoch: Duration) -> String {
+    let logged = WallTime(since_epoch.as_secs().saturating_mul(1_000)).to_string();
+    logged
+        .replace('-', "T")
+        .replace('/', "-")
+        .replace(".000", "Z")
+}
+
+fn operator() -> String {
+    let variable = |names: &[&str]| names.iter().find_map(|it| std::env::var(it).ok());
+    let domain = variable(&["USERDOMAIN"])
+        .map(|it| format!("{it}\\"))
+        .unwrap_or_default();
+    let user = variable(&["USERNAME", "USER", "LOGNAME"])
+        .unwrap_or_else(|| "an unnamed account".to_owned());
+    let machine = variable(&["COMPUTERNAME", "HOSTNAME"])
+        .or_else(|| std::fs::read_to_string("/etc/hostname").ok());
+    let place = machine
+        .map(|it| format!(" on {}", it.trim()))
+        .unwrap_or_default();
+    format!("{domain}{user}{place}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_time_is_in_utc_to_the_second() {
+        assert_eq!(
+            clock_time(Duration::from_millis(1_000_000_000_999)),
+            "2001-09-09T01:46:40Z"
+        );
+    }
+}

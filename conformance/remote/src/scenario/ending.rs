@@ -1,0 +1,196 @@
+//! Keeps the ledger to the changes that are the test's own, and ends a run.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base::{GroupId, NodeId, Timestamp};
+use play::claims::Mismatch;
+
+use super::target::TICK;
+use super::{RealTarget, RoleState};
+use crate::look::Look;
+use crate::operation::{RemoteOperation, Turn};
+use crate::roles::Placement;
+use crate::undo::in_order;
+
+/// How long the rollback waits for a command that is under way, unless a service needs it sooner.
+const COMMAND_MAX: Duration = Duration::from_secs(60);
+
+/// What a run has shown, and how it has left the cluster.
+#[derive(Debug)]
+pub struct Trace {
+    /// The first state of each role and all changes, in order.
+    pub states: Vec<RoleState>,
+    /// The errors and warnings of the nodes.
+    pub errors: Vec<(Timestamp, String)>,
+    /// The roles that have not worked on a node, each with that node.
+    pub failed_on: Vec<(GroupId, NodeId)>,
+    /// Why the supervisor has ended the run: a failure, or a doubt.
+    pub alarm: Option<Mismatch>,
+    /// Why else the run cannot pass, such as an incomplete rollback.
+    pub doubt: Option<String>,
+    /// The nodes and roles before the run, each in a clause.
+    pub before: Vec<String>,
+    /// The same after the rollback; empty if the cluster did not answer.
+    pub after: Vec<String>,
+    /// Those of `after` that differ.
+    pub not_restored: Vec<String>,
+    /// The time from the start of the run to the end of the rollback.
+    pub took: Duration,
+}
+
+impl RealTarget<'_> {
+    /// Enters into the ledger that these roles have to be restored, whatever becomes of them.
+    pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), String> {
+        let entries = self.binding.restoration(roles, &self.translator.started);
+        self.guarded.owe(&entries)
+    }
+
+    /// Enters into the ledger how the steps have left these roles, and cancels the entries of the
+    /// nodes that are back. Later changes are then known to be somebody else's.
+    pub(super) fn note_calm_in_ledger(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), String> {
+        let (binding, look) = (self.binding, &self.seen.last);
+        let mut entries = Vec::new();
+        for role in roles.iter().filter(|it| binding.is_service(**it)) {
+            let now = binding.group(look, *role);
+            match now == binding.group(&binding.found, *role) {
+                true => self.planned.displaced.remove(role),
+                false => self.planned.displaced.insert(*role),
+            };
+            entries.extend(now.map(|it| RemoteOperation::Left(Placement::of(it))));
+        }
+        let is_over = |it: &RemoteOperation| match it {
+            RemoteOperation::Node(node, Turn::Unpause) => look.state_of(&node.name) == "Up",
+            RemoteOperation::Node(_, Turn::Start | Turn::PowerOn) => {
+                self.planned.leaving.is_empty()
+            }
+            _ => false,
+        };
+        let over = in_order(self.guarded.owed()?).into_iter().filter(is_over);
+        entries.extend(over.map(|it| RemoteOperation::Done(Box::new(it))));
+        self.guarded.owe(&entries)
+    }
+
+    /// Ends all faults, and restores the owners and states of the roles. If the steps have passed,
+    /// it first waits until the cluster is ready.
+    #[must_use]
+    pub fn finish(mut self, has_passed: bool) -> Trace {
+        while has_passed && !play::Target::has_stopped(&self) && !self.may_end() {
+            self.tick(self.now + TICK);
+        }
+        self.wind_down();
+        let restored = self.restore();
+        let cluster = &mut self.guarded.cluster;
+        let after = cluster.roles_of_any();
+        let took = cluster.clock.since(Timestamp::ZERO);
+        let before = self.describe(&self.binding.found);
+        let unseen = after
+            .as_ref()
+            .err()
+            .map(|why| format!("the cluster could not be read after the rollback: {why}"));
+        let after = after.map(|it| self.describe(&it)).unwrap_or_default();
+        Trace {
+            errors: self.errors(),
+            doubt: restored.err().or(unseen),
+            not_restored: after
+                .iter()
+                .filter(|it| !before.contains(it))
+                .cloned()
+                .collect(),
+            before,
+            after,
+            took,
+            states: self.seen.states,
+            failed_on: self.progress.failed_on,
+            alarm: self.alarm.map(|it| it.why),
+        }
+    }
+
+    /// Waits for what a rollback would collide with: a command that is under way, a restart that
+    /// has not begun, and the recovery of a database.
+    fn wind_down(&mut self) {
+        self.jobs.cancel();
+        self.progress.timed.clear();
+        let end = self.now + COMMAND_MAX;
+        loop {
+            self.progress.underway.clear();
+            let mut awaited = self.progress.awaited.iter();
+            let is_busy = !self.jobs.is_idle() || awaited.any(|it| it.is_for_restart());
+            let is_needed =
+                self.outages.is_exceeded() || (self.outages.is_open() && self.has_lost_a_node());
+            if (is_needed || !is_busy || self.now > end) && !self.is_recovering() {
+                return self.jobs.abandon(&mut self.guarded.cluster);
+            }
+            self.tick(self.now + TICK);
+            for workload in &self.binding.lab.workloads {
+                if self
+                    .workstation
+                    .probes(&workload.name)
+                    .last()
+                    .is_some_and(|it| it.1)
+                {
+                    self.outages
+                        .note_client(&workload.name, BTreeSet::new(), None);
+                }
+            }
+        }
+    }
+
+    fn has_lost_a_node(&self) -> bool {
+        let expected = self.binding.plan.all().difference(self.planned.leaving);
+        !expected.is_subset(self.binding.view(&self.seen.last))
+    }
+
+    /// Rolls everything back. An error says what was not restored, or which fault had no effect.
+    fn restore(&mut self) -> Result<(), String> {
+        // A role that a failure has moved on from where a step had put it is still ours to restore.
+        let mut ours = BTreeSet::new();
+        if matches!(&self.alarm, Some(it) if matches!(it.why, Mismatch::False(_))) {
+            ours.extend(&self.planned.displaced);
+            ours.extend(self.terms.allowed.iter().filter(|_| self.planned.has_fault));
+        }
+        let entered = self.owe_restoration(&(&ours - &self.planned.foreign));
+        self.route_commands();
+        let binding = self.binding;
+        let silent = binding.plan.all().iter().filter(|it| !self.answers(*it));
+        let silent = Vec::from_iter(silent.map(|it| binding.alias(it).to_owned()));
+        self.guarded.cluster.away.extend(silent);
+        let unanswered = self.outages.unanswered().map(|it| binding.role_name(it));
+        self.guarded.take_back_first(&unanswered.collect())?;
+        entered?;
+        self.jobs.faults.after_rollback(&mut self.guarded.cluster)
+    }
+
+    /// Describes the nodes and services of a report.
+    fn describe(&self, look: &Look) -> Vec<String> {
+        let binding = self.binding;
+        let nodes = look
+            .nodes
+            .iter()
+            .map(|it| format!("node {} is {}", it.name, it.state));
+        let roles = binding.roles.keys().filter(|it| binding.is_service(**it));
+        let roles =
+            roles
+                .filter_map(|it| binding.group(look, *it))
+                .map(|it| match it.by.as_str() {
+                    "" => format!("{} is {}", it.name, it.state),
+                    owner => format!("{} is {} on {owner}", it.name, it.state),
+                });
+        nodes.chain(roles).collect()
+    }
+
+    fn errors(&self) -> Vec<(Timestamp, String)> {
+        let logged = self
+            .events
+            .iter()
+            .filter(|it| !it.2.text.is_empty())
+            .map(|(at, node, it)| {
+                let node = self.binding.plan.names.of_node(*node);
+                (*at, format!("{node} logged event {}: {}", it.id, it.text))
+            });
+        let listed = self.planned.known_failures.iter();
+        logged
+            .chain(listed.filter_map(|(it, at)| Some(((*at)?, it.text.clone()))))
+            .collect()
+    }
+}

@@ -1,0 +1,178 @@
+//! Fails a run in which a role or client is down for longer than the user has agreed to.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::restype::Runner;
+use base::{GroupId, NodeSet, Timestamp};
+use play::claims::Mismatch;
+
+use super::{Job, RealTarget, RoleState};
+use crate::look::Held;
+
+/// How long a database that is online may take to recover before it answers its clients.
+const RECOVERY_MAX: Duration = Duration::from_secs(300);
+
+/// A client without an answer.
+#[derive(Debug)]
+struct Silence {
+    roles: BTreeSet<GroupId>,
+    since: Timestamp,
+}
+
+/// The outages that have not ended.
+#[derive(Debug, Default)]
+pub(super) struct Outages {
+    /// The time since which each service is down.
+    roles: BTreeMap<GroupId, Timestamp>,
+    clients: BTreeMap<String, Silence>,
+    /// The nodes that the latest fault took away without notice, and when. Polls show their roles
+    /// as online until the cluster has noticed that.
+    lost: Option<(NodeSet, Timestamp)>,
+    is_exceeded: bool,
+}
+
+impl Outages {
+    pub(super) fn note_client(
+        &mut self,
+        name: &str,
+        roles: BTreeSet<GroupId>,
+        since: Option<Timestamp>,
+    ) {
+        self.clients.remove(name);
+        self.clients
+            .extend(since.map(|since| (name.to_owned(), Silence { roles, since })));
+    }
+
+    pub(super) fn note_fault(&mut self, job: &Job, now: Timestamp) {
+        if !job.lost.is_empty() {
+            self.lost = Some((job.lost, now));
+        }
+    }
+
+    pub(super) fn forget_faults(&mut self) {
+        self.lost = None;
+    }
+
+    /// Returns whether an outage has reached the limit.
+    pub(super) fn is_exceeded(&self) -> bool {
+        self.is_exceeded
+    }
+
+    /// Returns whether a service or client is down now.
+    pub(super) fn is_open(&self) -> bool {
+        !self.roles.is_empty() || !self.clients.is_empty()
+    }
+
+    /// Returns the roles whose clients have no answer.
+    pub(super) fn unanswered(&self) -> impl Iterator<Item = GroupId> {
+        self.clients
+            .values()
+            .flat_map(|it| it.roles.iter().copied())
+    }
+}
+
+impl RealTarget<'_> {
+    /// Learns of a change of a service.
+    pub(super) fn note_outage(&mut self, was: RoleState, now: RoleState) {
+        if now.is_up {
+            self.outages.roles.remove(&now.role);
+        } else if was.is_up && self.binding.was_serving(now.role) {
+            let hit = |it: &(NodeSet, Timestamp)| {
+                was.at < it.1 && was.owner.is_some_and(|node| it.0.contains(node))
+            };
+            let since = self.outages.lost.filter(hit).map_or(now.at, |it| it.1);
+            self.outages.roles.insert(now.role, since);
+        }
+    }
+
+    /// Restarts the outage of each guest that is pending on a member. Polls cannot tell a guest
+    /// that starts from one that migrates live, as when its node restarts.
+    fn discount_pending_guests(&mut self) {
+        let (binding, last) = (self.binding, &self.seen.last);
+        for (role, since) in self
+            .outages
+            .roles
+            .iter_mut()
+            .filter(|it| binding.is_guest(*it.0))
+        {
+            let is_on_member = |it: &Held| {
+                binding
+                    .node(&it.by)
+                    .is_some_and(|it| binding.view(last).contains(it))
+            };
+            if binding
+                .group(last, *role)
+                .is_some_and(|it| it.state.ends_with("Pending") && is_on_member(it))
+            {
+                *since = self.now;
+            }
+        }
+    }
+
+    /// Fails the run if an outage is known to have reached the limit.
+    pub(super) fn check_outages(&mut self) {
+        if !self.outages.is_open() || self.outages.is_exceeded {
+            return;
+        }
+        self.discount_pending_guests();
+        let (limit, now, outages) = (self.terms.outage_max, self.now, &self.outages);
+        // A client that is silent while the polls are says nothing about its server.
+        let is_cut_off = self.sight().is_err() || (!self.has_contact() && !self.planned.has_fault);
+        if let Some(name) = outages
+            .clients
+            .keys()
+            .next()
+            .filter(|_| is_cut_off && self.terms.times_clients)
+        {
+            let why = format!(
+                "workload {name} cannot be timed, because this machine has lost \
+                 contact with the cluster"
+            );
+            return self.raise(Mismatch::Unknown(why), true);
+        }
+        let mut own = outages
+            .roles
+            .iter()
+            .filter(|it| !self.planned.foreign.contains(it.0));
+        let role = own
+            .find(|it| self.seen.at > *it.1 + limit)
+            .map(|(role, _)| {
+                (
+                    format!("{} was down", self.binding.role_name(*role)),
+                    BTreeSet::new(),
+                )
+            });
+        let mut clients = outages.clients.iter();
+        let client = clients
+            .find(|it| now > it.1.since.max(self.seen.blind_at) + limit)
+            .map(|(name, it)| (format!("workload {name} had no answer"), it.roles.clone()));
+        let Some((what, roles)) = role.or(client) else {
+            return;
+        };
+        let places = roles
+            .iter()
+            .filter_map(|it| Some((*it, self.seen.roles.get(it)?.owner?)));
+        self.progress.failed_on.extend(places);
+        self.outages.is_exceeded = true;
+        let limit = file::span_text(limit);
+        self.raise(
+            Mismatch::False(format!(
+                "{what} for more than {limit}, the longest outage that was agreed to"
+            )),
+            true,
+        );
+    }
+
+    /// Returns whether a client waits for a database that is online, and may still be recovering.
+    /// Moving that back would begin its recovery anew. A role that is down does not wait for it.
+    pub(super) fn is_recovering(&self) -> bool {
+        let is_recovering = |role| {
+            let mut resources = self.binding.plan.model.of_group(role);
+            let is_recent = |it: &RoleState| it.is_up && self.now < it.at + RECOVERY_MAX;
+            resources.any(|it| matches!(it.1.kind().runner(), Runner::SqlServer { .. }))
+                && self.seen.roles.get(&role).is_some_and(is_recent)
+        };
+        self.outages.roles.is_empty() && self.outages.unanswered().any(is_recovering)
+    }
+}

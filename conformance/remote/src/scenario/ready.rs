@@ -1,0 +1,275 @@
+//! Decides whether a cluster is ready for the next step, and says what it is waited for.
+//!
+//! The same check is made before the user's consent, before each step and at the end. A step that
+//! gives something back is never delayed while a service is down.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::{GroupId, NodeId, Timestamp};
+use file::model::{Action, EXEC_TIMEOUT, Step, StepKind};
+use play::claims::Mismatch;
+
+use super::progress::LATENCY;
+use super::{Binding, RealTarget, RoleState};
+use crate::look::Look;
+use crate::roles::RoleKind;
+use crate::undo::MOVE_MAX;
+
+/// How long a node or replica is waited for.
+const READY_MAX: Duration = Duration::from_secs(900);
+/// A shorter wait is not mentioned.
+const TELL_AFTER: Duration = Duration::from_secs(3);
+/// The longest default stay, whatever the IsAlive interval is.
+const STAY_MAX: Duration = Duration::from_secs(300);
+/// The time for a health check to end, and for its event to be logged.
+const CHECK_MAX: Duration = Duration::from_secs(5);
+
+/// Something that keeps a cluster from being ready.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Obstacle {
+    Contact,
+    Node(String),
+    Replica(String),
+    /// The health of the storage has yet to be read.
+    Storage,
+    Repair(String),
+    Stay(String, String),
+}
+
+impl std::fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Contact => write!(f, "contact with the cluster"),
+            Self::Node(node) => write!(f, "an answer from {node}"),
+            Self::Replica(role) => write!(f, "the replicas of {role} to synchronize"),
+            Self::Storage => write!(f, "the health of the storage"),
+            Self::Repair(disk) => write!(f, "the repair of the virtual disk {disk}"),
+            Self::Stay(role, node) => write!(f, "a health check of {role} on {node}"),
+        }
+    }
+}
+
+/// The state of the waits for a cluster.
+#[derive(Debug, Default)]
+pub(super) struct Readiness {
+    /// The services that have been restarted, and have yet to stay for a health check.
+    restarted: BTreeMap<GroupId, RoleState>,
+    /// The services that have stayed so, each with that node.
+    checked: BTreeSet<(GroupId, Option<NodeId>)>,
+    /// The current obstacle, since when it is waited for, and whether the user was told.
+    waiting: Option<(Obstacle, Timestamp, bool)>,
+    /// Whether polls have to read the health of pooled storage.
+    pub(super) wants_storage: bool,
+}
+
+impl Binding {
+    /// Returns what kept the cluster from being ready when it was found, besides its defects.
+    #[must_use]
+    pub fn obstacles(&self) -> Vec<String> {
+        let degraded = self.found.degraded.iter().flatten();
+        let mut all =
+            Vec::from_iter(degraded.map(|it| format!("the virtual disk {it} lacks a copy")));
+        for (resource, server) in &self.plan.products.sql {
+            let role = self
+                .plan
+                .model
+                .resources
+                .get(resource)
+                .map(|it| self.role_name(it.group));
+            for replica in server.replicas.iter().filter(|it| it.is_synchronous) {
+                let alias = self.alias(replica.node);
+                let is_hidden = |it: &&Look| {
+                    !it.sql_error.is_empty()
+                        && it.replicas.iter().all(|it| Some(&it.name) != role.as_ref())
+                };
+                let error = self
+                    .reports
+                    .get(alias)
+                    .filter(is_hidden)
+                    .map(|it| &it.sql_error);
+                all.extend(
+                    error.map(|why| format!("SQL Server on {alias} cannot be asked: {why}")),
+                );
+            }
+        }
+        all
+    }
+
+    /// Returns how long a role must run to have had its slowest health check.
+    fn stay(&self, role: GroupId) -> Duration {
+        let (model, defaults) = (&self.plan.model, &self.plan.defaults);
+        let intervals = model
+            .of_group(role)
+            .map(|it| model.intervals(it.1, defaults).is_alive_interval);
+        intervals.max().unwrap_or_default().min(STAY_MAX) + CHECK_MAX
+    }
+}
+
+impl RealTarget<'_> {
+    /// Learns of a change of a service. A live migration does not restart it.
+    pub(super) fn note_start(&mut self, was: RoleState, now: RoleState) {
+        let is_guest = self.binding.is_guest(now.role);
+        let readiness = &mut self.readiness;
+        readiness.restarted.remove(&now.role);
+        if now.is_up
+            && !(was.is_up && is_guest)
+            && !readiness.checked.contains(&(now.role, now.owner))
+        {
+            readiness.restarted.insert(now.role, now);
+        }
+    }
+
+    /// Returns whether a fault or action may begin now.
+    pub(super) fn may_begin(&mut self, step: &Step) -> bool {
+        if self.alarm.is_some() {
+            return false;
+        }
+        let obstacle = self.obstacle().filter(|it| {
+            let gives_back = || {
+                self.translator
+                    .clone()
+                    .job(0, step, self.owners())
+                    .is_ok_and(|it| it.gives_back())
+            };
+            matches!(it, Obstacle::Stay(..)) || !gives_back()
+        });
+        let is_ready = self.wait_out(obstacle);
+        if let (true, StepKind::Do(Action::Exec { timeout, .. }, _)) = (is_ready, &step.kind) {
+            self.plan_for_command(timeout.unwrap_or(EXEC_TIMEOUT) + LATENCY);
+        }
+        is_ready
+    }
+
+    /// Returns whether a run whose steps have passed may end.
+    pub(super) fn may_end(&mut self) -> bool {
+        let obstacle = self.obstacle();
+        self.alarm.is_none() && self.wait_out(obstacle)
+    }
+
+    /// Notes that an obstacle is waited for, and returns whether there is none.
+    fn wait_out(&mut self, obstacle: Option<Obstacle>) -> bool {
+        let Some(obstacle) = obstacle else {
+            (self.readiness.waiting, self.readiness.wants_storage) = (None, false);
+            return true;
+        };
+        self.readiness.wants_storage = matches!(obstacle, Obstacle::Storage | Obstacle::Repair(_));
+        let limit = if matches!(obstacle, Obstacle::Repair(_)) {
+            MOVE_MAX
+        } else {
+            READY_MAX
+        };
+        let waiting = self.readiness.waiting.take().filter(|it| it.0 == obstacle);
+        let (_, since, was_told) = waiting.unwrap_or((Obstacle::Contact, self.now, false));
+        let is_told = self.now > since + TELL_AFTER;
+        if is_told && !was_told {
+            (self.guarded.progress)(&format!("waiting for {obstacle}"));
+        }
+        if self.now > since + limit {
+            let why = format!(
+                "the test has waited {} for {obstacle}",
+                file::span_text(limit)
+            );
+            self.raise(Mismatch::Unknown(why), true);
+        }
+        self.readiness.waiting = Some((obstacle, since, is_told));
+        false
+    }
+
+    fn obstacle(&mut self) -> Option<Obstacle> {
+        if !self.has_contact() || self.seen.at < self.seen.blind_at {
+            return Some(Obstacle::Contact);
+        }
+        // Waiting would prolong an outage, or change the timing that the plan asks for.
+        if self.outages.is_open()
+            || !self.progress.underway.is_empty()
+            || !self.progress.timed.is_empty()
+        {
+            return None;
+        }
+        let mut nodes = self
+            .binding
+            .plan
+            .all()
+            .difference(self.planned.leaving)
+            .iter();
+        let silent = nodes.find(|it| !self.answers(*it));
+        self.unchecked_role()
+            .or_else(|| Some(Obstacle::Node(self.binding.alias(silent?).to_owned())))
+            .or_else(|| self.lagging_role())
+            .or_else(|| self.repair())
+    }
+
+    /// Returns a restarted service that has yet to stay for a health check. Its node's report must
+    /// be that new, because only the node's own events show a quick restart.
+    fn unchecked_role(&mut self) -> Option<Obstacle> {
+        let (binding, readiness) = (self.binding, &mut self.readiness);
+        readiness.restarted.retain(|role, it| {
+            let stay = self.terms.stay.unwrap_or_else(|| binding.stay(*role));
+            let report = it
+                .owner
+                .and_then(|it| self.polls.reports.get(binding.alias(it)));
+            let has_stayed = stay.is_zero()
+                || report.is_some_and(|own| own.look.is_ok() && own.began >= it.at + stay);
+            readiness
+                .checked
+                .extend(has_stayed.then_some((*role, it.owner)));
+            !has_stayed && !it.owner.is_some_and(|it| self.planned.gone.contains(it))
+        });
+        let it = readiness.restarted.values().next()?;
+        Some(Obstacle::Stay(
+            binding.role_name(it.role),
+            binding.plan.names.of_node(it.owner?),
+        ))
+    }
+
+    /// Returns an availability group with fewer synchronized replicas than it was found with, on
+    /// the nodes that no step has taken away.
+    fn lagging_role(&self) -> Option<Obstacle> {
+        let binding = self.binding;
+        let nodes = binding.plan.all().difference(self.planned.leaving);
+        let aliases = || nodes.iter().map(|it| binding.alias(it));
+        let mut roles = binding
+            .roles
+            .iter()
+            .filter(|it| it.1.kind == RoleKind::Replicated);
+        let (_, role) = roles.find(|(id, role)| {
+            let has_one = |look: &&Look| {
+                look.replicas
+                    .iter()
+                    .any(|it| it.name == role.name && it.state == "Synchronized")
+            };
+            let found = aliases()
+                .filter_map(|it| binding.reports.get(it))
+                .filter(has_one);
+            self.is_up(**id)
+                && aliases()
+                    .filter_map(|it| self.polls.of(it))
+                    .filter(has_one)
+                    .count()
+                    < found.count()
+        })?;
+        Some(Obstacle::Replica(role.name.clone()))
+    }
+
+    /// Returns a repair of pooled storage. None can end while the test keeps a node out.
+    fn repair(&self) -> Option<Obstacle> {
+        let (binding, look) = (self.binding, self.polls.cluster()?);
+        let known = binding.found.degraded.as_ref()?;
+        if look.nodes.iter().any(|it| it.state != "Up") {
+            return None;
+        }
+        let Some(degraded) = look
+            .degraded
+            .as_ref()
+            .filter(|_| self.seen.at >= self.seen.changed_at)
+        else {
+            return Some(Obstacle::Storage);
+        };
+        degraded
+            .iter()
+            .find(|it| !known.contains(it))
+            .cloned()
+            .map(Obstacle::Repair)
+    }
+}

@@ -1,0 +1,86 @@
+//! `looksalive gc` for a real cluster: shows what a killed run has left, and rolls it back.
+
+use std::io::{self, IsTerminal};
+use std::time::Duration;
+
+use anyhow::Error;
+use file::RealCluster;
+use remote::{Leftovers, Rollback};
+use serde_json::json;
+
+use super::subject::print;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::output;
+
+/// Rolls back the changes of a killed run. At a terminal it asks first, unless `is_agreed`.
+pub(super) fn run(
+    cluster: &RealCluster,
+    format: Format,
+    is_dry_run: bool,
+    is_agreed: bool,
+) -> anyhow::Result<Exit> {
+    let mut leftovers = Leftovers::open(cluster, output::error).map_err(Error::msg)?;
+    let age = leftovers.age();
+    let asks = !is_agreed && age.is_some() && io::stdin().is_terminal();
+    if is_dry_run || asks {
+        let preview = leftovers.preview().map_err(Error::msg)?;
+        let text = describe(age, "would roll back, each where it is needed", &preview);
+        if is_dry_run {
+            let document = json!({
+                "age_s": age.map(|it| it.as_secs()),
+                "would_take_back": preview.commands,
+                "left_alone": preview.left_alone,
+            });
+            print(format, document, &text)?;
+            return Ok(Exit::Good);
+        }
+        if !preview.commands.is_empty() && !agrees(&text)? {
+            output::error("nothing was changed");
+            return Ok(Exit::Usage);
+        }
+    }
+    let done = leftovers.take_back().map_err(Error::msg)?;
+    let text = describe(age, "rolled back, each where it was needed", &done);
+    let document = json!({
+        "age_s": age.map(|it| it.as_secs()),
+        "taken_back": done.commands,
+        "left_alone": done.left_alone,
+    });
+    print(format, document, &text)?;
+    Ok(Exit::Good)
+}
+
+fn agrees(preview: &str) -> io::Result<bool> {
+    output::error_text(&format!(
+        "{preview}Moving a role interrupts it. Roll back? [y/N] "
+    ));
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
+}
+
+fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String {
+    let Rollback {
+        commands,
+        left_alone,
+    } = rollback;
+    let Some(age) = age.filter(|_| !commands.is_empty() || !left_alone.is_empty()) else {
+        return "nothing was left behind\n".to_owned();
+    };
+    let minutes = age.as_secs() / 60;
+    let mut text = format!(
+        "the ledger was last written {} h {} min ago\n",
+        minutes / 60,
+        minutes % 60
+    );
+    for (heading, lines) in [
+        (heading, commands),
+        ("changed since, and so left alone", left_alone),
+    ] {
+        if !lines.is_empty() {
+            text += &format!("{heading}:\n    {}\n", lines.join("\n    "));
+        }
+    }
+    text
+}
