@@ -1,0 +1,240 @@
+//! One failover test on a simulated cluster, from the import of its plan to its rollback.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::Timestamp;
+use failover::{Record, Test};
+use file::{Hooks, May, RealCluster, Transport};
+use import::{Input, Model, TestPlan};
+use play::report::Verdict;
+use remote::scenario::Connection;
+use remote::{Leftovers, Rollback};
+
+use crate::clients::Clients;
+use crate::cluster::{Killed, Simulated};
+use crate::seconds;
+use crate::surprise::{Scheduled, Surprise};
+use crate::truth::{Truth, services, states};
+
+/// A formed cluster, and the test that is to run on it.
+pub(crate) struct Trial {
+    cluster: Arc<Simulated>,
+    pub(crate) model: Model,
+    /// The rounds of the generated plan.
+    pub(crate) plan: TestPlan,
+    /// The steps that replace those of the generated plan.
+    pub(crate) steps: Vec<&'static str>,
+    pub(crate) surprises: Vec<Scheduled>,
+    /// A node on which no client gets an answer.
+    pub(crate) closed_on: Option<&'static str>,
+    pub(crate) max_outage: Option<Duration>,
+}
+
+/// What has come of a trial.
+#[derive(Debug)]
+pub(crate) struct Outcome {
+    /// The roles of the preview, each with its predicted outages.
+    pub(crate) announced: BTreeMap<String, Vec<f64>>,
+    pub(crate) max_outage: Duration,
+    /// The record, or the refusal to begin; `None` if the test was killed.
+    pub(crate) record: Option<Result<Record, String>>,
+    /// The preview and the result of `gc` after a kill.
+    pub(crate) gc: Option<(Rollback, Result<Rollback, String>)>,
+    pub(crate) truth: Truth,
+    pub(crate) ended_at: Timestamp,
+    /// The true state of each node and service before the test, and a while after it.
+    pub(crate) before: BTreeMap<String, String>,
+    pub(crate) after: BTreeMap<String, String>,
+    pub(crate) has_firewall_rules: bool,
+    pub(crate) has_ledger: bool,
+}
+
+impl Trial {
+    /// Forms a cluster, and imports it.
+    pub(crate) fn on(design: &str, seed: u64) -> Self {
+        let cluster = Simulated::form(design, seed);
+        let snapshot = {
+            let session = &mut cluster.0.lock().session;
+            let inquiry = session.inquire().unwrap();
+            session.run_until(seconds(10), |it| it.learned(&inquiry, true).is_some());
+            session.learned(&inquiry, true).unwrap()
+        };
+        let input = Input {
+            name: "snapshot.json".to_owned(),
+            bytes: serde_json::to_vec(&snapshot).unwrap(),
+        };
+        Self {
+            cluster,
+            model: Model::of(&import::read(&[input]).unwrap(), None),
+            plan: TestPlan::default(),
+            steps: Vec::new(),
+            surprises: Vec::new(),
+            closed_on: None,
+            max_outage: None,
+        }
+    }
+
+    pub(crate) fn nodes(&self) -> Vec<String> {
+        self.model
+            .snapshot
+            .nodes
+            .iter()
+            .map(|it| it.name.clone())
+            .collect()
+    }
+
+    pub(crate) fn roles(&self) -> Vec<String> {
+        services(self.cluster.0.lock().world())
+            .into_keys()
+            .collect()
+    }
+
+    fn subject_file(&self) -> RealCluster {
+        let nodes = self
+            .nodes()
+            .into_iter()
+            .map(|it| (it.clone(), it))
+            .collect();
+        RealCluster {
+            transport: Transport::Ssh,
+            may: vec![
+                May::DisturbRoles,
+                May::StopService,
+                May::KillService,
+                May::Partition,
+                May::Reboot,
+            ],
+            hooks: Some(Hooks {
+                power_off: "off {node}".to_owned(),
+                power_on: "on {node}".to_owned(),
+            }),
+            ..RealCluster::by_remoting(Some("CLU1".to_owned()), nodes)
+        }
+    }
+
+    fn lab(&self) -> file::model::Lab {
+        let mut text = self.model.test_plan(&self.plan).unwrap();
+        if !self.steps.is_empty() {
+            text.truncate(text.find("\nscenario:").unwrap());
+            text += &format!("\nscenario:\n  - {}\n", self.steps.join("\n  - "));
+        }
+        let checked = file::check("plan", text.as_bytes());
+        checked.lab.clone().unwrap_or_else(|| panic!("{checked:?}"))
+    }
+
+    /// Runs `gc` after the delay of the kill, first as a dry run.
+    fn collect_garbage(&self, folder: &Path) -> (Rollback, Result<Rollback, String>) {
+        let delay = |it: &(_, Surprise)| match it.1 {
+            Surprise::Kill(time) => Some(time),
+            _ => None,
+        };
+        let delay = self.cluster.0.lock().truth.surprises.iter().find_map(delay);
+        self.cluster.0.lock().idle(delay.unwrap());
+        let mut leftovers =
+            Leftovers::within(&self.subject_file(), self.cluster.clone(), folder).unwrap();
+        (leftovers.preview().unwrap(), leftovers.take_back())
+    }
+
+    /// Runs the test, and `gc` if that is killed.
+    pub(crate) fn run(self) -> Outcome {
+        let (file, folder, cluster) = (
+            self.subject_file(),
+            tempfile::tempdir().unwrap(),
+            &self.cluster,
+        );
+        let connection = Connection::within(&file, cluster.clone(), folder.path()).unwrap();
+        let mut test = Test::prepare(&self.lab(), Some(&self.model), connection).unwrap();
+        assert!(
+            !test.preview.has_failing_action,
+            "{:?}",
+            test.preview.warnings
+        );
+        self.max_outage
+            .iter()
+            .for_each(|it| test.preview.limit_outages(*it).unwrap());
+        let (announced, max_outage) = (
+            test.preview.roles.clone(),
+            Duration::from_secs_f64(test.preview.max_outage_s),
+        );
+        let (before, zero, is_interrupted) = {
+            let mut state = cluster.0.lock();
+            state.schedule(&self.surprises);
+            (
+                states(state.world()),
+                state.now(),
+                Arc::clone(&state.is_interrupted),
+            )
+        };
+        let mut clients = Clients {
+            cluster: cluster.clone(),
+            zero,
+            closed_on: self.closed_on,
+        };
+        let run = AssertUnwindSafe(|| test.run_with(&mut clients, &is_interrupted, &mut |_| {}));
+        let record = catch_unwind(run)
+            .map_err(|panic| {
+                panic
+                    .downcast::<Killed>()
+                    .unwrap_or_else(|it| resume_unwind(it))
+            })
+            .ok();
+        let gc = record
+            .is_none()
+            .then(|| self.collect_garbage(folder.path()));
+        let mut state = cluster.0.lock();
+        let ended_at = state.now();
+        state.schedule(&[]);
+        state.idle(seconds(40));
+        Outcome {
+            announced,
+            max_outage,
+            record,
+            gc,
+            truth: state.truth.clone(),
+            ended_at,
+            before,
+            after: states(state.world()),
+            has_firewall_rules: !state.firewalls.is_open(),
+            has_ledger: folder.path().join("ledger.ndjson").exists(),
+        }
+    }
+}
+
+impl Outcome {
+    pub(crate) fn verdict(&self) -> Option<Verdict> {
+        Some(self.record.as_ref()?.as_ref().ok()?.verdict)
+    }
+
+    /// Returns all that the user is told about the run and its rollback.
+    pub(crate) fn text(&self) -> String {
+        match (&self.record, &self.gc) {
+            (Some(Ok(record)), _) => record.to_string(),
+            (Some(Err(why)), _) | (_, Some((_, Err(why)))) => why.clone(),
+            (_, Some((_, Ok(rollback)))) => rollback.left_alone.join("\n"),
+            (None, None) => String::new(),
+        }
+    }
+
+    /// Describes the trial for the message of a failed assertion.
+    pub(crate) fn story(&self) -> String {
+        let Truth {
+            outages,
+            commands,
+            surprises,
+            watched_until,
+        } = &self.truth;
+        let commands = Vec::from_iter(commands.iter().map(|it| format!("{it:?}"))).join("\n");
+        format!(
+            "{}\n{commands}\n{surprises:?}\n{outages:?}\n\
+             watched until {watched_until:?}, ended {:?}\n{:?}\n{:?}",
+            self.text(),
+            self.ended_at,
+            self.before,
+            self.after
+        )
+    }
+}
