@@ -50,7 +50,7 @@ plays() {
     ended=0
     serves
     operator "$program" run "$here/roles/pacemaker.yaml" --subject cluster.yaml --yes --allow web \
-        --report record >said 2>&1 || ended=$?
+        --stay 1s --report record >said 2>&1 || ended=$?
     [ "$ended" = "$1" ] && grep -q "$2" said && state | diff before -
 }
 

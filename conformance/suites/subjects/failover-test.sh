@@ -25,12 +25,16 @@ nodes) bring_up "$here/roles/file-server.yaml" ;;
 esac
 may "$everything, disturb-roles"
 client=$program cluster=--subject=cluster.yaml allow=--allow=files,db,web,orders
+# The tests of the crate `failover` wait for whole health checks, in virtual time.
+stay=--stay=1s
 [ $# -lt 3 ] || { workstation "$(realpath "$3")" && cluster=--cluster=srv1; }
 cd "$folder"
 
 state() {
-    "$program" cluster list group | awk '{ print $1, $2, $3 }'
-    "$program" cluster list node | awk '{ print $1, $2 }'
+    "$program" ps --json | python3 -c 'import json, sys
+for it in json.load(sys.stdin)["labs"][0]["groups"]:
+    print(it["name"], it["state"], it["owner"])'
+    "$program" cluster list node | awk '{ print $2, $3 }'
     leftovers
 }
 is_online() { ! state | grep -v Available | grep -i 'offline\|pending\|partial'; }
@@ -41,7 +45,7 @@ import_plan() { "$client" import "$cluster" --test-plan --no-clients "$@" >plan.
 plays() {
     code=$1 pattern=$2
     shift 2
-    prints "$code" "$pattern" run plan.yaml "$cluster" --yes "$allow" "$@" && is_as_before
+    prints "$code" "$pattern" run plan.yaml "$cluster" --yes "$allow" "$stay" "$@" && is_as_before
 }
 
 # steps STEP...: the plan gets these steps instead of its own.
@@ -55,9 +59,14 @@ has_begun() { [ "$(begun)" -ge "$1" ]; }
 
 # survives SIGNAL STEP: the signal goes to the process group, because Wine starts a second process.
 survives() {
-    setsid env --default-signal=INT "$client" run plan.yaml "$cluster" --yes "$allow" >said 2>&1 &
+    rm -rf cut-short
+    setsid env --default-signal=INT "$client" run plan.yaml "$cluster" --yes "$allow" "$stay" \
+        --report cut-short >said 2>&1 &
     within 300 has_begun "$2" && kill "-$1" "-$!" && ! wait $! || return 1
-    [ "$1" != KILL ] || "$client" gc "$cluster" || return 1
+    case $1 in
+    KILL) prints 0 . gc "$cluster" --dry-run && "$client" gc "$cluster" </dev/null ;;
+    *) within 300 grep -qs 'the test was interrupted' cut-short/report.html ;;
+    esac || return 1
     within 10 is_as_before || is_as_before
 }
 
@@ -100,7 +109,7 @@ defects() {
 }
 
 answers() {
-    python3 "$here/answer.py" "$@" "$client" run plan.yaml "$cluster" && is_as_before
+    python3 "$here/answer.py" "$@" "$client" run plan.yaml "$cluster" "$stay" && is_as_before
 }
 
 guards() {
@@ -114,6 +123,7 @@ guards() {
     check "a role that would stay down" plays 3 'predicted to leave db down'
     steps '{ do: offline, role: db, run: 30s }' '{ do: online, role: db }'
     check "the time of a stopped role" plays 0 'db .*predicted 3[0-9]' --dry-run
+    check "a limit below the prediction" plays 3 'outage of 3.* is predicted' --max-outage 20s
     steps '{ do: pause, node: srv2 }' '{ do: move, role: db, to: srv2 }'
     check "an action that fails in the simulator" plays 3 'predicted to fail'
     steps '{ do: move, role: db, to: srv2 }' 'fault: { nic: srv2/back, do: down }'
