@@ -3,6 +3,7 @@
 
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, Properties, ResourceState, Value};
+use base::Generation;
 use base::restype::{ResourceKind, Runner};
 use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
 
@@ -13,7 +14,8 @@ const UNLISTED: &str = "Unlisted Resources";
 
 impl Model {
     /// Reduces the core group to the cluster's name, addresses and witness, under their English
-    /// names.
+    /// names. A cluster whose name is distributed, or has only IPv6 addresses, gets neither name
+    /// nor address: an invented address would tie the core group to one subnet.
     pub(super) fn adapt_core_group(&mut self) {
         let witness = self.snapshot.witness().cloned();
         let listed: Vec<ResourceInfo> = self
@@ -23,16 +25,14 @@ impl Model {
             .collect();
         let of_kind = |kind| listed.iter().filter(move |it| kind_of(it) == kind);
         let mut core: Vec<ResourceInfo> = of_kind(ResourceKind::IpAddress).cloned().collect();
-        core.extend(
-            core.is_empty()
-                .then(|| made_up(ResourceKind::IpAddress.label(), CORE_GROUP)),
-        );
-        core.extend(
-            of_kind(ResourceKind::NetworkName)
-                .take(1)
-                .chain(&witness)
-                .cloned(),
-        );
+        let name = of_kind(ResourceKind::NetworkName).next();
+        // A Network Name needs an address, and so does a cluster of an older release.
+        let is_lost = name.is_some() && !listed.iter().any(is_address);
+        if core.is_empty() && (is_lost || self.generation < Generation::V2012R2) {
+            core.push(made_up(ResourceKind::IpAddress.label(), CORE_GROUP));
+        }
+        let name = name.filter(|_| !core.is_empty());
+        core.extend(name.into_iter().chain(&witness).cloned());
         for other in listed
             .iter()
             .filter(|it| core.iter().all(|kept| kept.name != it.name))
@@ -41,7 +41,7 @@ impl Model {
                 .omit("other resources of the core group", &other.name);
         }
         self.is_disk_only &= witness.is_some_and(|it| it.disk.is_some());
-        self.replace_core_group(listed.first().map(|it| it.group.as_str()));
+        self.replace_core_group(core.first().and(listed.first()).map(|it| it.group.as_str()));
         let properties = &mut self.snapshot.cluster.properties;
         properties.remove("QuorumResource");
         // Without a witness, Windows lists a weight of 0, while a lab lists the weight that a

@@ -331,6 +331,7 @@ impl Model {
             .filter(|it| it.core)
             .filter_map(|it| it.private.get("Address"));
         match addresses.map(raw).collect::<Vec<_>>() {
+            none if none.is_empty() => keys.put("access-point", raw("none")),
             one if one.len() == 1 => one.into_iter().for_each(|it| keys.put("address", it)),
             several => keys.put("addresses.any-of", Yaml::List(several)),
         }
