@@ -133,6 +133,7 @@ impl Model {
         self.adapt_storage();
         self.adapt_resources();
         self.adapt_owners();
+        self.omit_unusable_addresses();
         self.adapt_properties();
         for (Unknown { fact, .. }, about) in &self.unknowns.found {
             let text = format!("{} ({})", fact.usual(), fact.command());

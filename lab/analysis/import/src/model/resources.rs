@@ -36,6 +36,39 @@ impl Model {
         self.add_endpoint();
     }
 
+    /// Removes the addresses that wait in a subnet without a possible owner, such as that of a
+    /// recovery site. A lab file refuses them, and their names use another address on every owner.
+    pub(super) fn omit_unusable_addresses(&mut self) {
+        let is_unusable = |it: &ResourceInfo| {
+            let network = it.private.get("Network").map(Value::to_string);
+            let is_there =
+                |node: &String| network.as_ref().is_none_or(|it| self.is_attached(node, it));
+            is_address(it)
+                && !it.core
+                && it.state == ResourceState::Offline
+                && !it.possible_owners.is_empty()
+                && !it.possible_owners.iter().any(is_there)
+        };
+        let unusable = self.snapshot.resources.iter().filter(|it| is_unusable(it));
+        for (group, name) in Vec::from_iter(unusable.map(|it| (it.group.clone(), it.name.clone())))
+        {
+            let all = &mut self.snapshot.resources;
+            let own = all.iter_mut().filter(|it| it.group == group);
+            let clauses = Vec::from_iter(
+                own.flat_map(|it| &mut it.depends)
+                    .filter(|it| it.contains(&name)),
+            );
+            if clauses.iter().all(|it| it.len() > 1) {
+                clauses
+                    .into_iter()
+                    .for_each(|any| any.retain(|it| *it != name));
+                all.retain(|it| it.group != group || it.name != name);
+                self.notes
+                    .omit("addresses in a subnet without a possible owner", &name);
+            }
+        }
+    }
+
     fn name_cluster(&mut self, names: &mut Names) {
         let resource = self
             .snapshot
