@@ -81,7 +81,8 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
             "$name\$instance" -replace '\\MSSQLSERVER$'
         })
         foreach ($server in $servers) {
-            $connection = "Server=$server;Integrated Security=SSPI;Connect Timeout=10"
+            # A login's default database may be a replica that cannot be opened.
+            $connection = "Server=$server;Database=master;Integrated Security=SSPI;Connect Timeout=10"
             $adapter = New-Object Data.SqlClient.SqlDataAdapter $replicaQuery, $connection
             try { $null = $adapter.Fill($table) } catch { $why = "${server}: $_" }
         }

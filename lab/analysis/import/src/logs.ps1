@@ -27,8 +27,8 @@ function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onErr
                 try {
                     Get-ClusterLog -Node $node -TimeSpan ([Math]::Ceiling($hours * 60)) -Destination $folder
                 } catch {
-                    # Its rows come from this channel, which needs no cluster service.
-                    Save 'Microsoft-Windows-FailoverClustering/Diagnostic' { $_.Id -in 2049..2052 }
+                    # Its rows come from this channel, which needs no cluster service. Their ids differ by release.
+                    Save 'Microsoft-Windows-FailoverClustering/Diagnostic' { $true }
                     throw
                 }
             }
