@@ -50,6 +50,11 @@ impl Count {
         }
     }
 
+    /// Removes a departure that has turned out to be announced.
+    pub(super) fn remove(&mut self, who: (NodeId, Incarnation)) {
+        self.0.remove(&who);
+    }
+
     /// Clears the departures of a node.
     pub(super) fn clear(&mut self, node: NodeId) {
         self.0.retain(|who, _| who.0 != node);

@@ -104,6 +104,10 @@ impl Resilience {
         self.known = incarnations
             .map(|(node, report)| (*node, report.incarnation))
             .collect();
+        // A member that lagged has only now learned which nodes left in order.
+        for (node, incarnation) in &cx.facts.objects.leaving {
+            self.departures.remove((*node, *incarnation));
+        }
         // A node that has rejoined is no longer isolated.
         let known = &self.known;
         self.isolated.retain(|node, _| !known.contains_key(node));

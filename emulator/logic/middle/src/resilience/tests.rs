@@ -190,6 +190,22 @@ fn who_says_that_it_leaves_is_not_counted() {
 }
 
 #[test]
+fn an_announcement_that_is_learned_after_the_departure_excuses_it() {
+    let mut rig = Rig::of(3);
+    for _ in 0..4 {
+        let incarnation = rig.facts.view.as_ref().unwrap().reports[&node(3)].incarnation;
+        rig.facts.view = Some(Arc::new(view(rig.epoch, nodes(&[1, 2]))));
+        rig.call(Some(Input::ViewInstalled));
+        let objects = Arc::make_mut(&mut rig.facts.objects);
+        objects.apply(&StateChange::NodeLeaving {
+            node: node(3),
+            incarnation,
+        });
+        assert_eq!(rig.departs(3, &[1, 2, 3]), []);
+    }
+}
+
+#[test]
 fn a_quarter_of_the_nodes_may_be_quarantined_and_always_one() {
     for (count, most) in [(2, 1), (7, 1), (8, 2)] {
         let mut rig = Rig::of(count);
