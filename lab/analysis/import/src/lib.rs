@@ -37,7 +37,7 @@ pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::replicas::SERVERS;
 pub use unknown::{Fact, Unknown};
-pub use write::{OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};
+pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]
@@ -48,6 +48,7 @@ pub struct Listed {
     /// Notes on assumptions, and on input that was not read.
     pub notes: Notes,
     coverage: coverage::Coverage,
+    rules: Vec<snapshot::affinity::AffinityRule>,
 }
 
 impl Listed {
@@ -75,6 +76,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
             snapshot,
             notes,
             coverage,
+            rules: Vec::new(),
         });
     }
     let (mut listings, mut foreign) = (Vec::new(), None);
@@ -86,10 +88,11 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     }
     let inventory = inventory::Inventory::of(listings, &mut notes);
     let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
-    let snapshot = snapshot::build(&inventory, &mut notes)?;
+    let (snapshot, rules) = snapshot::build(&inventory, &mut notes)?;
     Ok(Listed {
         snapshot,
         notes,
         coverage: inventory.coverage,
+        rules,
     })
 }

@@ -77,6 +77,7 @@ impl PlanFlags {
             restarts: has(Round::Restarts),
             power_offs: has(Round::PowerOffs),
             partitions: has(Round::Partitions),
+            all_guests: false,
             roles,
             clients,
         })?;

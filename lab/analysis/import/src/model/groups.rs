@@ -287,6 +287,17 @@ impl Model {
         possible
     }
 
+    /// Returns whether a node is in a subnet of each address that a group's resources need.
+    pub(crate) fn has_addresses(&self, own: &[&ResourceInfo], node: &String) -> bool {
+        let fits = |it: &&ResourceInfo| {
+            let network = it.private.get("Network").filter(|_| is_address(it));
+            it.state != ResourceState::Online
+                || network.is_none_or(|it| self.is_attached(node, &it.to_string()))
+                || self.has_alternative(it, own, node)
+        };
+        own.iter().all(fits)
+    }
+
     /// Returns whether all that depends on an address can use another one on a node.
     fn has_alternative(
         &self,

@@ -1,6 +1,6 @@
 //! Models where the files of virtual machines are, and whether other hosts have memory for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::snapshot::{NodeInfo, server_of};
 use admin::{Properties, ResourceState, Value};
@@ -92,6 +92,8 @@ impl Model {
         let only =
             Some(volumes).filter(|it| it.len() == 1 && !has_disk && has(Storage::Shared).is_none());
         let volume = in_lab.unwrap_or(listed.or(only.map(|it| it[0])));
+        let storage = self.storage_names(&places, volume, has_disk.then_some(&group));
+        self.guest_storage.insert(group.clone(), storage);
         let volume = volume.map(|it| format!("{}/{}", all[it].group, all[it].name));
         let has_no_storage = volumes.is_empty() && !has_disk && self.unknowns.has(Kind::Volume);
         let is_lost = has(Storage::Unknown).is_some()
@@ -115,6 +117,29 @@ impl Model {
                 .private
                 .insert(Hosted::VOLUME.to_owned(), Value::Text(volume));
         }
+    }
+
+    /// Names the storage of a virtual machine with these files, shared volume and own disks.
+    fn storage_names(
+        &self,
+        places: &[(Storage, String)],
+        volume: Option<usize>,
+        own_disks: Option<&String>,
+    ) -> BTreeSet<String> {
+        let of_volume = |at: usize| self.snapshot.resources[at].group.clone();
+        let of_file = |(storage, path): &(Storage, String)| match storage {
+            Storage::Volume(Some(at)) => Some(of_volume(*at)),
+            // The first four parts of such a path are `\\server\share`.
+            _ => server_of(path).map(|_| {
+                Vec::from_iter(path.split('\\').take(4))
+                    .join("\\")
+                    .to_lowercase()
+            }),
+        };
+        let mut names: BTreeSet<String> = places.iter().filter_map(of_file).collect();
+        names.extend(volume.map(of_volume).into_iter().chain(own_disks.cloned()));
+        names.extend(names.is_empty().then(String::new));
+        names
     }
 
     fn storage_of(&self, path: &str, has_disk: bool, volumes: &[usize]) -> Storage {

@@ -11,6 +11,7 @@ pub(crate) mod properties;
 mod replicas;
 mod resources;
 mod storage;
+mod system;
 mod topology;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +23,7 @@ use base::restype::{ResourceKind, Runner};
 
 use crate::Listed;
 use crate::notes::{NoteKind, Notes};
+use crate::snapshot::affinity::AffinityRule;
 use crate::unknown::{Unknown, Unknowns};
 
 pub(crate) use addresses::Subnet;
@@ -53,8 +55,14 @@ pub struct Model {
     /// The MiB that each node has for virtual machines, and that each machine (`group/resource`)
     /// needs.
     pub(crate) memory: BTreeMap<String, u64>,
+    /// The volumes, shares and own disks that each running virtual machine has files on, by its
+    /// group. The empty name stands for all storage that is not known.
+    pub(crate) guest_storage: BTreeMap<String, BTreeSet<String>>,
     /// The arrays that some members do not reach, by those members.
     pub lost_paths: BTreeMap<Vec<String>, String>,
+    pub(crate) rules: Vec<AffinityRule>,
+    /// The real names of the groups that only the rows of their resources show.
+    hidden: BTreeSet<String>,
     pub(crate) generation: Generation,
     pub(crate) is_disk_only: bool,
     /// The networks that a router joins.
@@ -104,7 +112,10 @@ impl Model {
             is_known_to_fail: false,
             unknowns: Unknowns::new(coverage, unfavourable),
             memory: BTreeMap::new(),
+            guest_storage: BTreeMap::new(),
             lost_paths: BTreeMap::new(),
+            rules: listed.rules.clone(),
+            hidden: system::hidden_groups(&snapshot),
             real_names: BTreeMap::new(),
             routed: Vec::new(),
             endpoint: None,

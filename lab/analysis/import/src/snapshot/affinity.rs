@@ -1,5 +1,5 @@
 //! Imports affinity rules. Labs have none, but a rule that keeps roles on different nodes is
-//! equivalent to an enforced anti-affinity class.
+//! equivalent to an enforced anti-affinity class. A failover test has to keep every rule.
 
 use admin::Value;
 
@@ -14,12 +14,45 @@ pub const RULE: &str = "rule ";
 pub(crate) const CLASSES: &str = "AntiAffinityClassNames";
 pub(crate) const ENFORCED: &str = "ClusterEnforcedAntiaffinity";
 
+/// The placement that an affinity rule demands of its groups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Demand {
+    SameSite,
+    SameNode,
+    DifferentSite,
+    DifferentNode,
+}
+
+/// An affinity rule that is enabled.
+#[derive(Clone, Debug)]
+pub(crate) struct AffinityRule {
+    pub(crate) name: String,
+    /// `None` if its type is not listed, or not known.
+    pub(crate) demand: Option<Demand>,
+    /// The real names of its groups.
+    pub(crate) groups: Vec<String>,
+}
+
+fn is(rule: &Record, property: &str, values: [&str; 2]) -> bool {
+    rule.get(property)
+        .is_some_and(|it| values.iter().any(|one| one.eq_ignore_ascii_case(it)))
+}
+
+fn demand(rule: &Record) -> Option<Demand> {
+    // The numbers are those of CLUS_AFFINITY_RULE_TYPE in clusapi.h.
+    let types = [
+        (["SameFaultDomain", "1"], Demand::SameSite),
+        (["SameNode", "2"], Demand::SameNode),
+        (["DifferentFaultDomain", "3"], Demand::DifferentSite),
+        (["DifferentNode", "4"], Demand::DifferentNode),
+    ];
+    let found = types.into_iter().find(|it| is(rule, "RuleType", it.0));
+    found.map(|it| it.1)
+}
+
 impl Builder<'_> {
-    pub(super) fn add_affinity_rules(&mut self) -> Result<(), Problem> {
-        let is = |rule: &Record, name, values: [&str; 2]| {
-            rule.get(name)
-                .is_some_and(|it| values.iter().any(|one| one.eq_ignore_ascii_case(it)))
-        };
+    /// Adds the rules that a lab can have, and returns all that are enabled.
+    pub(super) fn add_affinity_rules(&mut self) -> Result<Vec<AffinityRule>, Problem> {
         let mut classes = self
             .snapshot
             .groups
@@ -29,14 +62,15 @@ impl Builder<'_> {
         // would apply to that class too.
         let can_enforce = self.snapshot.cluster.properties.get(ENFORCED) == Some(&Value::Number(1))
             || classes.all(|it| it.to_string().is_empty());
-        for rule in self.inventory.all(Kind::AffinityRule) {
-            // The numbers are those of CLUS_AFFINITY_RULE_TYPE in clusapi.h.
-            let joins = is(rule, "RuleType", ["SameFaultDomain", "1"])
-                || is(rule, "RuleType", ["SameNode", "2"]);
-            let parts = is(rule, "RuleType", ["DifferentNode", "4"]);
-            let groups = rule.list("Groups").unwrap_or_default();
+        let (listed, mut rules) = (self.inventory.all(Kind::AffinityRule), Vec::new());
+        for rule in listed
+            .iter()
+            .filter(|it| !is(it, "Enabled", ["0", "False"]))
+        {
+            let (demand, groups) = (demand(rule), rule.list("Groups").unwrap_or_default());
+            let joins = matches!(demand, Some(Demand::SameSite | Demand::SameNode));
+            let parts = demand == Some(Demand::DifferentNode);
             match () {
-                () if is(rule, "Enabled", ["0", "False"]) => {}
                 () if joins || is(rule, "SoftAntiAffinity", ["1", "True"]) => {
                     self.notes
                         .omit("affinity rules that only choose among nodes", rule.name());
@@ -47,8 +81,14 @@ impl Builder<'_> {
                     rule.name(),
                 ),
             }
+            let found = groups.iter().flat_map(|it| self.groups.find(it));
+            rules.push(AffinityRule {
+                name: rule.name().to_owned(),
+                demand,
+                groups: Vec::from_iter(found.map(|at| self.snapshot.groups[at].name.clone())),
+            });
         }
-        Ok(())
+        Ok(rules)
     }
 
     fn keep_apart(&mut self, rule: &Record, groups: &[String]) -> Result<(), Problem> {

@@ -31,7 +31,11 @@ struct Builder<'a> {
     resources: Index,
 }
 
-pub(crate) fn build(inventory: &Inventory, notes: &mut Notes) -> Result<Snapshot, Problem> {
+/// Returns the cluster, and its affinity rules, which a snapshot cannot hold.
+pub(crate) fn build(
+    inventory: &Inventory,
+    notes: &mut Notes,
+) -> Result<(Snapshot, Vec<affinity::AffinityRule>), Problem> {
     let mut builder = Builder {
         inventory,
         notes,
@@ -50,11 +54,11 @@ pub(crate) fn build(inventory: &Inventory, notes: &mut Notes) -> Result<Snapshot
     builder.add_storage();
     builder.add_replicas()?;
     builder.add_machines();
-    builder.add_affinity_rules()?;
+    let rules = builder.add_affinity_rules()?;
     builder.snapshot.generation = release(&builder.snapshot)
         .map(|it| it.to_string())
         .unwrap_or_default();
-    Ok(builder.snapshot)
+    Ok((builder.snapshot, rules))
 }
 
 impl Builder<'_> {

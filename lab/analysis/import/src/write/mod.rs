@@ -8,7 +8,7 @@ mod yaml;
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{NodeInfo, ResourceInfo};
+use admin::snapshot::{FaultDomainInfo, NodeInfo, ResourceInfo};
 use admin::{FaultDomainKind, Value};
 use base::restype::{ResourceKind, Runner};
 use top::api::Object;
@@ -20,7 +20,7 @@ use keys::Setter;
 use yaml::{Yaml, list, map, raw, text};
 
 pub use scenario::SETUP_STEP;
-pub use test_plan::{OPERATOR, PlanClient, TestPlan, usual_port};
+pub use test_plan::{HEALTH_STEP, OPERATOR, PlanClient, TestPlan, usual_port};
 
 /// The names of the witness's endpoint and of the router in the lab file.
 const WITNESS: &str = "witness";
@@ -124,14 +124,8 @@ impl Model {
 
     /// Returns the notes as YAML comments.
     fn head(&self) -> String {
-        let comment = |it: crate::Note| {
-            format!(
-                "# {}: {}\n",
-                it.kind.heading(),
-                it.to_string().replace(char::is_control, " ")
-            )
-        };
-        self.notes.all().map(comment).collect()
+        let notes = self.notes.all();
+        notes.map(|it| comment(it.kind.heading(), &it)).collect()
     }
 
     fn surroundings(&self, setter: &mut Setter) -> Yaml {
@@ -221,15 +215,7 @@ impl Model {
         ]);
         // Not under `defaults`, so that a user can append that key.
         keys.put("services", services.clone());
-        let domains = &self.snapshot.fault_domains;
-        let mut below = domains
-            .iter()
-            .find(|it| it.kind == FaultDomainKind::Node && it.name == node.name);
-        while let Some(above) = below.and_then(|it| {
-            domains.iter().find(|above| {
-                Some(&above.name) == it.parent.as_ref() && (above.kind as u8) < it.kind as u8
-            })
-        }) {
+        for above in self.domains_above(&node.name) {
             keys.put(
                 if above.kind == FaultDomainKind::Site {
                     "site"
@@ -238,7 +224,6 @@ impl Model {
                 },
                 text(&above.name),
             );
-            below = Some(above);
         }
         node.private
             .iter()
@@ -251,6 +236,20 @@ impl Model {
             &mut keys,
         );
         keys
+    }
+
+    /// Returns the fault domains that a node is in, the smallest first.
+    fn domains_above(&self, node: &str) -> impl Iterator<Item = &FaultDomainInfo> {
+        let domains = &self.snapshot.fault_domains;
+        let own = domains
+            .iter()
+            .find(|it| it.kind == FaultDomainKind::Node && it.name == node);
+        let all = std::iter::successors(own, |it| {
+            domains.iter().find(|above| {
+                Some(&above.name) == it.parent.as_ref() && (above.kind as u8) < it.kind as u8
+            })
+        });
+        all.skip(1)
     }
 
     /// Returns the memory of a node or resource. Lab files do not accept a size of 0, so that
@@ -376,4 +375,10 @@ impl Model {
             .iter()
             .find(|it| u64::from(it.id) == number)
     }
+}
+
+/// Returns a line for the top of a lab file.
+fn comment(heading: &str, remark: &impl ToString) -> String {
+    let remark = remark.to_string().replace(char::is_control, " ");
+    format!("# {heading}: {remark}\n")
 }

@@ -69,7 +69,9 @@ impl Model {
         map([("name", raw(SETUP_STEP)), ("steps", Yaml::List(steps))])
     }
 
-    pub(super) fn losses(&self, lost: Option<&str>) -> Vec<Yaml> {
+    /// Returns a step for each reason why the lab cannot pass. Its condition never comes true,
+    /// which makes the run inconclusive.
+    pub(super) fn doubts(&self) -> impl Iterator<Item = Yaml> {
         let doubts = self
             .notes
             .all()
@@ -81,6 +83,10 @@ impl Model {
                 ("run", raw("1s")),
             ])
         };
+        doubts.map(never)
+    }
+
+    pub(super) fn losses(&self, lost: Option<&str>) -> Vec<Yaml> {
         let losses = self
             .members()
             .filter(|it| lost.is_none_or(|lost| lost == it.name))
@@ -90,7 +96,7 @@ impl Model {
             ("when", Yaml::List(self.conditions())),
             ("steps", Yaml::List(losses.collect())),
         ]);
-        doubts.map(never).chain([checked]).collect()
+        self.doubts().chain([checked]).collect()
     }
 
     pub(super) fn running(&self) -> impl Iterator<Item = &GroupInfo> {
@@ -257,11 +263,6 @@ impl Model {
 
     /// Returns conditions that check the listed state, as far as expectations can express it.
     fn conditions(&self) -> Vec<Yaml> {
-        let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        self.snapshot
-            .nodes
-            .iter()
-            .for_each(|it| nodes.entry(it.state.label()).or_default().push(&it.name));
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         self.running().for_each(|it| {
             groups
@@ -274,9 +275,7 @@ impl Model {
             owner.iter().for_each(|it| claim.put("node", text(it)));
             claim
         });
-        let nodes = nodes
-            .into_iter()
-            .map(|(state, names)| is("node", list(names), state));
+        let nodes = in_listed_states(self.snapshot.nodes.iter());
         let witness = self
             .snapshot
             .witness()
@@ -386,6 +385,14 @@ impl Model {
             .flat_map(|it| [set(it), run("10s")])
             .collect()
     }
+}
+
+/// Returns the claims that these nodes are in their listed states.
+pub(super) fn in_listed_states<'a>(nodes: impl Iterator<Item = &'a NodeInfo>) -> Vec<Yaml> {
+    let mut by_state = BTreeMap::<_, Vec<_>>::new();
+    nodes.for_each(|it| by_state.entry(it.state.label()).or_default().push(&it.name));
+    let claim = |(state, names): (_, Vec<_>)| is("node", list(names), state);
+    by_state.into_iter().map(claim).collect()
 }
 
 fn starts_by_itself(group: &GroupInfo) -> bool {

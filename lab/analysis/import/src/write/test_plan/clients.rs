@@ -112,6 +112,8 @@ impl Model {
                 ("multi-subnet-failover", raw(true)),
             ])
         };
+        let has_role = |client: &&PlanClient| self.running().any(|it| it.name == client.role);
+        let clients = clients.iter().filter(has_role);
         lab.put(
             "workload",
             Yaml::List((1..).zip(clients).map(client).collect()),

@@ -1,17 +1,32 @@
 //! Writes the failover test of a listed cluster: a lab file that the simulator predicts, and that
 //! `looksalive run --cluster` measures.
+//!
+//! `placement` finds where each role can go, `moves` chooses the moves, and `rounds` takes the
+//! nodes away in turn. A step that the cluster has to refuse is left out, with the reason.
 
 mod clients;
+mod moves;
+mod placement;
+mod quarantine;
+mod rounds;
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::NodeState;
+use admin::GroupState;
 
-use super::scenario::{act, fault, is, within};
+use super::comment;
+use super::scenario::{in_listed_states, is, within};
 use super::yaml::{Yaml, list, map, raw, text};
-use crate::model::{Model, kind_of};
+use crate::model::Model;
+use crate::notes::{NoteKind, some_of};
 use crate::record::Problem;
+use placement::Role;
 
 pub use clients::{OPERATOR, PlanClient, usual_port};
+
+/// The name of the first step of a plan that is played on the real cluster.
+pub const HEALTH_STEP: &str = "health";
+
+/// How long a node may take to return, and a replica to catch up.
+const RETURN_MAX: &str = "15m";
 
 const HEAD: &str = "\
 # A failover test. Edit `workload` and `scenario`; the rest is the cluster for the simulator.
@@ -23,8 +38,10 @@ const HEAD: &str = "\
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the rounds are independent")]
 pub struct TestPlan {
-    /// The roles to move, by their names in the lab; all if there is none.
+    /// The roles to move, by their names in the lab; all but Windows' own if there is none.
     pub roles: Vec<String>,
+    /// Whether each virtual machine is migrated to each host, even if there are many.
+    pub all_guests: bool,
     /// The clients that measure outages.
     pub clients: Vec<PlanClient>,
     /// Whether each node is drained.
@@ -37,35 +54,121 @@ pub struct TestPlan {
     pub partitions: bool,
 }
 
-/// A running role with the nodes that it can move to.
-struct Movable<'a> {
-    group: &'a GroupInfo,
-    home: &'a String,
-    others: Vec<&'a String>,
-    verb: &'static str,
+/// The steps of a plan so far.
+struct Planner<'a> {
+    model: &'a Model,
+    plan: &'a TestPlan,
+    /// The groups that run, with the core group.
+    roles: &'a [Role<'a>],
+    steps: Vec<Yaml>,
+    /// What the plan leaves out, each with the reason.
+    untested: Vec<String>,
 }
 
-impl Movable<'_> {
-    fn to(&self, node: &str) -> Yaml {
-        let mut claim = is(
-            "role",
-            text(&self.group.name),
-            &self.group.state.to_string(),
-        );
-        claim.put("node", text(node));
-        expecting(
-            act(self.verb, [("role", &self.group.name), ("to", node)]),
-            claim,
-        )
-    }
-
-    fn is_replicated(&self) -> bool {
-        self.verb == "failover"
+impl Model {
+    /// Returns the lab file of a failover test. The comments at its top say what it leaves out.
+    ///
+    /// # Errors
+    /// The listings describe a cluster that is not a valid lab.
+    pub fn test_plan(&self, plan: &TestPlan) -> Result<String, Problem> {
+        let mut model = self.clone();
+        let hidden = model.remove_hidden_groups();
+        let mut planner = Planner {
+            model: &model,
+            plan,
+            roles: &placement::roles(&model),
+            steps: Vec::new(),
+            untested: Vec::new(),
+        };
+        planner.leave_out("groups that Get-ClusterGroup does not list", &hidden);
+        planner.check_health();
+        planner.add_moves();
+        planner.add_rounds();
+        // What the lab lacks spoils the prediction, but not the test of the real cluster.
+        planner.steps.extend(model.doubts().map(|mut it| {
+            it.put("backends", list(["sim"]));
+            it
+        }));
+        let doubts = model.notes.all();
+        let doubts = doubts.filter(|it| it.kind == NoteKind::Inconclusive);
+        let remarks = doubts
+            .map(|it| comment(it.kind.heading(), &it))
+            .chain(planner.untested.iter().map(|it| comment("Not tested", it)));
+        let head = HEAD.to_owned() + &remarks.collect::<String>();
+        model.file(head, planner.steps, |lab| {
+            model.add_clients(&plan.clients, lab);
+        })
     }
 }
 
-fn expecting(mut step: Yaml, claim: Yaml) -> Yaml {
-    step.put("expect", claim);
+impl Planner<'_> {
+    /// Records that the plan leaves these objects out, if there are any.
+    fn leave_out(&mut self, what: &str, names: &[String]) {
+        let remark = (!names.is_empty()).then(|| format!("{what}: {}", some_of(names)));
+        self.untested.extend(remark);
+    }
+
+    fn check_health(&mut self) {
+        let mut claims = in_listed_states(self.model.members());
+        let witness = self.model.has_working_witness();
+        claims.extend(witness.then(|| map([("witness", raw("online"))])));
+        claims.extend(self.all_online().into_iter().chain(self.all_synchronized()));
+        self.steps.push(map([
+            ("name", raw(HEALTH_STEP)),
+            ("expect", Yaml::List(claims)),
+        ]));
+    }
+
+    /// Returns the claims that all roles run as they were listed.
+    fn all_online(&self) -> Vec<Yaml> {
+        let count = self
+            .model
+            .snapshot
+            .groups
+            .iter()
+            .filter(|it| !it.core)
+            .count();
+        let of_state = |state: GroupState| {
+            let groups = self.model.running().filter(|it| it.state == state);
+            let names = Vec::from_iter(groups.map(|it| &it.name));
+            let roles = match names.len() {
+                0 => return None,
+                all if all == count => raw("all"),
+                _ => list(names),
+            };
+            Some(is("role", roles, &state.to_string()))
+        };
+        [GroupState::Online, GroupState::PartialOnline]
+            .into_iter()
+            .filter_map(of_state)
+            .collect()
+    }
+
+    fn all_synchronized(&self) -> impl Iterator<Item = Yaml> {
+        let replicated = self.roles.iter().filter(|it| it.is_replicated());
+        replicated.filter_map(|it| self.synchronized(it))
+    }
+
+    /// Returns the claim that the partners of an availability group's primary have caught up. It
+    /// leaves out the primary, because SQL Server documents readiness only for secondaries.
+    fn synchronized(&self, role: &Role<'_>) -> Option<Yaml> {
+        let nodes = self.model.snapshot.nodes.iter().map(|it| &it.name);
+        let (partners, others): (Vec<_>, Vec<_>) = nodes.partition(|it| role.has_partner_on(it));
+        if partners.len() < 2 {
+            return None;
+        }
+        let primary = format!("owner-of({})", role.group.name);
+        let nodes = map([("not", list([&primary].into_iter().chain(others)))]);
+        let mut claim = is("replica", text(&role.group.name), "synchronized");
+        claim.put("node", nodes);
+        Some(within(RETURN_MAX, claim))
+    }
+}
+
+fn expecting(mut step: Yaml, claims: impl IntoIterator<Item = Yaml>) -> Yaml {
+    let mut claims = Vec::from_iter(claims);
+    let only = (claims.len() == 1).then(|| claims.remove(0));
+    step.put("expect", only.unwrap_or(Yaml::List(claims)));
     step
 }
 
@@ -74,199 +177,4 @@ fn for_each<'a>(nodes: impl IntoIterator<Item = &'a String>, steps: Vec<Yaml>) -
         "for-each",
         map([("node", list(nodes)), ("steps", Yaml::List(steps))]),
     )])
-}
-
-impl Model {
-    /// Returns the lab file of a failover test.
-    ///
-    /// # Errors
-    /// The listings describe a cluster that is not a valid lab.
-    pub fn test_plan(&self, plan: &TestPlan) -> Result<String, Problem> {
-        let resources = self.resources_by_group();
-        let all = Vec::from_iter(
-            self.running()
-                .filter_map(|it| self.movable(it, resources.get(it.name.as_str())?)),
-        );
-        let mut checks = vec![is("node", list(self.members().map(|it| &it.name)), "up")];
-        checks.extend(
-            self.has_working_witness()
-                .then(|| map([("witness", raw("online"))])),
-        );
-        checks.extend(self.all_online().into_iter().chain(synchronized(&all)));
-        let (mut steps, mut head) = (
-            vec![map([
-                ("name", raw("health")),
-                ("expect", Yaml::List(checks)),
-            ])],
-            HEAD.to_owned(),
-        );
-        let mut leave_out = |what: String| {
-            head += &format!("# Not tested: {}\n", what.replace(char::is_control, " "))
-        };
-        for role in all
-            .iter()
-            .filter(|it| plan.roles.is_empty() || plan.roles.contains(&it.group.name))
-        {
-            match role.others.is_empty() {
-                true => leave_out(format!("{} has no other node to go to", role.group.name)),
-                false => steps.push(for_each(
-                    role.others.iter().copied().chain([role.home]),
-                    vec![role.to("each")],
-                )),
-            }
-        }
-        for node in self.members().filter(|_| plan.drains) {
-            match all
-                .iter()
-                .find(|it| *it.home == node.name && it.others.is_empty())
-            {
-                Some(role) => leave_out(format!(
-                    "a drain of {} would stop {}",
-                    node.name, role.group.name
-                )),
-                None => steps.push(self.drain(&node.name, &all)),
-            }
-        }
-        steps.extend(self.node_faults(plan, &all));
-        self.file(head, steps, |lab| self.add_clients(&plan.clients, lab))
-    }
-
-    fn movable<'a>(
-        &'a self,
-        group: &'a GroupInfo,
-        own: &[&'a ResourceInfo],
-    ) -> Option<Movable<'a>> {
-        let (home, replicas) = (
-            group.owner.as_ref()?,
-            own.iter().find_map(|it| it.replicas.as_ref()),
-        );
-        // An address under an OR need not be possible on the role's node.
-        let is_alternative = |name: &String| {
-            own.iter()
-                .flat_map(|it| &it.depends)
-                .any(|any| any.len() > 1 && any.contains(name))
-        };
-        let can_have = |node: &String| match replicas {
-            Some(all) => [node, home].iter().all(|node| {
-                all.iter()
-                    .any(|it| it.node == **node && it.synchronous && it.instance.is_none())
-            }),
-            None => own.iter().all(|it| {
-                it.possible_owners.is_empty()
-                    || it.possible_owners.contains(node)
-                    || is_alternative(&it.name)
-            }),
-        };
-        let up = self
-            .members()
-            .filter(|it| it.state == NodeState::Up)
-            .map(|it| &it.name);
-        let verb = if replicas.is_some() {
-            "failover"
-        } else if own.iter().any(|it| kind_of(it).is_machine()) {
-            "migrate"
-        } else {
-            "move"
-        };
-        Some(Movable {
-            group,
-            home,
-            others: up.filter(|it| *it != home && can_have(it)).collect(),
-            verb,
-        })
-    }
-
-    fn all_online(&self) -> Vec<Yaml> {
-        let of_state = |state: admin::GroupState| {
-            let names = Vec::from_iter(
-                self.running()
-                    .filter(|it| it.state == state)
-                    .map(|it| &it.name),
-            );
-            let is_all = names.len() == self.snapshot.groups.iter().filter(|it| !it.core).count();
-            (!names.is_empty()).then(|| {
-                is(
-                    "role",
-                    if is_all { raw("all") } else { list(names) },
-                    &state.to_string(),
-                )
-            })
-        };
-        [admin::GroupState::Online, admin::GroupState::PartialOnline]
-            .into_iter()
-            .filter_map(of_state)
-            .collect()
-    }
-
-    fn drain(&self, node: &str, all: &[Movable<'_>]) -> Yaml {
-        let replicated = || {
-            all.iter()
-                .filter(|it| it.is_replicated() && it.home == node)
-        };
-        let mut steps =
-            Vec::from_iter(replicated().filter_map(|it| Some(it.to(it.others.first()?))));
-        let mut resume = act("resume", [("node", node)]);
-        resume.put("failback", raw(true));
-        steps.extend(
-            [act("drain", [("node", node)]), resume]
-                .map(|it| expecting(it, Yaml::List(self.all_online()))),
-        );
-        steps.extend(replicated().map(|it| it.to(node)));
-        map([
-            ("name", text(&format!("drain {node}"))),
-            ("steps", Yaml::List(steps)),
-        ])
-    }
-
-    fn node_faults(&self, plan: &TestPlan, all: &[Movable<'_>]) -> Vec<Yaml> {
-        let names = || self.members().map(|it| &it.name);
-        let round = |fault: Yaml, repair: Yaml| {
-            let back = [within("15m", is("node", list(names()), "up"))]
-                .into_iter()
-                .chain(synchronized(all));
-            vec![
-                expecting(fault, Yaml::List(self.all_online())),
-                expecting(repair, Yaml::List(back.collect())),
-            ]
-        };
-        let mut steps = Vec::from_iter(
-            plan.restarts
-                .then(|| for_each(names(), round(fault("node", "each", "reboot"), Yaml::EMPTY))),
-        );
-        steps.extend(plan.power_offs.then(|| {
-            for_each(
-                names(),
-                round(fault("node", "each", "power-off"), act("heal", [])),
-            )
-        }));
-        // Two nodes can be split in only one way.
-        for node in names()
-            .filter(|_| plan.partitions)
-            .skip(usize::from(names().count() <= 2))
-        {
-            let sides = Yaml::List(vec![text(node), list(names().filter(|it| *it != node))]);
-            steps.extend(round(
-                map([("fault", map([("partition", map([("between", sides)]))]))]),
-                act("heal", []),
-            ));
-        }
-        steps
-    }
-}
-
-fn synchronized(all: &[Movable<'_>]) -> Vec<Yaml> {
-    let claim = |it: &Movable<'_>| {
-        within(
-            "15m",
-            map([
-                ("replica", text(&it.group.name)),
-                ("node", list(it.others.iter().chain([&it.home]))),
-                ("is", raw("synchronized")),
-            ]),
-        )
-    };
-    all.iter()
-        .filter(|it| it.is_replicated() && !it.others.is_empty())
-        .map(claim)
-        .collect()
 }
