@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use file::edit::quote;
-use file::model::{Lab, ResourceKind, Start, Step, StepKind};
+use file::model::{Claim, Lab, ResourceKind, Start, Step, StepKind, VirtualDiskState};
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
 use play::report::Verdict;
 use play::{Backend, serving};
@@ -151,7 +151,7 @@ fn simulate(lab: Lab) -> Result<Run, String> {
 /// Returns a step without the parts that are only for some backends, which a cluster leaves out.
 fn for_cluster(step: &Step) -> Option<Step> {
     let mut step = Some(step)
-        .filter(|it| it.backends == file::model::Backends::All)?
+        .filter(|it| it.backends == file::model::Backends::All || waits_for_repair(it))?
         .clone();
     if let StepKind::Serial(inner)
     | StepKind::Parallel(inner)
@@ -161,4 +161,23 @@ fn for_cluster(step: &Step) -> Option<Step> {
         *inner = inner.iter().filter_map(for_cluster).collect();
     }
     Some(step)
+}
+
+/// Returns whether a step only waits for healthy virtual disks. A real cluster is waited for
+/// without such a step, so its rehearsal has to wait too.
+fn waits_for_repair(step: &Step) -> bool {
+    let is_healthy = |claim: &Claim| {
+        matches!(
+            claim,
+            Claim::VirtualDisk {
+                is: VirtualDiskState::Healthy,
+                ..
+            }
+        )
+    };
+    match &step.kind {
+        StepKind::Expect(all) => all.iter().all(|it| is_healthy(&it.claim)),
+        StepKind::Serial(steps) => steps.iter().all(waits_for_repair),
+        _ => false,
+    }
 }
