@@ -1,11 +1,13 @@
 //! `looksalive import`: writes a lab file from PowerShell listings of a real cluster.
 
+mod destination;
 mod plan;
+mod prediction;
 mod sources;
 
 use base::Generation;
 use clap::Args;
-use import::{Model, NoteKind};
+use import::{Model, Note, NoteKind};
 
 use crate::contact::Contact;
 use crate::exit::Exit;
@@ -43,27 +45,42 @@ pub(crate) struct Import {
     /// The release of the cluster, if the listings do not show it; default: 2022
     #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
     generation: Option<Generation>,
+
+    #[command(flatten)]
+    destination: destination::Destination,
 }
 
 impl Import {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        if self.commands || self.query {
-            output::print(if self.query {
-                import::REPLICA_QUERY
-            } else {
-                import::COLLECTOR
-            })?;
-            return Ok(Exit::Good);
-        }
-        match self.lab_file()? {
-            Ok(text) => output::print(&text)
-                .map(|()| Exit::Good)
-                .map_err(Into::into),
+        match self.write()? {
+            Ok(()) => Ok(Exit::Good),
             Err(refusal) => {
                 refusal.tell();
                 Ok(Exit::Usage)
             }
         }
+    }
+
+    fn write(&self) -> anyhow::Result<Result<(), Refusal>> {
+        // Asking a cluster takes long, so a file that is in the way is refused first.
+        let text = match self.destination.check() {
+            Err(refusal) => Err(refusal),
+            Ok(()) if self.query => Ok(import::REPLICA_QUERY.to_owned()),
+            Ok(()) if self.commands => Ok(import::COLLECTOR.to_owned()),
+            Ok(()) => self.lab_file()?,
+        };
+        let text = match text {
+            Ok(text) if self.plan.test_plan && self.destination.is_redirected() => {
+                plan::in_ascii(&text)
+            }
+            Ok(text) => text,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        self.destination.write(&text)?;
+        if self.plan.test_plan {
+            output::error(&prediction::of(&text));
+        }
+        Ok(Ok(()))
     }
 
     fn lab_file(&self) -> anyhow::Result<Result<String, Refusal>> {
@@ -82,7 +99,7 @@ impl Import {
                 .map(|it| member(&model, it))
                 .transpose()?;
             let text = model.lab_file(lost)?;
-            tell(&model);
+            tell(model.notes.all());
             Ok(text)
         }))
     }
@@ -104,8 +121,8 @@ fn member<'a>(model: &'a Model, name: &str) -> Result<&'a str, Refusal> {
     }
 }
 
-fn tell(model: &Model) {
-    for note in model.notes.all() {
+fn tell(notes: impl Iterator<Item = Note>) {
+    for note in notes {
         let level = if note.kind == NoteKind::Inconclusive {
             "warning: "
         } else {

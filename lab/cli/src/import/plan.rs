@@ -4,7 +4,7 @@ use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use import::{Model, PlanClient, TestPlan};
+use import::{Model, NoteKind, PlanClient, TestPlan};
 
 use super::Refusal;
 use crate::output;
@@ -18,6 +18,10 @@ pub(super) struct PlanFlags {
     /// Move only this role, and drain no node; can be repeated
     #[arg(long = "role", value_name = "NAME", requires = "test_plan")]
     roles: Vec<String>,
+    /// Migrate each virtual machine to each host; default with more than 8: as few as try each
+    /// volume on each host
+    #[arg(long, requires = "test_plan", conflicts_with = "roles")]
+    all_guests: bool,
     /// Add these rounds, each on every node in turn
     #[arg(
         long,
@@ -77,15 +81,31 @@ impl PlanFlags {
             restarts: has(Round::Restarts),
             power_offs: has(Round::PowerOffs),
             partitions: has(Round::Partitions),
-            all_guests: false,
+            all_guests: self.all_guests,
             roles,
             clients,
         })?;
+        let doubts = model.notes.all();
+        super::tell(doubts.filter(|it| it.kind == NoteKind::Inconclusive));
         text.lines()
             .filter_map(|it| it.strip_prefix("# Not tested"))
             .for_each(|it| output::error(&format!("not tested{it}")));
         Ok(text)
     }
+}
+
+/// Returns a generated plan with YAML's escapes for all characters outside ASCII, which occur only
+/// in quotes and comments. The `>` of Windows PowerShell would garble them.
+pub(super) fn in_ascii(plan: &str) -> String {
+    let mut escaped = String::with_capacity(plan.len());
+    for character in plan.chars() {
+        match u32::from(character) {
+            0..0x80 => escaped.push(character),
+            code @ 0x80..0x1_0000 => escaped += &format!("\\u{code:04X}"),
+            code => escaped += &format!("\\U{code:08X}"),
+        }
+    }
+    escaped
 }
 
 fn answers(PlanClient { role, host, port }: &PlanClient) -> bool {

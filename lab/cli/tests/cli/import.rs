@@ -329,3 +329,61 @@ fn each_audit_of_the_fixtures_ends_as_its_head_says() {
         assert!(text.contains(cells[2]), "{row}: {text}");
     }
 }
+
+#[test]
+fn a_file_is_written_in_utf_8_and_replaced_only_by_force() {
+    let folder = tempfile::tempdir().expect("there is room");
+    let file = folder.path().join("test.lab.yaml");
+    let (path, listing) = (file.to_str().unwrap(), TABLES.replace("Berlin)", "Zürich)"));
+    let output = import(&listing, &["--test-plan", "-o", path]);
+    let printed = text(&output.stderr);
+    assert!(
+        output.status.success() && output.stdout.is_empty(),
+        "{printed}"
+    );
+    assert!(printed.contains(" actions, and takes "), "{printed}");
+    assert!(
+        fs::read_to_string(&file)
+            .unwrap()
+            .contains("Files (Zürich)")
+    );
+
+    fs::write(&file, "edited").unwrap();
+    for (arguments, words) in [
+        (&["--query", "-o", path][..], "exists already"),
+        (&["-o", path, "--force"], "Get-ClusterNode"),
+    ] {
+        let output = import("", arguments);
+        assert_eq!(output.status.code(), Some(64));
+        assert!(text(&output.stderr).contains(words), "{output:?}");
+        assert_eq!(fs::read_to_string(&file).unwrap(), "edited");
+    }
+    assert!(
+        import("", &["--query", "-o", path, "--force"])
+            .status
+            .success()
+    );
+    assert_eq!(fs::read(&file).unwrap(), import("", &["--query"]).stdout);
+}
+
+#[test]
+fn a_redirected_plan_is_ascii_and_keeps_its_names() {
+    let plan = import(&TABLES.replace("Berlin)", "Zürich)"), &["--test-plan"]).stdout;
+    assert!(plan.is_ascii());
+    let lab = file::check("the plan", &plan).lab.unwrap();
+    assert!(lab.group("Files (Zürich)").is_some());
+}
+
+#[test]
+fn a_plan_that_fails_in_the_simulator_is_written_with_a_warning() {
+    let lines = TABLES.lines();
+    let lines = lines.filter(|it| !it.contains("Witness") && !it.starts_with("ORI-3"));
+    let listing = Vec::from_iter(lines).join("\n").replace("ORI-3", "ORI-2");
+    let output = import(&listing, &["--test-plan", "--with", "power-offs"]);
+    let printed = text(&output.stderr);
+    assert!(output.status.success(), "{printed}");
+    assert!(
+        printed.contains("warning: the plan fails in the simulator, in line"),
+        "{printed}"
+    );
+}
