@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::snapshot::ResourceInfo;
 use crate::{
     GroupState, InterfaceState, NetworkState, NodeState, ReplicaState, ResourceState, Snapshot,
-    Value,
+    Value, VirtualDiskState,
 };
 
 /// The private property of a listed shared volume that names the nodes without a path to its disk.
@@ -16,7 +16,7 @@ pub const UNREACHABLE_FROM: &str = "NoDiskConnectivity";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DefectKind {
-    /// A node is down or joining.
+    /// A node is down, joining, isolated or quarantined.
     Node,
     /// The witness is not online.
     Witness,
@@ -32,6 +32,8 @@ pub enum DefectKind {
     VolumePath,
     /// A replica does not synchronize.
     Replica,
+    /// A virtual disk of Storage Spaces Direct lacks a copy, or is detached.
+    VirtualDisk,
 }
 
 /// Something that is broken.
@@ -49,7 +51,8 @@ pub fn defects(snapshot: &Snapshot) -> Vec<Defect> {
     let mut all = Vec::new();
     let mut add = |kind, text| all.push(Defect { kind, text });
     for it in &snapshot.nodes {
-        if matches!(it.state, NodeState::Down | NodeState::Joining) {
+        use NodeState::{Down, Isolated, Joining, Quarantined};
+        if matches!(it.state, Down | Joining | Isolated | Quarantined) {
             add(
                 DefectKind::Node,
                 format!("node {} is {}", it.name, it.state),
@@ -87,6 +90,13 @@ pub fn defects(snapshot: &Snapshot) -> Vec<Defect> {
     let witness = snapshot.witness();
     for it in &snapshot.resources {
         of_resource(it, witness == Some(it), &mut add);
+    }
+    for it in snapshot.pools.iter().flat_map(|it| &it.virtual_disks) {
+        use VirtualDiskState::{Degraded, Detached, InService};
+        if matches!(it.state, Degraded | InService | Detached) {
+            let text = format!("the virtual disk {} is {}", it.disk, it.state);
+            add(DefectKind::VirtualDisk, text);
+        }
     }
     all.sort_by_key(|it| it.kind);
     all

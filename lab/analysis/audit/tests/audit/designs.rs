@@ -332,3 +332,20 @@ fn a_role_whose_server_has_failed_does_not_run_whatever_its_state() {
         (Verdict::Inconclusive, 0)
     );
 }
+
+#[test]
+fn a_quarantined_node_and_a_degraded_virtual_disk_are_broken() {
+    let sound = || Cluster::new("2025", 3, 1, Witness::Cloud).azure_local();
+    let broken = |it: Cluster| {
+        let all = admin::defects(&read(&it.file.to_string()).snapshot);
+        Vec::from_iter(all.into_iter().map(|it| it.kind))
+    };
+    assert_eq!(broken(sound()), []);
+    for status in ["Quarantined", "Isolated"] {
+        let down = sound().with("ClusterNode", "N3", "State", "Down");
+        let cluster = down.with("ClusterNode", "N3", "StatusInformation", status);
+        assert_eq!(broken(cluster), [admin::DefectKind::Node], "{status}");
+    }
+    let degraded = sound().with("VirtualDisk", "guests", "HealthStatus", "Warning");
+    assert_eq!(broken(degraded), [admin::DefectKind::VirtualDisk]);
+}
