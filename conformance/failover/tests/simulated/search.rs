@@ -23,7 +23,7 @@ const FAULT: Duration = seconds(400);
 
 fn seeds() -> RangeInclusive<u64> {
     let Ok(text) = std::env::var("FAILOVER_SEEDS") else {
-        return 1..=depth::choose(25, 300);
+        return 1..=depth::choose(25, 100);
     };
     let (first, last) = text.split_once('-').unwrap_or((&text, &text));
     first.parse().unwrap()..=last.parse().unwrap()

@@ -34,7 +34,8 @@ pub(super) fn of(plan: &str) -> String {
     };
     let total = last.until.duration().saturating_sub(first.at.duration());
     format!(
-        "the plan has {count} actions, and takes {} in the simulator; real boots, migrations \
+        "the plan has {count} actions, and takes {} in the simulator; on the cluster each \
+         restarted role also stays about a minute for a health check, and real boots, migrations \
          and repairs may take much longer",
         in_minutes(total)
     )

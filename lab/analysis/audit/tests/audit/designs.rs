@@ -134,7 +134,7 @@ pub(crate) fn weak() -> Vec<(&'static str, &'static str, Cluster)> {
     ]
 }
 
-/// Returns the collector's file and two sessions of the design at `place`; a sample has one of them.
+/// Returns the collector's file and two sessions of the design at `place`; a sample has one.
 fn forms(place: usize, cluster: &Cluster) -> impl Iterator<Item = String> {
     let mut forms = [
         cluster.file.to_string(),

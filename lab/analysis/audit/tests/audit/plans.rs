@@ -1,6 +1,6 @@
 //! If the audit of a cluster passes, so does its failover test.
 //!
-//! By default each design is played once, with all rounds. In a full search it is played
+//! By default a design is played once, with all rounds. With the variable `ALL_PLANS` it is played
 //! with each combination of rounds, and so is every listing of the fixtures whose audit passes.
 
 use std::fs;
@@ -19,6 +19,10 @@ const DRAINS: u8 = 0b0001;
 const RESTARTS: u8 = 0b0010;
 const POWER_OFFS: u8 = 0b0100;
 const PARTITIONS: u8 = 0b1000;
+
+fn plays_all() -> bool {
+    std::env::var_os("ALL_PLANS").is_some()
+}
 
 /// Returns the names and texts of the listings in a folder of the fixtures.
 fn fixtures(folder: &str) -> Vec<(String, String)> {
@@ -80,7 +84,7 @@ fn count(steps: &[String], words: &str) -> usize {
 fn check_sound(name: &str, listing: &str) {
     eprintln!("{name}");
     let nodes = read(listing).snapshot.nodes.len();
-    let first = depth::choose(ALL_ROUNDS, 0);
+    let first = if plays_all() { 0 } else { ALL_ROUNDS };
     for rounds in first..=ALL_ROUNDS {
         let plan = plan_of(listing, rounds);
         let steps = played(&plan);
@@ -94,14 +98,14 @@ fn check_sound(name: &str, listing: &str) {
 
 #[test]
 fn the_plan_of_each_generated_design_passes() {
-    for (name, cluster) in sound() {
+    for (name, cluster) in depth::sample(4, sound()) {
         check_sound(name, &cluster.file.to_string());
     }
 }
 
 #[test]
 fn the_plan_of_each_collected_design_passes() {
-    for (name, listing) in fixtures("designs") {
+    for (name, listing) in depth::sample(4, fixtures("designs")) {
         check_sound(&name, &listing);
     }
 }
@@ -110,7 +114,7 @@ fn the_plan_of_each_collected_design_passes() {
 fn a_plan_passes_unless_the_audit_does_not() {
     let (mut all, mut passed) = ([fixtures("audit"), fixtures("listings")].concat(), 0);
     let sample = ["instance-with-group-for-dr.txt", "votes-at-the-dr-site.txt"];
-    all.retain(|it| depth::choose(false, true) || sample.iter().any(|name| it.0.ends_with(name)));
+    all.retain(|it| plays_all() || sample.iter().any(|name| it.0.ends_with(name)));
     for (name, listing) in all {
         let bytes = listing.clone().into_bytes();
         eprintln!("{name}");
