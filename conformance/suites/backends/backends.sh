@@ -2,7 +2,8 @@
 # Plays every shipped lab and lesson on `local` and on `docker`, and compares each verdict with the
 # simulator's, which has to be "passed". A lab that a backend refuses to build is named with the
 # reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend, the longest
-# first. A lab of more than five minutes runs on clocks that are SPEED (default 10) times faster.
+# first. Faster clocks cost CPU time, so a lab gets the lowest speed, up to 10, at which it takes
+# less than five minutes.
 #
 # Usage: backends.sh LOOKSALIVE [BACKEND [LAB-FILE...]]
 set -eu
@@ -52,8 +53,8 @@ compare() {
     name=$(basename "$2" .lab.yaml)
     log=$folder/$name.log
     code=0
-    speed=1
-    [ "$1" -le 300 ] || speed=${SPEED:-10}
+    speed=$(($1 / 300 + 1))
+    [ "$speed" -le 10 ] || speed=10
     timeout $(($1 * 2 / speed + 600)) \
         "$program" run --backend "$backend" --speed "$speed" "$2" >"$log" 2>&1 &
     echo $! >"$folder/$name.pid"

@@ -76,7 +76,7 @@ pub(super) fn select<'a>(
 fn since_last_pass(state: &State, last: Option<&State>) -> String {
     match last.and_then(|it| state.difference(it)) {
         Some(difference) => format!("changed since its last pass: {difference}"),
-        None => "its last run did not pass".to_owned(),
+        None => "has not passed with these inputs".to_owned(),
     }
 }
 

@@ -15,7 +15,8 @@ pub(crate) mod supervisor;
 #[cfg(test)]
 mod tests;
 
-use crate::{tree, verdict};
+use crate::tree;
+use crate::verdict::{self, Verdict};
 use anyhow::{Context, Result, ensure};
 use inputs::Files;
 use options::Options;
@@ -96,7 +97,8 @@ fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) ->
     let interruption = runner.interruption.clone();
     ctrlc::set_handler(move || interruption.request())?;
     let outcomes = runner.run(&stages, |outcome| {
-        let stage = slow().find(|it| it.name == outcome.name);
+        let has_passed = outcome.verdict == Verdict::Passed;
+        let stage = slow().find(|it| has_passed && it.name == outcome.name);
         let Some((stage, (passed, before))) = stage.zip(records.as_ref()) else {
             return;
         };
