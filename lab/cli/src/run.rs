@@ -67,7 +67,7 @@ pub(crate) struct Run {
     seed: Option<u64>,
     /// On `local` and `docker`, run the clocks of the lab N times faster, a whole number from 1 to
     /// 100; your own programs keep their speed, and so seem N times slower to the cluster
-    #[arg(long, value_name = "N", value_parser = units::speed())]
+    #[arg(long, value_name = "N", value_parser = units::speed)]
     speed: Option<u32>,
     /// Output format
     #[arg(long, value_enum)]
@@ -274,7 +274,7 @@ impl Run {
         for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
             let Some(path) = path else { continue };
             // Find out before a long run whether the file can be written.
-            let room = folder::check_writable(path);
+            let room = folder::clear(path);
             room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
         }
         Ok(())
@@ -408,7 +408,14 @@ pub(crate) fn random_seed() -> u64 {
 }
 
 pub(crate) fn json(report: &RunReport) -> anyhow::Result<String> {
-    Ok(serde_json::to_string_pretty(report)? + "\n")
+    #[derive(serde::Serialize)]
+    struct Document<'a> {
+        #[serde(flatten)]
+        report: &'a RunReport,
+        program: &'static str,
+    }
+    let program = version::full();
+    Ok(serde_json::to_string_pretty(&Document { report, program })? + "\n")
 }
 
 /// Returns the exit code for a verdict.

@@ -54,9 +54,10 @@ pub(crate) fn acts(text: &str) -> Result<Acts, String> {
     Ok(Acts(numbers))
 }
 
-/// Returns the parser of `--speed`, a multiple of real time.
-pub(crate) fn speed() -> clap::builder::RangedI64ValueParser<u32> {
-    clap::value_parser!(u32).range(1..=100)
+/// Parses `--speed`, a multiple of real time.
+pub(crate) fn speed(text: &str) -> Result<u32, &'static str> {
+    let speed = text.parse().ok().filter(|it| (1..=100).contains(it));
+    speed.ok_or("the speed is a whole number from 1 to 100")
 }
 
 #[cfg(test)]

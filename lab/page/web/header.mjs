@@ -64,9 +64,11 @@ const tools = (run) => [
 ];
 
 /** @param {Run} run */
-function about({ lab, report, generation, backend, seed }) {
+function about({ lab, report, generation, backend, seed, program, commit }) {
   const how = report ? `seed ${seed}` : `up on ${backend}`;
-  return [lab.name, `Windows Server ${report?.generation ?? generation}`, how, lab.level].filter(Boolean).join(" · ");
+  const clocks = report?.speed && `clocks ${report.speed} times faster`;
+  const by = program && `looksalive ${program}${commit ? ` (${commit})` : ""}`;
+  return [lab.name, `Windows Server ${report?.generation ?? generation}`, how, clocks, lab.level, by].filter(Boolean).join(" · ");
 }
 
 const TITLES = { start: "looksalive", audit: "Audit a real cluster", why: "Why did it happen?" };

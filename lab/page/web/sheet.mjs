@@ -62,6 +62,7 @@ export function sheet(run, { frame, time, hidden }, parts, style) {
     `Windows Server ${run.report?.generation ?? run.generation}`,
     `looksalive on ${run.report?.backend ?? run.backend}`,
     run.seed && `seed ${run.seed}`,
+    run.report?.speed && `clocks ${run.report.speed} times faster`,
     `at ${seconds(time)}`,
   ];
   const top = 50 + (layout?.height ?? 0);

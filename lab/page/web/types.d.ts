@@ -249,6 +249,7 @@ export interface Workload {
   };
 }
 export interface Report {
+  speed?: number;
   generation: string;
   backend: string;
   verdict: string;
@@ -282,6 +283,9 @@ export interface Recording {
   asks: Question[];
   copy?: string;
   report?: Report;
+  /** The version of the program that has played the run, and its commit. */
+  program?: string;
+  commit?: string;
   chapters?: Chapter[];
   cut_short?: boolean;
   deed?: { is_done: boolean; why_not: string[] };

@@ -47,28 +47,33 @@ impl Wanted {
     }
 }
 
-/// Checks before the run that the report can be written. Existing contents are kept.
+/// Checks before the run that the report can be written, and removes the verdicts of an earlier
+/// run, which after an interruption would be taken for this one's. Other contents are kept.
 pub(super) fn prepare(folder: &Path) -> anyhow::Result<()> {
     if folder.exists() && !folder.is_dir() {
         bail!("it is not a folder");
     }
     fs::create_dir_all(folder)?;
-    for name in [JSON_FILE, JUNIT_FILE, EVENTS_FILE] {
-        check_writable(&folder.join(name)).with_context(|| name)?;
+    for name in [
+        JSON_FILE,
+        JUNIT_FILE,
+        EVENTS_FILE,
+        PAGE_FILE,
+        TAP_FILE,
+        LIBTEST_FILE,
+    ] {
+        clear(&folder.join(name)).with_context(|| name)?;
     }
     Ok(())
 }
 
-/// Checks that a file can be written. It leaves no empty one, which after an interrupted run would
-/// look like a damaged result.
-pub(super) fn check_writable(path: &Path) -> io::Result<()> {
-    match fs::File::create_new(path) {
-        Ok(_) => fs::remove_file(path),
-        Err(_) => OpenOptions::new()
-            .append(true)
-            .create(true)
-            .open(path)
-            .map(drop),
+/// Checks that a file can be written, and removes it. A link or a device stays.
+pub(super) fn clear(path: &Path) -> io::Result<()> {
+    let file = OpenOptions::new().append(true).create(true).open(path)?;
+    match path.symlink_metadata()?.is_file() {
+        // One that is a mount point, or in a read-only folder, can only be emptied.
+        true => fs::remove_file(path).or_else(|_| file.set_len(0)),
+        false => Ok(()),
     }
 }
 
@@ -86,9 +91,6 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     if keeps(wanted.report.keep_trace) {
         files.push((EVENTS_FILE.to_owned(), lines(&report.log.events())?));
         files.extend(histories(report)?);
-    } else if folder.join(EVENTS_FILE).exists() {
-        // It is that of an earlier run.
-        fs::remove_file(folder.join(EVENTS_FILE))?;
     }
     if keeps(wanted.report.keep_logs) {
         let logs = report.log.cluster_logs().into_iter();

@@ -13,6 +13,7 @@ pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
         ("generation", run.generation.to_string()),
         ("backend", run.backend.to_owned()),
         ("trace", run.trace.clone()),
+        ("program", version::full().to_owned()),
     ] {
         suite.add_property((key, value.as_str()));
     }

@@ -55,7 +55,7 @@ pub(crate) struct Up {
     pub(crate) seed: Option<u64>,
     /// Run the clocks of the lab N times faster
     #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = crate::units::speed())]
+    #[arg(value_parser = crate::units::speed)]
     pub(crate) speed: u32,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]

@@ -104,7 +104,7 @@ pub(crate) struct Suite {
     /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
     /// at a lower speed keeps its first verdict and is reported as flaky
     #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = crate::units::speed())]
+    #[arg(value_parser = crate::units::speed)]
     pub(crate) speed: u32,
     /// How many cases run at a time; default: one for each CPU on `sim`, eight for each on `local`
     /// and `docker`, where cases mostly wait

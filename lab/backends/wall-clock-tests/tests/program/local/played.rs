@@ -33,29 +33,22 @@ fn a_scenario_has_the_same_verdicts_on_the_wall_clock_as_in_virtual_time() {
 }
 
 #[test]
-fn a_faster_run_names_its_speed_and_an_interrupted_one_leaves_no_empty_report() {
+fn a_faster_run_names_its_speed_and_an_interrupted_one_leaves_no_report() {
     let bench = Bench::new("local");
     let scenario = "scenario: [{ run: 3s }, { expect: { node: all, is: up, within: 90s } }]";
     fs::write(bench.file("fast.lab.yaml"), format!("{LAB}{scenario}")).unwrap();
     let line = ["run", "fast", "--backend", "local", "--speed", "2"];
-    assert_eq!(bench.json(&line)["speed"], 2);
+    let earlier = [&line[..], &["--report", "report"]].concat();
+    assert_eq!(bench.json(&earlier)["speed"], 2);
 
-    let line = [
-        &line[..],
-        &["--report", "report", "--html", "report/page.html"],
-    ]
-    .concat();
-    let mut run = bench.command(&line).spawn().unwrap();
-    let labs = || {
-        fs::read_dir(bench.root())
-            .ok()?
-            .flatten()
-            .find(|it| it.path().is_dir())
-    };
-    wait("the lab is being built", labs);
+    let mut run = bench.command(&earlier).spawn().unwrap();
+    let is_cleared = || (!bench.file("report/junit.xml").exists()).then_some(());
+    wait("the earlier report is removed", is_cleared);
     crate::local::bench::kill(&run.id().into(), rustix::process::Signal::INT);
     assert_eq!(run.wait().unwrap().code(), Some(130));
-    assert_eq!(fs::read_dir(bench.file("report")).unwrap().count(), 0);
+    for name in ["report.json", "junit.xml"] {
+        assert!(!bench.file("report").join(name).exists(), "{name}");
+    }
 }
 
 #[test]
