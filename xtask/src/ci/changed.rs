@@ -96,14 +96,14 @@ impl fmt::Display for Selection {
             (0, _) => writeln!(f, "No slow stage needs to run.")?,
             (count, minutes) => writeln!(
                 f,
-                "Slow stages to run: {count}, of {minutes} minutes if run one after another."
+                "Slow stages to run: {count}, about {minutes} min if run one after another."
             )?,
         }
         if self.as_in_commit > 0 {
             let (count, commit) = (self.as_in_commit, &self.commit);
             writeln!(
                 f,
-                "Left out without a pass here: {count}, whose inputs are as in {commit}."
+                "{count} others have no pass on this computer, but are unchanged since {commit}."
             )?;
         }
         Ok(())

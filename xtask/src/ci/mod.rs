@@ -17,7 +17,7 @@ mod tests;
 
 use crate::tree;
 use crate::verdict::{self, Verdict};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use inputs::Files;
 use options::Options;
 use passed::Passed;
@@ -84,6 +84,10 @@ fn lock_checkout() -> Result<File> {
 
 fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) -> Result<()> {
     let stages = stages::with_needs(table, wanted);
+    let is_needed = |name: &&String| stages.iter().any(|it| it.is_named(name));
+    if let Some(name) = options.except.iter().find(is_needed) {
+        bail!("{name} cannot be left out, because another stage of this run needs it");
+    }
     let slow = || stages.iter().filter(|it| it.is_slow());
     // Without git the stages run all the same, and nothing is recorded.
     let records = slow().next().and_then(|_| {
