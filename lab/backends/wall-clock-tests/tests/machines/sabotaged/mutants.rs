@@ -151,9 +151,8 @@ const COMMAND_CHECKS: [Mutant; 2] = [
 ];
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let tests: [(&str, fn()); 12] = [
+    let tests: [(&str, fn()); 10] = [
         ("all hold unmutated on sim", || all_hold(On::Sim)),
-        ("all hold unmutated on local", || all_hold(On::Local)),
         ("each fails the run on sim", each_fails_on_sim),
         ("each fails on local", each_fails_on_local),
         ("products hold or fail on sim", || {
@@ -166,7 +165,6 @@ pub(crate) fn trials() -> Vec<Trial> {
             "a step that is not refused as it says fails",
             refusals_are_checked,
         ),
-        ("each check of a command fails", each_command_check_fails),
         ("each check of a share fails on sim", each_share_check_fails),
         (
             "local refuses clients of shares",
@@ -178,7 +176,15 @@ pub(crate) fn trials() -> Vec<Trial> {
         ),
         ("every field of the model has one", every_field_is_mutated),
     ];
-    crate::sabotaged::trials("mutants", tests)
+    let with_real_clients: [(&str, fn()); 2] = [
+        ("all hold unmutated on local", || all_hold(On::Local)),
+        ("each check of a command fails", each_command_check_fails),
+    ];
+    let lacks_nics = nic::is_possible().is_err();
+    let mut all = crate::sabotaged::trials("mutants", tests);
+    let more = crate::sabotaged::trials("mutants", with_real_clients).into_iter();
+    all.extend(more.map(|it| it.with_ignored_flag(lacks_nics)));
+    all
 }
 
 fn mutants(on: On) -> impl Iterator<Item = &'static Mutant> {
