@@ -7,6 +7,7 @@ mod bench;
 #[path = "../program/target/client.rs"]
 #[expect(dead_code, reason = "shared with the tests of the target")]
 mod client;
+mod clients;
 mod docker;
 #[path = "../program/local/driven.rs"]
 mod driven;
@@ -33,6 +34,7 @@ fn main() -> ExitCode {
         return sabotaged::part::run();
     }
     let trials = [
+        clients::all(),
         docker::all(),
         nics::all(),
         reservations::all(),
