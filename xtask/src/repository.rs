@@ -1,11 +1,12 @@
 //! Reads the public URL of the repository from the environment.
 
+use crate::program::variable;
+
 /// The advice that messages give if the URL is not set.
 pub(crate) const HINT: &str = "set LOOKSALIVE_REPOSITORY to the repository's address on GitHub";
 
 /// Returns `LOOKSALIVE_REPOSITORY`, or the address that GitHub Actions gives a workflow.
 pub(crate) fn address() -> Option<String> {
-    let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
     let of_workflow = || {
         let (server, name) = (
             variable("GITHUB_SERVER_URL")?,

@@ -83,8 +83,10 @@ fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
     let path = rust.map_or(path.clone(), |folder| {
         format!("{}:{path}", folder.display())
     });
+    // Without `--git-dir`, an unpacked archive would get the commit of a repository around it.
+    let repository = format!("--git-dir={root}/.git");
     let commit = std::env::var("LOOKSALIVE_COMMIT")
-        .or_else(|_| program::output("git", &["rev-parse", "--short=9", "HEAD"]))
+        .or_else(|_| program::output("git", &[&repository, "rev-parse", "--short=9", "HEAD"]))
         .unwrap_or_default();
     let environment = [
         ("LOOKSALIVE_COMMIT", commit.trim().to_owned()),

@@ -16,7 +16,7 @@ pub(crate) mod supervisor;
 mod tests;
 
 use crate::tree;
-use crate::verdict::{self, Verdict};
+use crate::verdict;
 use anyhow::{Context, Result, bail, ensure};
 use inputs::Files;
 use options::Options;
@@ -101,14 +101,11 @@ fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) ->
     let interruption = runner.interruption.clone();
     ctrlc::set_handler(move || interruption.request())?;
     let outcomes = runner.run(&stages, |outcome| {
-        let has_passed = outcome.verdict == Verdict::Passed;
-        let stage = slow().find(|it| has_passed && it.name == outcome.name);
+        let stage = slow().find(|it| it.name == outcome.name);
         let Some((stage, (passed, before))) = stage.zip(records.as_ref()) else {
             return;
         };
-        let recorded = Files::of_checkout(&tree::root())
-            .and_then(|after| passed.end(stage, &outcome.verdict, (before, &after)));
-        if let Err(why) = recorded {
+        if let Err(why) = passed.end(stage, &outcome.verdict, before, &tree::root()) {
             println!("cannot record the result of {}: {why:#}", outcome.name);
         }
     });

@@ -4,11 +4,12 @@
 
 use super::inputs::{Files, State};
 use super::stages::Stage;
+use crate::program::variable;
 use crate::verdict::Verdict;
 use anyhow::{Context, Result};
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The number of passes that are kept for each stage.
 const KEPT: usize = 20;
@@ -19,7 +20,6 @@ pub(super) struct Passed(pub PathBuf);
 
 impl Passed {
     pub(super) fn of_user() -> Result<Self> {
-        let variable = |name| std::env::var_os(name).filter(|it| !it.is_empty());
         let home = || Some(PathBuf::from(variable("HOME")?).join(".cache"));
         let cache = variable("XDG_CACHE_HOME").map(PathBuf::from).or_else(home);
         let cache = cache.context("set HOME or XDG_CACHE_HOME, for the records of passes")?;
@@ -51,10 +51,11 @@ impl Passed {
         &self,
         stage: &Stage,
         verdict: &Verdict,
-        (before, after): (&Files, &Files),
+        before: &Files,
+        checkout: &Path,
     ) -> Result<()> {
         let state = before.state_of(stage);
-        if *verdict != Verdict::Passed || state != after.state_of(stage) {
+        if *verdict != Verdict::Passed || state != Files::of_checkout(checkout)?.state_of(stage) {
             return Ok(());
         }
         fs::write(self.path(stage, &state), serde_json::to_vec(&state)?)?;

@@ -61,12 +61,14 @@ impl Checkout {
 
     /// Runs `storage`, which ends with this verdict unless it is interrupted.
     fn run(&self, meanwhile: impl Fn(), verdict: Option<Verdict>) {
-        let files = || Files::of_checkout(self.0.path()).unwrap();
-        let (stage, before) = (&self.stages()[0], files());
+        let (stage, before) = (
+            &self.stages()[0],
+            Files::of_checkout(self.0.path()).unwrap(),
+        );
         self.1.begin(stage, &before).unwrap();
         meanwhile();
         if let Some(verdict) = verdict {
-            self.1.end(stage, &verdict, (&before, &files())).unwrap();
+            self.1.end(stage, &verdict, &before, self.0.path()).unwrap();
         }
     }
 
