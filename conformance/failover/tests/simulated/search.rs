@@ -3,7 +3,6 @@
 //!
 //! `FAILOVER_SEEDS=1-10000` or `FAILOVER_SEEDS=17` chooses other seeds.
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use base::{Rng, Timestamp};
@@ -20,14 +19,6 @@ const DETECTION: Duration = seconds(45);
 const STEP: Duration = seconds(20);
 /// The same for a fault, which includes a node's return.
 const FAULT: Duration = seconds(400);
-
-fn seeds() -> RangeInclusive<u64> {
-    let Ok(text) = std::env::var("FAILOVER_SEEDS") else {
-        return 1..=depth::choose(25, 100);
-    };
-    let (first, last) = text.split_once('-').unwrap_or((&text, &text));
-    first.parse().unwrap()..=last.parse().unwrap()
-}
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
@@ -209,7 +200,7 @@ impl Outcome {
 #[test]
 fn surprises_cause_no_false_verdict_and_no_harm() {
     let (mut failures, mut short_losses, mut passes) = (Vec::new(), 0, 0);
-    for seed in seeds() {
+    for seed in depth::seeds("FAILOVER_SEEDS", 1..=depth::choose(25, 100)) {
         let outcome = draw(seed).run();
         let violations = outcome.violations();
         if !violations.is_empty() {

@@ -59,9 +59,7 @@ fn mistakes(seed: u64) -> Vec<String> {
 
 #[test]
 fn every_case_that_applies_passes_with_random_settings() {
-    let seeds = std::env::var("TUNED_SEEDS").unwrap_or_else(|_| "1-1".to_owned());
-    let (first, last) = seeds.split_once('-').unwrap();
-    let seeds = first.parse().unwrap()..=last.parse().unwrap();
+    let seeds = depth::seeds("TUNED_SEEDS", 1..=1);
     let wrong: Vec<String> = seeds.flat_map(mistakes).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -184,16 +184,15 @@ fn check(seed: u64, tallies: &mut BTreeMap<&str, Tally>) -> Vec<String> {
     wrong
 }
 
-pub(super) fn seeds(default: &str) -> std::ops::RangeInclusive<u64> {
-    let seeds = std::env::var("WHY_SEEDS").unwrap_or_else(|_| default.to_owned());
-    let (first, last) = seeds.split_once('-').unwrap();
-    first.parse().unwrap()..=last.parse().unwrap()
+/// Returns the seeds of a search that has so many in a sample, and so many in full.
+pub(super) fn seeds(sample: u64, full: u64) -> std::ops::RangeInclusive<u64> {
+    depth::seeds("WHY_SEEDS", 1..=depth::choose(sample, full))
 }
 
 #[test]
 fn a_fault_is_named_and_no_other_cause_is_proven_also_with_rows_missing() {
     let mut tallies = BTreeMap::new();
-    let wrong: Vec<String> = seeds(depth::choose("1-12", "1-120"))
+    let wrong: Vec<String> = seeds(12, 120)
         .flat_map(|seed| check(seed, &mut tallies))
         .collect();
     tallies

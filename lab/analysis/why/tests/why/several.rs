@@ -136,7 +136,7 @@ impl Planted {
 #[test]
 fn each_fault_is_named_with_its_node_and_time() {
     let (mut tallies, mut wrong) = (BTreeMap::<&str, (u32, u32)>::new(), Vec::new());
-    for seed in seeds(depth::choose("1-3", "1-30")) {
+    for seed in seeds(3, 30) {
         let (text, planted) = lab(seed);
         let mut logs = logs_of(&text, seed);
         let zero =

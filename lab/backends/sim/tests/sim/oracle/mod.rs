@@ -21,9 +21,8 @@ use trial::{Class, Outcome};
 
 #[test]
 fn no_lab_passes_against_the_oracle() {
-    let chosen = std::env::var("ORACLE_SEEDS").ok();
     let usual = depth::choose(1..=70, 1..=700);
-    let seeds = chosen.as_deref().map_or(usual, parse_seeds);
+    let seeds = depth::seeds("ORACLE_SEEDS", usual);
     let tally = search(seeds.clone());
     let is_single = seeds.start() == seeds.end();
     let examples = tally.examples(|it| is_single || it >= Class::FalseAlarm);
@@ -37,7 +36,7 @@ fn no_lab_passes_against_the_oracle() {
     );
     assert_eq!(tally.count(Class::Inconsistent), 0, "variants disagree");
     assert_eq!(tally.count(Class::Panicked), 0, "labs have panicked");
-    if chosen.is_none() {
+    if std::env::var_os("ORACLE_SEEDS").is_none() {
         assert!(tally.percent(Class::Passed) >= 25, "too few labs pass");
         assert!(tally.percent(Class::Refused) <= 3, "too many are refused");
     }
@@ -66,10 +65,4 @@ fn search(seeds: RangeInclusive<u64>) -> Tally {
         }
     });
     tally.into_inner().unwrap()
-}
-
-fn parse_seeds(text: &str) -> RangeInclusive<u64> {
-    let (first, last) = text.split_once('-').unwrap_or((text, text));
-    let number = |it: &str| it.parse().expect("ORACLE_SEEDS is like `17` or `1-20000`");
-    number(first)..=number(last)
 }
