@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use base::{GroupId, Timestamp};
-use play::Outage;
 use play::report::writes::FailoverRef;
 use play::report::{Millis, Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
@@ -97,10 +96,9 @@ fn impact(
         noticed_s: states.first().map(after),
         placed_s: placed.map(after),
         online_s: last.is_up.then(|| after(last)),
-        outage: Outage {
-            role: role.clone(),
-            time: down_from.unwrap_or(last.at)..last.at,
-            is_open: !last.is_up,
+        downtime: base::Period {
+            from: down_from.unwrap_or(last.at),
+            to: last.is_up.then_some(last.at),
         },
         predicted_s: None,
         role,

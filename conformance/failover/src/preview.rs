@@ -70,7 +70,7 @@ impl Preview {
                     .entry((*line, *column))
                     .or_default()
                     .insert(role);
-                let seconds = (!it.outage.is_open).then(|| it.outage.length().as_secs_f64());
+                let seconds = it.downtime.length().map(|it| it.as_secs_f64());
                 preview.roles.entry(it.role).or_default().extend(seconds);
             }
         }

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use base::Timestamp;
-use play::Outage;
 use play::report::{Step, Verdict, WorkloadSeen};
 use remote::scenario::Binding;
 use serde::Serialize;
@@ -40,7 +39,7 @@ pub struct Impact {
     pub online_s: Option<f64>,
     /// The time for which it was down.
     #[serde(skip)]
-    pub(crate) outage: Outage,
+    pub(crate) downtime: base::Period,
     /// The simulator's `online_s`.
     pub predicted_s: Option<f64>,
 }

@@ -393,7 +393,7 @@ fn a_failback_is_a_second_outage() {
             .truth
             .outages
             .iter()
-            .map(|it| it.length().as_secs_f64()),
+            .map(|it| it.period.length().unwrap().as_secs_f64()),
     );
     assert!(
         (failover - real[0]).abs() < 3.0 && (failback - real[1]).abs() < 1.0,

@@ -113,10 +113,13 @@ impl Outcome {
     /// The test goes on for no longer than the longest outage while a role is down.
     fn rolls_back_in_time(&self) -> bool {
         let limit = self.max_outage + DETECTION;
-        self.truth
-            .outages
-            .iter()
-            .all(|it| it.time.end.min(self.truth.watched_until) <= it.time.start + limit)
+        self.truth.outages.iter().all(|it| {
+            it.period
+                .to
+                .unwrap_or(Timestamp::NEVER)
+                .min(self.truth.watched_until)
+                <= it.period.from + limit
+        })
     }
 
     /// All is as before, unless a surprise has changed it or denied the way back. The user is told

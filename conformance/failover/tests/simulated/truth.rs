@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{GroupId, Timestamp};
+use base::{GroupId, Period, Timestamp};
 use play::observation::Observer;
 use play::{Backend, CORE_GROUP, Outage, serving};
 use remote::environment::RemoteOperation;
@@ -64,13 +64,15 @@ impl Truth {
             match self
                 .outages
                 .iter_mut()
-                .find(|it| it.is_open && it.role == *role)
+                .find(|it| it.period.to.is_none() && it.role == *role)
             {
-                Some(open) => (open.time.end, open.is_open) = (now, is_down),
+                Some(open) => open.period.to = (!is_down).then_some(now),
                 None if is_down => self.outages.push(Outage {
                     role: role.clone(),
-                    time: now..now,
-                    is_open: true,
+                    period: Period {
+                        from: now,
+                        to: None,
+                    },
                 }),
                 None => {}
             }
@@ -80,7 +82,7 @@ impl Truth {
     /// Returns the seconds of a role's longest outage.
     pub(crate) fn longest_outage_s(&self, role: &str) -> u64 {
         let own = self.outages.iter().filter(|it| it.role == role);
-        own.map(|it| it.length().as_secs())
+        own.map(|it| it.period.length_at(Timestamp::NEVER).as_secs())
             .max()
             .unwrap_or_default()
     }

@@ -65,7 +65,7 @@ pub use states::{
     GroupState, InterfaceState, NetworkState, NodeClusterState, NodeStanding, NodeState,
     QuorumModel, QuorumState, ResourceState, StateChangeCause,
 };
-pub use time::{Now, Timestamp, WallTime};
+pub use time::{Now, Period, Timestamp, WallTime};
 pub use timers::{TimerKind, Timers};
 pub use witness_log::{UpdateKey, WitnessLog};
 

@@ -61,6 +61,30 @@ impl fmt::Debug for Timestamp {
     }
 }
 
+/// An uninterrupted period of downtime: in a lab, in a failover test, or in logs, which have
+/// another type of time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Period<T = Timestamp> {
+    /// When the role went down.
+    pub from: T,
+    /// When it was back; `None` if that was not observed.
+    pub to: Option<T>,
+}
+
+impl Period {
+    /// Returns its length, if it has ended.
+    #[must_use]
+    pub fn length(self) -> Option<Duration> {
+        Some(self.to?.since(self.from))
+    }
+
+    /// Returns its length up to its end, or else up to `now`.
+    #[must_use]
+    pub fn length_at(self, now: Timestamp) -> Duration {
+        self.to.unwrap_or(now).since(self.from)
+    }
+}
+
 /// Wall-clock time in milliseconds since 1970-01-01 UTC. Data for notices and failback windows
 /// only; never compared between nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]

@@ -1,6 +1,8 @@
 //! The result of `looksalive why`; these types also define its JSON output. A *row* is one entry of
 //! the logs that were read.
 
+use std::collections::BTreeMap;
+
 use std::fmt;
 
 use logs::{Background, File, Logs, Time};
@@ -159,16 +161,16 @@ pub struct Outage {
     /// The total length of `periods` in seconds; `None` without `from` or `to`.
     pub seconds: Option<f64>,
     /// Each time that it was down, in order; empty for rows without times.
+    #[serde(serialize_with = "serialize_periods")]
     pub periods: Vec<Period>,
 }
 
 /// An uninterrupted part of an [`Outage`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Period {
-    /// When the role went down.
-    pub from: Time,
-    /// When it was back; `None` if the rows do not show that.
-    pub to: Option<Time>,
+pub type Period = base::Period<Time>;
+
+fn serialize_periods<S: serde::Serializer>(periods: &[Period], to: S) -> Result<S::Ok, S::Error> {
+    let object = |it: &Period| BTreeMap::from([("from", Some(it.from)), ("to", it.to)]);
+    to.collect_seq(periods.iter().map(object))
 }
 
 /// An incident in the cluster, with its consequences.

@@ -5,11 +5,10 @@
 //! that stay down, or come back late on their old node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::time::Duration;
 
 use admin::RoleDowntime;
-use base::{GroupId, Timestamp};
+use base::{GroupId, Period, Timestamp};
 use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 use crate::backend::Backend;
@@ -23,18 +22,8 @@ pub(super) const RESOLUTION: Duration = Duration::from_millis(100);
 pub struct Outage {
     /// The role's name.
     pub role: String,
-    /// From when it went down until it was back, or was last observed.
-    pub time: Range<Timestamp>,
-    /// Whether it was still down when it was last observed.
-    pub is_open: bool,
-}
-
-impl Outage {
-    /// Returns how long the role was down.
-    #[must_use]
-    pub fn length(&self) -> Duration {
-        self.time.end.since(self.time.start)
-    }
+    /// When it was down.
+    pub period: Period,
 }
 
 /// The outages of a run that are longer than a limit.
@@ -86,12 +75,12 @@ impl Downtime {
         names.retain(|name| ![CORE_GROUP, AVAILABLE_STORAGE].contains(&name.as_str()));
         let of_role = |role: String| {
             let own = || outages.iter().filter(|it| it.role == role);
-            let lengths = own().map(|it| it.length().as_millis());
+            let lengths = own().map(|it| it.period.length_at(world.now()).as_millis());
             RoleDowntime {
                 outages_ms: lengths
                     .map(|it| it.try_into().unwrap_or(u64::MAX))
                     .collect(),
-                is_down: own().any(|it| it.is_open),
+                is_down: own().any(|it| it.period.to.is_none()),
                 role,
             }
         };
@@ -166,8 +155,10 @@ impl Downtime {
     ) -> Option<Outage> {
         (world.now().since(since) > self.limit).then(|| Outage {
             role: world.plan.names.of_group(role),
-            time: since..world.now(),
-            is_open,
+            period: Period {
+                from: since,
+                to: (!is_open).then(|| world.now()),
+            },
         })
     }
 }

@@ -52,8 +52,8 @@ fn too_slow(
         longest.seconds(),
         most.seconds()
     );
-    if let Some(down) = outages.iter().find(|it| it.is_open) {
-        let since = Millis::from(down.time.start).seconds();
+    if let Some(down) = outages.iter().find(|it| it.period.to.is_none()) {
+        let since = Millis::from(down.period.from).seconds();
         what += &format!("; {} stays down from {since:.1} s", down.role);
     }
     Some(what)
@@ -90,7 +90,10 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
     let unmeasured = outages
         .iter()
         .filter(|it| !failovers.iter().any(|one| measures(one, it)));
-    let lengths = unmeasured.map(|it| Millis::from(it.length()).0);
+    let lengths = unmeasured.map(|Outage { period, .. }| match period.length() {
+        Some(length) => Millis::from(length).0,
+        None => elapsed.0 - Millis::from(period.from).0,
+    });
     let mut all: Vec<f64> = failed.map(took).chain(lengths).collect();
     all.sort_by(f64::total_cmp);
     percentile(&all, 99).map(Millis)
@@ -99,14 +102,13 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
 /// Returns whether this move accounts for an outage: it began no later than the outage and ended
 /// with it, give or take the resolution at which outages are measured.
 fn measures(failover: &Failover, outage: &Outage) -> bool {
-    let (start, end) = (
-        Millis::from(outage.time.start).0,
-        Millis::from(outage.time.end).0,
-    );
+    let Some(end) = outage.period.to else {
+        return false;
+    };
+    let (start, end) = (Millis::from(outage.period.from).0, Millis::from(end).0);
     let slack = 2.0 * Millis::from(RESOLUTION).0;
     let is_over = |took: Millis| (failover.at.0 + took.0 - end).abs() <= slack;
     failover.group == outage.role
-        && !outage.is_open
         && failover.at.0 <= start + slack
         && failover.total.is_some_and(is_over)
 }
