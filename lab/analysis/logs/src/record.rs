@@ -5,8 +5,9 @@ use std::ops::RangeInclusive;
 use crate::stamp::Stamp;
 use crate::{Code, Event, Level, Provider, wording};
 
-/// The events of the channel Diagnostic, each of which is a row of cluster.log.
-const DIAGNOSTIC: RangeInclusive<u16> = 2049..=2052;
+/// The events of the channel Diagnostic, each of which is a row of cluster.log. Newer releases are
+/// said to use low numbers, which the cluster's other channels do not have.
+const DIAGNOSTIC: [RangeInclusive<u16>; 2] = [0..=999, 2049..=2052];
 /// Parts of the rows with which ERRORLOG reports trouble without an error number.
 const SQL_TROUBLE: [&str; 8] = [
     "non-yielding",
@@ -121,7 +122,7 @@ impl Record {
             }
             named => named,
         };
-        if self.provider == Provider::Cluster && DIAGNOSTIC.contains(&id) {
+        if self.provider == Provider::Cluster && DIAGNOSTIC.iter().any(|it| it.contains(&id)) {
             self.event = None;
         }
         if self.text.is_empty() {

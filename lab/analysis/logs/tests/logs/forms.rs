@@ -208,6 +208,8 @@ fn an_event_keeps_its_code_in_each_form() {
         "<Event><EventID>1042</EventID><Data>a</Data><Data>5</Data><Message>Fel</Message></Event>",
         "<Event><Provider Name='FailoverClustering'/><EventID>2051</EventID><Level>2</Level>\
          <Data>[RES] Queue &lt;a&gt;: It ends, status 5</Data></Event>",
+        "<Event><Provider Name='FailoverClustering'/><EventID>5</EventID><Level>2</Level>\
+         <Data>[RES] Queue &lt;a&gt;: It ends, status 5</Data></Event>",
     ] {
         let fact = read(text).facts.remove(0);
         assert_eq!(
