@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use file::edit::quote;
-use file::model::{Claim, Lab, ResourceKind, Start, Step, StepKind, VirtualDiskState};
+use file::model::{
+    Claim, Expectation, Lab, LunRef, NodeClaim, ResourceKind, Selector, Start, Step, StepKind,
+    Timing, VirtualDiskState,
+};
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
 use play::report::Verdict;
 use play::{Backend, serving};
@@ -14,6 +17,8 @@ use crate::measure::Run;
 
 /// The name of the step between the set-up and the plan.
 const BOUNDARY: &str = "the plan begins";
+/// How long the repair of a virtual disk is waited for.
+const REPAIR_MAX: Duration = Duration::from_secs(3_600);
 
 /// Returns the lab to play on the cluster, and the steps that bring a simulation of it into its
 /// present state.
@@ -100,7 +105,7 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
     let end = step("", StepKind::Run(Duration::from_secs(600)));
     lab.scenario = setup
         .into_iter()
-        .chain(lab.scenario.iter().filter_map(for_cluster))
+        .chain(for_cluster(&lab.scenario, wait_for_repair(&lab).as_ref()))
         .chain([end])
         .collect();
     lab.stops_at_failure = false;
@@ -148,36 +153,62 @@ fn simulate(lab: Lab) -> Result<Run, String> {
     })
 }
 
-/// Returns a step without the parts that are only for some backends, which a cluster leaves out.
-fn for_cluster(step: &Step) -> Option<Step> {
-    let mut step = Some(step)
-        .filter(|it| it.backends == file::model::Backends::All || waits_for_repair(it))?
-        .clone();
-    if let StepKind::Serial(inner)
-    | StepKind::Parallel(inner)
-    | StepKind::Repeat { steps: inner, .. }
-    | StepKind::When { steps: inner, .. } = &mut step.kind
+/// Returns steps as a real cluster gets them: without those that are only for some backends, and
+/// with the step `wait` before each fault and action.
+fn for_cluster(steps: &[Step], wait: Option<&Step>) -> Vec<Step> {
+    let mut all = Vec::new();
+    for step in steps
+        .iter()
+        .filter(|it| it.backends == file::model::Backends::All)
     {
-        *inner = inner.iter().filter_map(for_cluster).collect();
+        let mut step = step.clone();
+        match &mut step.kind {
+            StepKind::Fault(_) | StepKind::Do(..) => all.extend(wait.cloned()),
+            StepKind::Parallel(inner) => {
+                all.extend(wait.cloned());
+                *inner = for_cluster(inner, None);
+            }
+            StepKind::Serial(inner)
+            | StepKind::Repeat { steps: inner, .. }
+            | StepKind::When { steps: inner, .. } => *inner = for_cluster(inner, wait),
+            _ => {}
+        }
+        all.push(step);
     }
-    Some(step)
+    all
 }
 
-/// Returns whether a step only waits for healthy virtual disks. A real cluster is waited for
-/// without such a step, so its rehearsal has to wait too.
-fn waits_for_repair(step: &Step) -> bool {
-    let is_healthy = |claim: &Claim| {
-        matches!(
+/// Returns a step that waits for healthy virtual disks if all nodes are up, as the test of a real
+/// cluster does; `None` for a lab without such disks.
+fn wait_for_repair(lab: &Lab) -> Option<Step> {
+    let when = |claim, within, steps| {
+        let condition = Box::new(Expectation {
+            position: file::position::Position::default(),
+            text: String::new(),
+            timing: Timing {
+                within,
+                ..Timing::default()
+            },
+            follows_action: false,
             claim,
-            Claim::VirtualDisk {
-                is: VirtualDiskState::Healthy,
-                ..
-            }
-        )
+        });
+        Step::manual(StepKind::When { condition, steps }, "")
     };
-    match &step.kind {
-        StepKind::Expect(all) => all.iter().all(|it| is_healthy(&it.claim)),
-        StepKind::Serial(steps) => steps.iter().all(waits_for_repair),
-        _ => false,
+    let mut waits = Vec::new();
+    for pool in lab.storage.iter().filter(|it| it.pool.is_some()) {
+        waits.extend(pool.luns.iter().map(|it| {
+            let lun = LunRef {
+                array: pool.name.clone(),
+                lun: it.name.clone(),
+            };
+            let is = VirtualDiskState::Healthy;
+            when(Claim::VirtualDisk { lun, is }, Some(REPAIR_MAX), Vec::new())
+        }));
     }
+    let all_up = Claim::Node {
+        nodes: Selector::All,
+        is: NodeClaim::State(base::NodeState::Up),
+        at: None,
+    };
+    (!waits.is_empty()).then(|| when(all_up, None, waits))
 }

@@ -415,3 +415,20 @@ fn a_step_waits_for_the_repair_after_a_restart() {
     };
     assert!(moved.since(restarted) > seconds(180), "{}", outcome.story());
 }
+
+#[test]
+fn a_drain_waits_for_the_repair_after_the_drain_before_it() {
+    let design = pooled().replace("repair-time:", "maintenance-on-pause: true, repair-time:");
+    let mut trial = Trial::on(&design, 1);
+    trial.steps = vec![
+        "{ do: drain, node: n3 }",
+        "{ do: resume, node: n3 }",
+        "{ do: drain, node: n2, expect: { role: db, is: online } }",
+    ];
+    let outcome = trial.run();
+    assert_ends(&outcome, Passed, "");
+    let [_, (resumed, _), (drained, _), ..] = outcome.truth.commands[..] else {
+        panic!("{}", outcome.story())
+    };
+    assert!(drained.since(resumed) > seconds(100), "{}", outcome.story());
+}

@@ -80,6 +80,8 @@ pub struct Pool {
     pub drives: u32,
     /// The duration of the repair of a virtual disk.
     pub repair_time: Duration,
+    /// Whether the drives of a paused node are in maintenance mode.
+    pub maintenance_on_pause: bool,
     /// Its virtual disks, with the number of their copies.
     pub disks: BTreeMap<DiskId, u32>,
 }
@@ -356,6 +358,7 @@ pub(crate) fn pools(lab: &Lab, names: &Names, disks: &[Disk]) -> Vec<Pool> {
             array,
             drives: given.drives,
             repair_time: given.repair_time,
+            maintenance_on_pause: given.maintenance_on_pause,
             disks: own.map(|it| (it.id, copies(it).unwrap_or(usual))).collect(),
             domains,
         })

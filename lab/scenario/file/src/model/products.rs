@@ -123,6 +123,8 @@ pub struct Pool {
     pub drives: u32,
     /// The duration of the repair of a virtual disk.
     pub repair_time: Duration,
+    /// Whether the drives of a paused node are in maintenance mode.
+    pub maintenance_on_pause: bool,
     /// The fault domains that copies of the pool's data are spread over; absent: racks in a campus
     /// cluster, else nodes.
     pub fault_domain: Option<PoolFaultDomain>,

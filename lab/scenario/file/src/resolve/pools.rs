@@ -26,6 +26,7 @@ pub(super) fn resolve(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Poo
         let own = [
             spec.drives.as_ref().map(|it| it.span),
             spec.repair_time.as_ref().map(|it| it.span),
+            spec.maintenance_on_pause.as_ref().map(|it| it.span),
             spec.fault_domain.as_ref().map(|it| it.span),
         ];
         let spans = own.into_iter().chain(copies(spec).map(|it| Some(it?.span)));
@@ -48,6 +49,10 @@ pub(super) fn resolve(spec: &ArraySpec, decoder: &mut Decoder<'_>) -> Option<Poo
     Some(Pool {
         drives: within(spec.drives.as_ref(), 1..=DRIVES_MAX, decoder).unwrap_or(DRIVES),
         repair_time: spec.repair_time.as_ref().map_or(REPAIR_TIME, |it| it.value),
+        maintenance_on_pause: spec
+            .maintenance_on_pause
+            .as_ref()
+            .is_some_and(|it| it.value),
         fault_domain: spec.fault_domain.as_ref().map(|it| it.value),
         copies: copies(spec).map(|it| within(it, 2..=4, decoder)).collect(),
     })

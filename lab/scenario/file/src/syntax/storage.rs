@@ -57,6 +57,9 @@ record! {
         optional drives: At<Natural>,
         /// For spaces-direct: how long the repair of a virtual disk takes; default 5m.
         optional repair_time: At<Duration>,
+        /// For spaces-direct: whether the drives of a paused node are in maintenance mode, so that
+        /// a repair follows its resumption; default false.
+        optional maintenance_on_pause: At<bool>,
         /// For spaces-direct: what copies are spread over; default node, and rack for two racks of
         /// Server 2025.
         optional fault_domain: At<PoolFaultDomain>,

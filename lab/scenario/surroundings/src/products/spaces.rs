@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{DiskId, NodeId, NodeSet, ProductEvent, RequestId, Timestamp};
+use base::{DiskId, NodeId, NodeSet, NodeState, ProductEvent, RequestId, Timestamp};
 use file::model::{PoolState, VirtualDiskState};
 use middle::settings::Witness;
 use plan::products::Pool;
@@ -56,7 +56,7 @@ pub struct Drive {
     pub is_connected: bool,
     /// Whether it has failed. A fault fails the first drives of a node.
     pub has_failed: bool,
-    /// Whether an administrator has put it into storage maintenance mode.
+    /// Whether it is in storage maintenance mode, by a command or by a pause of its node.
     pub is_in_maintenance: bool,
 }
 
@@ -162,7 +162,7 @@ impl Spaces {
         let late = pool.nodes().difference(self.joined);
         let is_early = !late.is_empty() && !turn.has_reached(Timestamp::ZERO + FIRST_START);
         let present = if is_early { pool.nodes() } else { self.present };
-        let drives = self.drives_now(pool, present, &turn.faults);
+        let drives = self.drives_now(pool, present, turn);
         let unused = drives
             .iter()
             .filter(|it| !it.votes() || it.is_in_maintenance);
@@ -184,14 +184,20 @@ impl Spaces {
         }
     }
 
-    fn drives_now(&self, pool: &Pool, present: NodeSet, faults: &[ProductFault]) -> Vec<Drive> {
+    fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Turn<'_>) -> Vec<Drive> {
+        let is_paused = |node| {
+            turn.inputs
+                .member(node)
+                .is_some_and(|it| it.state == NodeState::Paused)
+        };
         let slots = |node| (0..pool.drives).map(move |slot| (node, slot));
         let drive = |((node, slot), number): ((NodeId, u32), u32)| Drive {
             number,
             node,
             is_connected: present.contains(node),
-            has_failed: slot < failed_drives(pool, node, faults),
-            is_in_maintenance: self.maintenance.contains(&(pool.array, number)),
+            has_failed: slot < failed_drives(pool, node, &turn.faults),
+            is_in_maintenance: self.maintenance.contains(&(pool.array, number))
+                || (pool.maintenance_on_pause && is_paused(node)),
         };
         let nodes = pool.nodes();
         nodes.iter().flat_map(slots).zip(0..).map(drive).collect()

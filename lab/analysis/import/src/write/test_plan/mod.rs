@@ -97,6 +97,19 @@ impl Model {
         let head = HEAD.to_owned() + &remarks.collect::<String>();
         model.file(head, planner.steps, |lab| {
             model.add_clients(&plan.clients, lab);
+            // Some releases do that, and a prediction has to be on the safe side.
+            for (pool, _) in model.virtual_disks().filter_map(|it| it.split_once('/')) {
+                lab.put(&format!("storage.{pool}.maintenance-on-pause"), raw(true));
+            }
+        })
+    }
+
+    /// Returns the virtual disks of Storage Spaces Direct that the cluster uses.
+    fn virtual_disks(&self) -> impl Iterator<Item = &str> {
+        let all = self.snapshot.pools.iter().flat_map(|it| &it.virtual_disks);
+        all.map(|it| it.disk.as_str()).filter(|disk| {
+            let mut resources = self.snapshot.resources.iter();
+            resources.any(|it| it.disk.as_deref() == Some(disk))
         })
     }
 }

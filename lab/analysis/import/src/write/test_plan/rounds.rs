@@ -23,7 +23,7 @@ impl<'a> Planner<'a> {
             return;
         }
         // Microsoft's procedure for Storage Spaces Direct drains a node before its restart.
-        let drains_first = plan.restarts && self.virtual_disks().next().is_some();
+        let drains_first = plan.restarts && self.model.virtual_disks().next().is_some();
         if plan.drains || drains_first {
             let drainable = self.drainable(&nodes);
             let plain = drainable.iter().filter(|_| plan.drains);
@@ -72,7 +72,7 @@ impl<'a> Planner<'a> {
         let others = Vec::from_iter(others.iter().map(|it| it.name.clone()));
         let why = if up.len() < 2 {
             "no other node is up"
-        } else if !self.is_whole() && self.virtual_disks().next().is_some() {
+        } else if !self.is_whole() && self.model.virtual_disks().next().is_some() {
             "virtual disks lack a copy while a node is down"
         } else {
             self.leave_out("drains and faults of nodes that are not up", &others);
@@ -160,18 +160,8 @@ impl<'a> Planner<'a> {
     /// the test of a real cluster waits for its storage before every step.
     fn repair(&self) -> Option<Yaml> {
         let healthy = |disk| within(REPAIR_MAX, is("virtual-disk", text(disk), "healthy"));
-        let claims = Vec::from_iter(self.virtual_disks().map(healthy));
+        let claims = Vec::from_iter(self.model.virtual_disks().map(healthy));
         (!claims.is_empty()).then(|| expecting(map([("backends", list(["sim"]))]), claims))
-    }
-
-    /// Returns the virtual disks of Storage Spaces Direct.
-    fn virtual_disks(&self) -> impl Iterator<Item = &str> {
-        let snapshot = &self.model.snapshot;
-        let all = snapshot.pools.iter().flat_map(|it| &it.virtual_disks);
-        all.map(|it| it.disk.as_str()).filter(|disk| {
-            let mut resources = snapshot.resources.iter();
-            resources.any(|it| it.disk.as_deref() == Some(disk))
-        })
     }
 
     fn is_whole(&self) -> bool {
