@@ -83,7 +83,8 @@ impl Test {
     /// cluster.
     ///
     /// # Errors
-    /// The cluster is no longer as it was rehearsed; nothing was changed.
+    /// The cluster is no longer as it was rehearsed, or another operator has locked it; nothing
+    /// was changed.
     pub fn run(
         mut self,
         file: &RealCluster,
@@ -156,6 +157,7 @@ impl Record {
         self.problems
             .splice(0..0, trace.alarm.map(|it| it.to_string()));
         self.problems.extend(trace.doubt);
+        self.warnings = trace.warnings;
         for (role, node) in trace.failed_on {
             let place = (binding.role_name(role), binding.plan.names.of_node(node));
             self.failed_on

@@ -75,6 +75,8 @@ pub struct Record {
     pub verdict: Verdict,
     /// The reasons for the verdict that belong to no step.
     pub problems: Vec<String>,
+    /// What has happened without changing the verdict.
+    pub warnings: Vec<String>,
     /// What was broken before the test.
     pub broken: Vec<String>,
     /// The nodes.
@@ -268,6 +270,7 @@ impl Record {
             cluster: lab.cluster.name.clone(),
             verdict: Verdict::Inconclusive,
             problems: Vec::new(),
+            warnings: Vec::new(),
             broken: Vec::new(),
             nodes: lab.cluster.members.clone(),
             failed_on: Vec::new(),
@@ -316,7 +319,7 @@ impl Record {
     }
 
     /// Returns the sections that follow the steps.
-    fn sections(&self) -> [(&'static str, Vec<String>); 4] {
+    fn sections(&self) -> [(&'static str, Vec<String>); 5] {
         let writes = self.workloads.iter().flat_map(|it| {
             it.write_lines()
                 .into_iter()
@@ -327,6 +330,7 @@ impl Record {
                 "Not as before the test",
                 self.circumstances.not_restored.clone(),
             ),
+            ("Warnings", self.warnings.clone()),
             ("Writes", writes.collect()),
             ("Thresholds used up", self.thresholds.clone()),
             ("Slower than before", self.slower.clone()),

@@ -3,6 +3,8 @@
 //! The *subject file* is the user's description of a real cluster: its nodes, and the changes
 //! allowed on it.
 
+mod objects;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,12 +13,12 @@ use base::Timestamp;
 use file::RealCluster;
 use sessions::{Answer, DIAGNOSIS_MAX, Secrets};
 
-use crate::dialect;
 use crate::environment::{Channel, Clock, Environment, Network, Request};
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::polls::{POLL_MAX, Polls};
 use crate::roles::Manual;
+use crate::{dialect, journal, lock};
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
@@ -29,8 +31,6 @@ const LOST_AFTER: Duration = Duration::from_secs(30);
 const QUICK_MAX: Duration = Duration::from_secs(1);
 /// How long a rollback that has a service to bring back waits for a node while others answer.
 const SLOW_AFTER: Duration = Duration::from_secs(3);
-/// Records that no log reaches, after which there is no event.
-const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
 const NO_MEMBER: &str = "no node is a member with quorum";
 
 /// Each node's status report, or the error in getting it, by its alias in the subject file.
@@ -62,6 +62,9 @@ pub(crate) struct Cluster {
     pub(crate) known: BTreeSet<String>,
     /// The member that commands go through, as of the last poll.
     pub(crate) speaker: Option<String>,
+    /// The name under which this operator holds the nodes' locks, and whether it does now.
+    pub(crate) holder: String,
+    pub(crate) is_locked: bool,
 }
 
 impl Cluster {
@@ -80,6 +83,8 @@ impl Cluster {
             away: BTreeSet::new(),
             known: BTreeSet::new(),
             speaker: None,
+            holder: lock::holder(&journal::folder(file).unwrap_or_default()),
+            is_locked: false,
         }
     }
 
@@ -149,38 +154,6 @@ impl Cluster {
         }
     }
 
-    /// Polls the speaker for all of the user's objects.
-    pub(crate) fn roles(&mut self) -> Result<Look, String> {
-        let alias = self.speaker.clone().ok_or(NO_MEMBER)?;
-        self.roles_of(&alias, false)
-    }
-
-    /// Polls any member for all of the user's objects, and outlasts a short loss of contact.
-    pub(crate) fn roles_of_any(&mut self) -> Result<Look, String> {
-        let end = self.clock.now() + POLL_MAX;
-        loop {
-            match self.roles() {
-                Err(_) if self.clock.now() < end => self.clock.sleep(QUICK_MAX),
-                look => return look,
-            }
-            self.look_past_silent_nodes();
-        }
-    }
-
-    /// Polls a member for all of the user's objects.
-    pub(crate) fn roles_of(&mut self, alias: &str, with_storage: bool) -> Result<Look, String> {
-        let answer = self.ask(
-            alias,
-            Request::Roles {
-                after: NO_EVENTS,
-                with_storage,
-            },
-            POLL_MAX,
-        )?;
-        let look = Some(self.read_look(answer)?).filter(|it| it.member().is_some());
-        look.ok_or_else(|| NO_MEMBER.to_owned())
-    }
-
     /// Lists the programs on each powered node during an unfinished poll; `None` unless all answer.
     pub(crate) fn programs(&mut self) -> Option<BTreeMap<String, Vec<Program>>> {
         let heard = &self.round.as_ref()?.reports;
@@ -214,6 +187,23 @@ impl Cluster {
     ) -> Result<Answer, String> {
         self.send(alias, Channel::Main, request)?;
         self.answer(alias, Channel::Main, self.clock.now() + timeout)
+    }
+
+    /// Sends a request to several nodes at once, and waits for all for at most `timeout`.
+    pub(crate) fn ask_each(
+        &mut self,
+        nodes: Vec<String>,
+        request: Request<'_>,
+        timeout: Duration,
+    ) -> Vec<(String, Result<Answer, String>)> {
+        self.abandon_poll();
+        let sent = Vec::from_iter(nodes.iter().map(|it| self.send(it, Channel::Main, request)));
+        let end = self.clock.now() + timeout;
+        let answer = |(alias, sent): (String, Result<(), String>)| {
+            let answer = sent.and_then(|()| self.answer(&alias, Channel::Main, end));
+            (alias, answer)
+        };
+        nodes.into_iter().zip(sent).map(answer).collect()
     }
 
     /// Closes the session for commands to a node, because it may have died unnoticed.

@@ -10,11 +10,19 @@ use crate::pacemaker::Pacemaker;
 use crate::unfit;
 use crate::windows::Windows;
 
+/// What is done to a node's lock.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Locking {
+    Take,
+    Renew,
+    Release,
+}
+
 pub(crate) trait Dialect: Sync {
     /// Returns the script that runs the commands on a node.
     fn agent(&self, file: &RealCluster) -> Agent;
     /// Returns the command that reads the cluster's configuration.
-    fn ask_setup(&self) -> &'static str;
+    fn ask_setup(&self) -> String;
     fn setup(&self, answer: &str) -> Result<Setup, String>;
     /// Returns the command that reads a node's status, and the events logged since the records
     /// `after`.
@@ -24,6 +32,8 @@ pub(crate) trait Dialect: Sync {
     /// Returns the command that reads a status like [`Self::ask_look`], with all of the user's
     /// objects.
     fn ask_roles(&self, after: Records, with_storage: bool) -> String;
+    /// Returns the command that acts on the node's lock for a holder.
+    fn lock(&self, what: Locking, holder: &str) -> String;
     /// Returns the command that runs a line of the user's. If that fails, the error begins with
     /// `exit code N`.
     fn run_line(&self, line: &str) -> String;

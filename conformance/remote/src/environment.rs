@@ -45,7 +45,13 @@ pub enum Request<'a> {
         after: Records,
         /// Whether to read the health of pooled storage too, which is slow.
         with_storage: bool,
+        /// The holder whose lock it renews.
+        holder: Option<&'a str>,
     },
+    /// Takes the node's lock for a holder if it is free, and answers with whoever holds it then.
+    Lock(&'a str),
+    /// Removes the node's lock if this holder has it.
+    Unlock(&'a str),
     /// Lists the running programs, without using the cluster service.
     Programs,
     /// Runs a command line of the user's.

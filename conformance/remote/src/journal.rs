@@ -81,7 +81,7 @@ impl Journal {
 
 /// Returns the ledger's folder. It is not temporary, because changes to a cluster outlast a restart
 /// of this machine. Its name includes a node's address, because two clusters may have one name.
-fn folder(file: &RealCluster) -> Option<PathBuf> {
+pub(crate) fn folder(file: &RealCluster) -> Option<PathBuf> {
     let root = platform::state_folder()?;
     let first = file
         .nodes

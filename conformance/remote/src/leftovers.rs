@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use file::RealCluster;
+use file::{May, RealCluster};
 
 use crate::environment::Environment;
 use crate::factory;
@@ -55,8 +55,19 @@ impl Leftovers {
     /// Rolls the changes back.
     ///
     /// # Errors
-    /// The rollback is incomplete.
+    /// Another operator is running a failover test, or the rollback is incomplete.
     pub fn take_back(mut self) -> Result<Rollback, String> {
-        self.0.take_back()
+        if self
+            .0
+            .owed()?
+            .iter()
+            .any(|it| it.needs() == May::DisturbRoles)
+        {
+            self.0.cluster.look_past_silent_nodes();
+            self.0.cluster.lock()?;
+        }
+        let rollback = self.0.take_back();
+        self.0.cluster.unlock();
+        rollback
     }
 }

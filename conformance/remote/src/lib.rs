@@ -19,6 +19,7 @@ mod guard;
 mod hazards;
 mod journal;
 mod leftovers;
+mod lock;
 mod look;
 mod observer;
 mod operation;
@@ -43,6 +44,7 @@ mod tests;
 
 pub use factory::{Remote, take_all_back};
 pub use leftovers::Leftovers;
+pub use lock::{LOCK_TIME, operator};
 pub use rehearsal::Forecast;
 pub use survey::{Survey, diagnose, examine};
 pub use undo::Rollback;

@@ -34,6 +34,9 @@ pub(crate) struct Setup {
     /// The interfaces on `networks` that are not up.
     #[serde(default)]
     pub(crate) broken_interfaces: Vec<String>,
+    /// The holder of the node's lock; empty if that is free.
+    #[serde(default)]
+    pub(crate) holder: String,
 }
 
 #[derive(Debug, Clone, Deserialize)]

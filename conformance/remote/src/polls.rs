@@ -133,6 +133,7 @@ impl Polls {
                         Request::Roles {
                             after: *read,
                             with_storage,
+                            holder: cluster.own_lock(),
                         },
                         now,
                     );

@@ -10,6 +10,7 @@ use sessions::{DIAGNOSIS_MAX, Finding, advice, transcript};
 
 use crate::cluster::Cluster;
 use crate::journal::Journal;
+use crate::lock;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Member, Own};
 
@@ -90,6 +91,15 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
         let why = missing.as_deref().unwrap_or_default();
         let remedy = advice(cluster.file.kind, cluster.file.transport, why);
         findings.push(Finding::new(needs, missing, remedy));
+    }
+    let mut holders = told.iter().map(|it| it.setup.holder.trim());
+    let other = holders.find(|it| !it.is_empty() && *it != cluster.holder);
+    if let Some(other) = other.filter(|_| !cluster.file.may.is_empty()) {
+        let missing = Some(lock::held_by(other));
+        findings.insert(
+            0,
+            Finding::new("the cluster for itself", missing, lock::REMEDY),
+        );
     }
     let survey = Survey::of(&cluster.file, told);
     findings.extend(survey.iter().flat_map(Survey::findings));

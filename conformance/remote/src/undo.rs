@@ -54,8 +54,10 @@ impl Guarded {
         environment: Arc<dyn Environment>,
         folder: &Path,
     ) -> Result<Self, String> {
+        let mut cluster = Cluster::within(file, environment);
+        cluster.holder = crate::lock::holder(folder);
         Ok(Self {
-            cluster: Cluster::within(file, environment),
+            cluster,
             journal: Journal::at(folder).map_err(|why| why.to_string())?,
             progress: |_| {},
         })

@@ -37,7 +37,7 @@ impl Circumstances {
         Self {
             started: clock_time(now.saturating_sub(took)),
             ended: clock_time(now),
-            operator: operator(),
+            operator: remote::operator(),
             program: format!("looksalive {}", version::full()),
             ..Self::default()
         }
@@ -63,21 +63,6 @@ fn clock_time(since_epoch: Duration) -> String {
         .replace('-', "T")
         .replace('/', "-")
         .replace(".000", "Z")
-}
-
-fn operator() -> String {
-    let variable = |names: &[&str]| names.iter().find_map(|it| std::env::var(it).ok());
-    let domain = variable(&["USERDOMAIN"])
-        .map(|it| format!("{it}\\"))
-        .unwrap_or_default();
-    let user = variable(&["USERNAME", "USER", "LOGNAME"])
-        .unwrap_or_else(|| "an unnamed account".to_owned());
-    let machine = variable(&["COMPUTERNAME", "HOSTNAME"])
-        .or_else(|| std::fs::read_to_string("/etc/hostname").ok());
-    let place = machine
-        .map(|it| format!(" on {}", it.trim()))
-        .unwrap_or_default();
-    format!("{domain}{user}{place}")
 }
 
 #[cfg(test)]

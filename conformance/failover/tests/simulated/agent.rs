@@ -1,10 +1,10 @@
 //! Carries out the operations of a failover test on a simulated cluster, as the agent for Windows
 //! does with cmdlets.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use admin::{MigrationType, Operation};
-use base::{GroupId, GroupState, NodeId, NodeState, ResourceState};
+use base::{GroupId, GroupState, NodeId, NodeState, ResourceState, Timestamp};
 use play::operation::Underway;
 use play::{Session, machines};
 use remote::environment::{Member, RemoteOperation, Role, RoleCommand, RoleKind, Turn, Verify};
@@ -39,6 +39,34 @@ pub(crate) struct Command {
 pub(crate) struct Firewalls {
     rules: BTreeSet<String>,
     fault: Option<surroundings::FaultId>,
+}
+
+/// The holder of each node's lock, and when that was renewed.
+#[derive(Debug, Default)]
+pub(crate) struct Locks(BTreeMap<String, (String, Timestamp)>);
+
+impl Locks {
+    pub(crate) fn holder(&self, node: &str, now: Timestamp) -> &str {
+        let lock = self.0.get(node).filter(|it| now < it.1 + remote::LOCK_TIME);
+        lock.map_or("", |it| &it.0)
+    }
+
+    pub(crate) fn take(&mut self, node: &str, holder: &str, now: Timestamp) -> String {
+        if ["", holder].contains(&self.holder(node, now)) {
+            self.0.insert(node.to_owned(), (holder.to_owned(), now));
+        }
+        self.holder(node, now).to_owned()
+    }
+
+    pub(crate) fn renew(&mut self, node: &str, holder: &str, now: Timestamp) {
+        if let Some(lock) = self.0.get_mut(node).filter(|it| it.0 == holder) {
+            lock.1 = now;
+        }
+    }
+
+    pub(crate) fn release(&mut self, node: &str, holder: &str) {
+        self.0.retain(|name, it| name != node || it.0 != holder);
+    }
 }
 
 impl Command {

@@ -9,11 +9,12 @@ use crate::seconds;
 use crate::surprise::{Scheduled, Surprise};
 use crate::trial::{Outcome, Trial};
 
-const MOVE_DB: &str = "{ do: move, role: db, to: n2, expect: { role: db, is: online, node: n2 } }";
+pub(crate) const MOVE_DB: &str =
+    "{ do: move, role: db, to: n2, expect: { role: db, is: online, node: n2 } }";
 const MOVE_WEB: &str = "{ do: move, role: web, to: n2, expect: { role: web, is: online } }";
 const ALL_ONLINE: &str = "expect: { role: all, is: online }";
 
-fn trial(roles: &[&str], steps: &[&'static str], surprises: &[Scheduled]) -> Trial {
+pub(crate) fn trial(roles: &[&str], steps: &[&'static str], surprises: &[Scheduled]) -> Trial {
     let mut trial = Trial::on(&design(2, roles), 1);
     (trial.steps, trial.surprises) = (steps.to_vec(), surprises.to_vec());
     trial
@@ -37,7 +38,7 @@ fn lost_contact(time_s: u64) -> Surprise {
 }
 
 #[track_caller]
-fn assert_ends(outcome: &Outcome, verdict: Verdict, words: &str) {
+pub(crate) fn assert_ends(outcome: &Outcome, verdict: Verdict, words: &str) {
     assert!(
         outcome.verdict() == Some(verdict) && outcome.text().contains(words),
         "{}",

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use play::{Backend, Session, machines};
 use remote::environment::{Answer, Channel, Environment, Records, RemoteOperation, Request};
 
-use crate::agent::{Command, Firewalls, inject, plain_move};
+use crate::agent::{Command, Firewalls, Locks, inject, plain_move};
 use crate::seconds;
 use crate::status::{resource_name, setup, status};
 use crate::surprise::{Scheduled, Surprise};
@@ -29,6 +29,8 @@ pub(crate) struct Killed;
 enum Work {
     Setup,
     Status(Option<Records>, bool),
+    Lock(String),
+    Unlock(String),
     Operation(RemoteOperation),
     Running(Command),
 }
@@ -57,6 +59,7 @@ struct Link {
 pub(crate) struct State {
     pub(crate) session: sim::Session,
     pub(crate) firewalls: Firewalls,
+    pub(crate) locks: Locks,
     pub(crate) truth: Truth,
     services: BTreeMap<String, GroupId>,
     links: BTreeMap<(String, Channel), Link>,
@@ -97,6 +100,7 @@ impl Simulated {
             services: services(session.world()),
             session,
             firewalls: Firewalls::default(),
+            locks: Locks::default(),
             truth: Truth::default(),
             links: BTreeMap::new(),
             tasks: Vec::new(),
@@ -318,9 +322,15 @@ impl State {
     }
 
     fn answer(&mut self, task: &mut Task) -> Option<Answer> {
-        let node = self.world().plan.names.node(&task.key.0);
+        let (name, now) = (&task.key.0, self.now());
+        let node = self.world().plan.names.node(name);
         let result = match &mut task.work {
-            Work::Setup => Ok(setup(self.world()).to_string()),
+            Work::Setup => Ok(setup(self.world(), self.locks.holder(name, now)).to_string()),
+            Work::Lock(holder) => Ok(self.locks.take(name, holder, now)),
+            Work::Unlock(holder) => {
+                self.locks.release(name, holder);
+                Ok(String::new())
+            }
             Work::Status(after, with_storage) => {
                 Ok(status(self.world(), node?, *after, *with_storage).to_string())
             }
@@ -396,7 +406,15 @@ impl Environment for Simulated {
             Request::Roles {
                 after,
                 with_storage,
-            } => Work::Status(Some(after), with_storage),
+                holder,
+            } => {
+                if let Some(holder) = holder.filter(|_| state.failure(&key).is_none()) {
+                    state.locks.renew(node, holder, now);
+                }
+                Work::Status(Some(after), with_storage)
+            }
+            Request::Lock(holder) => Work::Lock(holder.to_owned()),
+            Request::Unlock(holder) => Work::Unlock(holder.to_owned()),
             Request::Operation(operation) => Work::Operation(operation.clone()),
             Request::Programs | Request::Line(_) => return Err("no program runs here".to_owned()),
         };

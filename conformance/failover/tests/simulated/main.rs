@@ -9,6 +9,7 @@ mod cases;
 mod clients;
 mod cluster;
 mod designs;
+mod operators;
 mod search;
 mod status;
 mod surprise;

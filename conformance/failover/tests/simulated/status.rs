@@ -22,12 +22,13 @@ pub(crate) fn role_name(world: &dyn Backend, id: GroupId) -> String {
     )
 }
 
-pub(crate) fn setup(world: &dyn Backend) -> Value {
+pub(crate) fn setup(world: &dyn Backend, holder: &str) -> Value {
     let adapter = |id: NodeId| {
         let address = world.plan.member(id).unwrap().machine.adapters[0].1;
         json!({ "node": world.plan.names.of_node(id), "address": address.to_string() })
     };
     json!({
+        "holder": holder,
         "builds": [20_348],
         "networks": [Vec::from_iter(world.plan.all().iter().map(adapter))],
         "witness": "share",

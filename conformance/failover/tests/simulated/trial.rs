@@ -22,7 +22,7 @@ use crate::truth::{Truth, services, states};
 
 /// A formed cluster, and the test that is to run on it.
 pub(crate) struct Trial {
-    cluster: Arc<Simulated>,
+    pub(crate) cluster: Arc<Simulated>,
     pub(crate) model: Model,
     /// The rounds of the generated plan.
     pub(crate) plan: TestPlan,
@@ -127,7 +127,7 @@ impl Trial {
     }
 
     /// Runs `gc` after the delay of the kill, first as a dry run.
-    fn collect_garbage(&self, folder: &Path) -> (Rollback, Result<Rollback, String>) {
+    pub(crate) fn collect_garbage(&self, folder: &Path) -> (Rollback, Result<Rollback, String>) {
         let delay = |it: &(_, Surprise)| match it.1 {
             Surprise::Kill(time) => Some(time),
             _ => None,
@@ -139,15 +139,38 @@ impl Trial {
         (leftovers.preview().unwrap(), leftovers.take_back())
     }
 
+    /// Connects and rehearses as the operator whose ledger is in `folder`.
+    pub(crate) fn prepare(&self, folder: &Path) -> Result<Test, String> {
+        let connection = Connection::within(&self.subject_file(), self.cluster.clone(), folder)?;
+        Test::prepare(&self.lab(), Some(&self.model), connection)
+    }
+
+    /// Plays a prepared test; `None` if it is killed.
+    pub(crate) fn play(&self, test: Test) -> Option<Result<Record, String>> {
+        let (zero, is_interrupted) = {
+            let mut state = self.cluster.0.lock();
+            state.schedule(&self.surprises);
+            (state.now(), Arc::clone(&state.is_interrupted))
+        };
+        let mut clients = Clients {
+            cluster: self.cluster.clone(),
+            zero,
+            closed_on: self.closed_on,
+        };
+        let run = AssertUnwindSafe(|| test.run_with(&mut clients, &is_interrupted, &mut |_| {}));
+        catch_unwind(run)
+            .map_err(|panic| {
+                panic
+                    .downcast::<Killed>()
+                    .unwrap_or_else(|it| resume_unwind(it))
+            })
+            .ok()
+    }
+
     /// Runs the test, and `gc` if that is killed.
     pub(crate) fn run(self) -> Outcome {
-        let (file, folder, cluster) = (
-            self.subject_file(),
-            tempfile::tempdir().unwrap(),
-            &self.cluster,
-        );
-        let connection = Connection::within(&file, cluster.clone(), folder.path()).unwrap();
-        let mut test = Test::prepare(&self.lab(), Some(&self.model), connection).unwrap();
+        let (folder, cluster) = (tempfile::tempdir().unwrap(), &self.cluster);
+        let mut test = self.prepare(folder.path()).unwrap();
         assert!(
             !test.preview.has_failing_action,
             "{:?}",
@@ -160,28 +183,8 @@ impl Trial {
             test.preview.roles.clone(),
             Duration::from_secs_f64(test.preview.max_outage_s),
         );
-        let (before, zero, is_interrupted) = {
-            let mut state = cluster.0.lock();
-            state.schedule(&self.surprises);
-            (
-                states(state.world()),
-                state.now(),
-                Arc::clone(&state.is_interrupted),
-            )
-        };
-        let mut clients = Clients {
-            cluster: cluster.clone(),
-            zero,
-            closed_on: self.closed_on,
-        };
-        let run = AssertUnwindSafe(|| test.run_with(&mut clients, &is_interrupted, &mut |_| {}));
-        let record = catch_unwind(run)
-            .map_err(|panic| {
-                panic
-                    .downcast::<Killed>()
-                    .unwrap_or_else(|it| resume_unwind(it))
-            })
-            .ok();
+        let before = states(cluster.0.lock().world());
+        let record = self.play(test);
         let gc = record
             .is_none()
             .then(|| self.collect_garbage(folder.path()));

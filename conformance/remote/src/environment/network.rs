@@ -12,7 +12,7 @@ use sessions::{Answer, Session, Sessions};
 
 use super::hook::Hook;
 use super::{Channel, Environment, Manual, RemoteOperation, Request, Turn};
-use crate::dialect;
+use crate::dialect::{self, Locking};
 
 /// The longest wait, after which the caller looks for answers and drives its clients.
 const TICK: Duration = Duration::from_millis(25);
@@ -43,12 +43,18 @@ impl Network {
     fn command(&self, request: Request<'_>) -> Result<String, String> {
         let dialect = dialect::of(&self.file);
         Ok(match request {
-            Request::Setup => dialect.ask_setup().to_owned(),
+            Request::Setup => dialect.ask_setup(),
             Request::Status(after) => dialect.ask_look(after),
             Request::Roles {
                 after,
                 with_storage,
-            } => dialect.ask_roles(after, with_storage),
+                holder,
+            } => {
+                let renewal = holder.map(|it| dialect.lock(Locking::Renew, it) + "; ");
+                renewal.unwrap_or_default() + &dialect.ask_roles(after, with_storage)
+            }
+            Request::Lock(holder) => dialect.lock(Locking::Take, holder),
+            Request::Unlock(holder) => dialect.lock(Locking::Release, holder),
             Request::Programs => dialect.ask_programs().to_owned(),
             Request::Line(line) => dialect.run_line(line),
             Request::Operation(it) => {

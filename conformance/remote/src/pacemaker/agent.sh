@@ -1,9 +1,10 @@
-# Read by the shell of a node; every later line of its input is `answer COMMAND`. Only the recording
-# resource agent, which `recorder_script` prints, is written to the node's disk.
+# Read by the shell of a node; every later line of its input is `answer COMMAND`. Only the lock of
+# a failover test, and the resource agent that `recorder_script` prints, stay on the node's disk.
 # shellcheck shell=sh
 PATH=$PATH:/usr/sbin:/sbin
 export LC_ALL=C
 provider=/usr/lib/ocf/resource.d/la-recorder records=/run/la-recorder
+lock=/var/lib/pacemaker/la-lock
 
 answer() {
     if said=$(eval "$1" 2>&1 </dev/null); then ok=true; else ok=false; fi
@@ -11,8 +12,39 @@ answer() {
     printf '#la {"ok":%s,"text":"%s"}\n' "$ok" "$said"
 }
 
+# holder SECONDS: prints who holds the lock, unless that is older.
+holder() {
+    written=$(stat -c %Y "$lock" 2>/dev/null) || return 0
+    [ $((written + $1)) -le "$(date +%s)" ] || cat "$lock"
+}
+
+# lock HOLDER SECONDS: takes it if it is free, and prints its holder. Only one of two can create it.
+lock() {
+    if [ -z "$(holder "$2")" ]; then
+        rm -f "$lock"
+        why=$( (set -C && printf %s "$1" >"$lock") 2>&1) || [ -s "$lock" ] ||
+            { echo "$why" && return 1; }
+    fi
+    renew "$1"
+    holder "$2"
+}
+
+holds() {
+    [ "$(cat "$lock" 2>/dev/null)" = "$1" ]
+}
+
+renew() {
+    ! holds "$1" || touch -c "$lock" 2>/dev/null
+}
+
+unlock() {
+    ! holds "$1" || rm -f "$lock"
+}
+
+# setup SECONDS: that is the time of a lock.
 setup() {
     keys=$(corosync-cmapctl) || return
+    echo "<lock holder='$(holder "$1")'/>"
     echo "$keys" | sed -n 's/^nodelist\.node\.\([0-9]*\)\.ring\([0-9]\)_addr .*= /\1 \2 /p' |
         while read -r place ring host; do
             node=$(echo "$keys" | sed -n "s/^nodelist\.node\.$place\.name .*= //p")

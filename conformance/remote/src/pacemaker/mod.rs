@@ -5,7 +5,8 @@ mod status;
 use file::RealCluster;
 use sessions::Agent;
 
-use crate::dialect::Dialect;
+use crate::dialect::{Dialect, Locking};
+use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Flag, Own, RemoteOperation, Turn, Verify};
 use crate::roles::RoleCommand;
@@ -27,8 +28,17 @@ impl Dialect for Pacemaker {
         }
     }
 
-    fn ask_setup(&self) -> &'static str {
-        "setup"
+    fn ask_setup(&self) -> String {
+        format!("setup {}", LOCK_TIME.as_secs())
+    }
+
+    fn lock(&self, what: Locking, holder: &str) -> String {
+        let holder = word(holder);
+        match what {
+            Locking::Take => format!("lock {holder} {}", LOCK_TIME.as_secs()),
+            Locking::Renew => format!("renew {holder}"),
+            Locking::Release => format!("unlock {holder}"),
+        }
     }
 
     fn setup(&self, answer: &str) -> Result<Setup, String> {

@@ -23,6 +23,11 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
     }
     let votes = elements.iter().filter(|it| it.path == "votes");
     Ok(Setup {
+        holder: elements
+            .iter()
+            .filter(|it| it.path == "lock")
+            .map(|it| it.text("holder"))
+            .collect(),
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
         no_firewall: (!has("firewall")).then(|| "nft is missing or cannot be used".to_owned()),

@@ -29,6 +29,8 @@ pub struct Trace {
     pub alarm: Option<Mismatch>,
     /// Why else the run cannot pass, such as an incomplete rollback.
     pub doubt: Option<String>,
+    /// What does not change the verdict, but has to be mentioned.
+    pub warnings: Vec<String>,
     /// The nodes and roles before the run, each in a clause.
     pub before: Vec<String>,
     /// The same after the rollback; empty if the cluster did not answer.
@@ -82,6 +84,7 @@ impl RealTarget<'_> {
         let restored = self.restore();
         let cluster = &mut self.guarded.cluster;
         let after = cluster.roles_of_any();
+        cluster.unlock();
         let took = cluster.clock.since(Timestamp::ZERO);
         let before = self.describe(&self.binding.found);
         let unseen = after
@@ -100,6 +103,7 @@ impl RealTarget<'_> {
             before,
             after,
             took,
+            warnings: self.warnings,
             states: self.seen.states,
             failed_on: self.progress.failed_on,
             alarm: self.alarm.map(|it| it.why),

@@ -82,11 +82,10 @@ impl Connection {
             return Err(factory::CHANGES_STAND.to_owned());
         }
         let survey = Arc::new(survey::fit(&mut guarded.cluster)?);
-        let report = |alias: &String| Ok((alias.clone(), guarded.cluster.roles_of(alias, true)?));
-        let reports: BTreeMap<_, _> = survey
-            .records
-            .keys()
-            .map(report)
+        let nodes = survey.records.keys().cloned().collect();
+        let reports = guarded.cluster.roles_of(nodes, true).into_iter();
+        let reports: BTreeMap<_, _> = reports
+            .map(|(alias, it)| Ok((alias, it?)))
             .collect::<Result<_, String>>()?;
         let found = reports
             .values()

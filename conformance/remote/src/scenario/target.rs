@@ -85,6 +85,8 @@ pub struct RealTarget<'a> {
     pub(super) outages: Outages,
     pub(super) readiness: Readiness,
     pub(super) alarm: Option<Alarm>,
+    /// What the record has to mention, although it does not change the verdict.
+    pub(super) warnings: Vec<String>,
     pub(super) workstation: &'a mut dyn Workstation,
     is_interrupted: &'a AtomicBool,
 }
@@ -99,7 +101,7 @@ impl<'a> RealTarget<'a> {
     /// Begins to poll; times count from this call. The run ends once `is_interrupted` is set.
     ///
     /// # Errors
-    /// The cluster has changed since the connection was opened.
+    /// The cluster has changed since the connection was opened, or another operator has locked it.
     pub fn open(
         cluster: Connection,
         binding: &'a Binding,
@@ -122,7 +124,10 @@ impl<'a> RealTarget<'a> {
                 "the cluster has changed since the rehearsal; run the plan again".to_owned(),
             );
         }
+        let warnings = guarded.cluster.lock()?;
+        warnings.iter().for_each(|it| (guarded.progress)(it));
         Ok(Self {
+            warnings,
             binding,
             terms,
             now: guarded.cluster.clock.now(),

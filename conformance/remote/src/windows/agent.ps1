@@ -63,7 +63,7 @@ function Get-KnownCluster([string]$Key = $Known.Key) {
     $Known.Cluster
 }
 
-function Get-Setup {
+function Get-Setup([int]$LockSeconds) {
     # Those for clients come first, as in the labs of cases.
     $used = Get-ClusterNetwork | Where-Object { [int]$_.Role -ne 0 } |
         Sort-Object { - [int]$_.Role }, Name
@@ -71,6 +71,7 @@ function Get-Setup {
     foreach ($it in Get-ClusterNode) { $votes[$it.Name] = [int]$it.NodeWeight }
     foreach ($it in 'SameSubnetDelay', 'SameSubnetThreshold') { $settings[$it] = [int]$cluster.$it }
     ConvertTo-Json -Compress -Depth 5 @{
+        holder = "$(Get-LockHolder $LockSeconds)"
         votes = $votes
         settings = $settings
         builds = @(foreach ($it in Get-ClusterNode) { [int]$it.BuildNumber })

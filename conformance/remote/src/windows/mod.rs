@@ -4,7 +4,8 @@ use file::RealCluster;
 use sessions::Agent;
 use sessions::powershell::text;
 
-use crate::dialect::Dialect;
+use crate::dialect::{Dialect, Locking};
+use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 use crate::roles::{Role, RoleCommand, RoleKind};
@@ -21,6 +22,7 @@ macro_rules! agent {
             "'@\n",
             include_str!("recorder.ps1"),
             include_str!("faults.ps1"),
+            include_str!("lock.ps1"),
             include_str!("roles.ps1"),
             include_str!("spare.ps1"),
             include_str!("agent.ps1")
@@ -41,8 +43,17 @@ impl Dialect for Windows {
         })
     }
 
-    fn ask_setup(&self) -> &'static str {
-        "Get-Setup"
+    fn ask_setup(&self) -> String {
+        format!("Get-Setup {}", LOCK_TIME.as_secs())
+    }
+
+    fn lock(&self, what: Locking, holder: &str) -> String {
+        let holder = text(holder);
+        match what {
+            Locking::Take => format!("Lock-Node {holder} {}", LOCK_TIME.as_secs()),
+            Locking::Renew => format!("Update-Lock {holder}"),
+            Locking::Release => format!("Unlock-Node {holder}"),
+        }
     }
 
     fn setup(&self, answer: &str) -> Result<Setup, String> {

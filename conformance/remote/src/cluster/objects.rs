@@ -1,0 +1,49 @@
+//! Single polls for all of the user's objects, before and after a failover test.
+
+use super::{Cluster, Looks, NO_MEMBER, QUICK_MAX};
+use crate::environment::Request;
+use crate::look::{Look, Records};
+use crate::polls::POLL_MAX;
+
+/// Records that no log reaches, after which there is no event.
+const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
+
+impl Cluster {
+    /// Polls the speaker.
+    pub(crate) fn roles(&mut self) -> Result<Look, String> {
+        let alias = self.speaker.clone().ok_or(NO_MEMBER)?;
+        let mut looks = self.roles_of(vec![alias], false).into_values();
+        looks.next().ok_or(NO_MEMBER)?
+    }
+
+    /// Polls any member, and outlasts a short loss of contact.
+    pub(crate) fn roles_of_any(&mut self) -> Result<Look, String> {
+        let end = self.clock.now() + POLL_MAX;
+        loop {
+            match self.roles() {
+                Err(_) if self.clock.now() < end => self.clock.sleep(QUICK_MAX),
+                look => return look,
+            }
+            self.look_past_silent_nodes();
+        }
+    }
+
+    /// Polls several members at once.
+    pub(crate) fn roles_of(&mut self, nodes: Vec<String>, with_storage: bool) -> Looks {
+        let holder = self.own_lock().map(str::to_owned);
+        let request = Request::Roles {
+            after: NO_EVENTS,
+            with_storage,
+            holder: holder.as_deref(),
+        };
+        let answers = self.ask_each(nodes, request, POLL_MAX);
+        let read = |answer: Result<_, String>| {
+            let look = Some(self.read_look(answer?)?).filter(|it| it.member().is_some());
+            look.ok_or_else(|| NO_MEMBER.to_owned())
+        };
+        answers
+            .into_iter()
+            .map(|(alias, it)| (alias, read(it)))
+            .collect()
+    }
+}
