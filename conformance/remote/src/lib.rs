@@ -25,6 +25,7 @@ mod observer;
 mod operation;
 mod pacemaker;
 mod polls;
+mod readiness;
 mod recorder;
 mod rehearsal;
 mod roles;

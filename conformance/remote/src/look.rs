@@ -73,6 +73,8 @@ pub(crate) struct Look {
     pub(crate) replicas: Vec<Held>,
     /// The error of a SQL Server on this node that could not be asked for its replicas.
     pub(crate) sql_error: String,
+    /// The availability groups that the operator's login on this node may not alter.
+    pub(crate) denied: Vec<String>,
     /// The virtual disks that lack a copy; `None` without pooled storage, or if it was not read.
     pub(crate) degraded: Option<Vec<String>>,
     /// The failed operations that Pacemaker remembers. Windows logs events instead.

@@ -8,8 +8,7 @@ use crate::survey::Survey;
 
 impl Survey {
     /// Returns the nodes and roles with their states, for a cluster that the collector cannot list.
-    #[must_use]
-    pub fn snapshot(&self) -> Snapshot {
+    pub(crate) fn snapshot(&self) -> Snapshot {
         let node = |it: &Node| NodeInfo {
             name: it.name.clone(),
             id: it.id,

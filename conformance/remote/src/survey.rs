@@ -26,6 +26,8 @@ pub struct Survey {
     pub(crate) members: Vec<Member>,
     pub(crate) setup: Setup,
     pub(crate) look: Look,
+    /// Each node's report with all of the user's objects; empty unless they were read.
+    pub(crate) reports: BTreeMap<String, Look>,
     /// The last record of each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
     pub(crate) generation: Generation,
@@ -40,7 +42,8 @@ pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_within(file, None)
 }
 
-/// Checks like [`examine`], but returns within 30 seconds however many nodes hang.
+/// Checks like [`examine`], but returns within 30 seconds however many nodes hang. If all answer,
+/// it also reads whether the cluster is ready for a failover test.
 #[must_use]
 pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_within(file, Some(DIAGNOSIS_MAX))
@@ -50,7 +53,13 @@ fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, 
     let mut cluster = Cluster::new(file);
     cluster.deadline = time.map(|it| cluster.clock.now() + it);
     let (mut findings, survey) = take(&mut cluster);
-    let survey = survey.map(|it| it.timed(&mut cluster));
+    let mut survey = survey.map(|it| it.timed(&mut cluster));
+    if let Some(survey) = survey.as_mut().filter(|_| time.is_some())
+        && let Err(why) = survey.read_roles(&mut cluster)
+    {
+        let remedy = advice(file.kind, file.transport, &why);
+        findings.push(Finding::new("the states of all roles", Some(why), remedy));
+    }
     findings.extend(survey.iter().flat_map(Survey::for_faults));
     let owed = Journal::open(file).and_then(|it| it.owed().map_err(|why| why.to_string()));
     let missing = match owed {
@@ -162,6 +171,7 @@ impl Survey {
                 ..first.setup.clone()
             },
             look: first.look.clone(),
+            reports: BTreeMap::new(),
             records: told.iter().map(records).collect(),
             generation: release(&first.setup.builds),
             poll: Duration::ZERO,

@@ -80,6 +80,7 @@ fn two_nodes(may: &[May]) -> Survey {
         members,
         setup,
         look: Look::default(),
+        reports: BTreeMap::new(),
         records,
         generation: V2022,
         poll: Duration::ZERO,

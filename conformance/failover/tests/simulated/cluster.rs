@@ -72,7 +72,7 @@ pub(crate) struct State {
     unreachable: BTreeMap<String, (Timestamp, bool)>,
     slow_until: Timestamp,
     lost: Option<Surprise>,
-    denied: BTreeSet<String>,
+    pub(crate) denied: BTreeSet<String>,
     /// The nodes that no hook can power on.
     broken: BTreeSet<NodeId>,
     is_killed: bool,
@@ -332,7 +332,9 @@ impl State {
                 Ok(String::new())
             }
             Work::Status(after, with_storage) => {
-                Ok(status(self.world(), node?, *after, *with_storage).to_string())
+                let mut status = status(self.world(), node?, *after, *with_storage);
+                status["denied"] = self.denied.iter().cloned().collect();
+                Ok(status.to_string())
             }
             Work::Operation(RemoteOperation::Role(role, _)) if self.denied.contains(&role.name) => {
                 return Some(Answer {

@@ -1,10 +1,10 @@
-//! Two operators, each with a ledger of their own, who test the same cluster.
+//! The rights of an operator, and two operators with ledgers of their own who test one cluster.
 
-use play::report::Verdict::Passed;
+use play::report::Verdict::{Inconclusive, Passed};
 use tempfile::tempdir;
 
-use crate::cases::{MOVE_DB, trial};
-use crate::designs::DB;
+use crate::cases::{MOVE_DB, assert_ends, trial};
+use crate::designs::{DB, ORDERS};
 use crate::seconds;
 use crate::surprise::Surprise;
 
@@ -59,4 +59,18 @@ fn a_test_and_gc_are_refused_if_another_operator_has_begun_meanwhile() {
     let refusal = trial.collect_garbage(folder.path()).1.unwrap_err();
     assert!(refusal.contains(REFUSAL), "{refusal}");
     assert_eq!(trial.cluster.0.lock().truth.commands.len(), 1);
+}
+
+#[test]
+fn a_failover_without_the_right_to_it_is_refused_before_consent_and_before_its_step() {
+    let there = "{ do: failover, role: orders, to: n2, expect: { role: orders, is: online } }";
+    let denial = "your login on n2 may not alter orders";
+    let denied = trial(&[ORDERS], &[there], &[]);
+    denied.cluster.0.lock().denied.insert("orders".to_owned());
+    let refusal = denied.prepare(tempdir().unwrap().path()).unwrap_err();
+    assert!(refusal.contains(denial), "{refusal}");
+    let revoked = Surprise::MissingRight("orders".to_owned()).after(0, 5);
+    let outcome = trial(&[ORDERS], &["run: 10s", there], &[revoked]).run();
+    assert_ends(&outcome, Inconclusive, denial);
+    assert!(outcome.truth.commands.is_empty());
 }

@@ -20,7 +20,7 @@ pub(crate) enum Surprise {
     LostRequest,
     /// The next command is carried out, and its session ends instead of answering.
     LostReply,
-    /// From now on the commands on this role are denied.
+    /// From now on the commands on this role are denied. Polls show that for an availability group.
     MissingRight(String),
     /// A node loses its power for good.
     NodeFails(String),

@@ -24,8 +24,6 @@ pub struct Binding {
     pub plan: Plan,
     pub(super) survey: Arc<Survey>,
     pub(super) found: Look,
-    /// The report of each node at the time of `found`.
-    pub(super) reports: BTreeMap<String, Look>,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) roles: BTreeMap<GroupId, Role>,
     pub(super) resources: BTreeMap<ResourceId, String>,
@@ -98,7 +96,6 @@ impl Binding {
                 .map(|it| (it.clone(), real(it)))
                 .collect(),
             survey: Arc::clone(&cluster.survey),
-            reports: cluster.reports.clone(),
             lab,
             plan,
             found,

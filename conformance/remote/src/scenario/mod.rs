@@ -24,7 +24,6 @@ mod target;
 mod unplanned;
 mod view;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,8 +51,6 @@ pub struct Connection {
     survey: Arc<Survey>,
     /// The roles as they were found.
     found: Look,
-    /// The report of each node at that time, by its name in the subject file.
-    reports: BTreeMap<String, Look>,
 }
 
 impl Connection {
@@ -81,22 +78,13 @@ impl Connection {
         if !guarded.owed()?.is_empty() {
             return Err(factory::CHANGES_STAND.to_owned());
         }
-        let survey = Arc::new(survey::fit(&mut guarded.cluster)?);
-        let nodes = survey.records.keys().cloned().collect();
-        let reports = guarded.cluster.roles_of(nodes, true).into_iter();
-        let reports: BTreeMap<_, _> = reports
-            .map(|(alias, it)| Ok((alias, it?)))
-            .collect::<Result<_, String>>()?;
-        let found = reports
-            .values()
-            .next()
-            .ok_or("the cluster has no node")?
-            .clone();
+        let mut survey = survey::fit(&mut guarded.cluster)?;
+        survey.read_roles(&mut guarded.cluster)?;
+        let found = survey.reports.values().next();
         Ok(Self {
             guarded,
-            survey,
-            found,
-            reports,
+            found: found.ok_or("the cluster has no node")?.clone(),
+            survey: Arc::new(survey),
         })
     }
 

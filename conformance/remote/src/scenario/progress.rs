@@ -131,6 +131,9 @@ impl RealTarget<'_> {
                 binding.role_name(*role)
             ));
         }
+        if !job.gives_back() {
+            binding.check_rights(job, |node| self.polls.of(node))?;
+        }
         self.plan_for(job, predicted)
     }
 

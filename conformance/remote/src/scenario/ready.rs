@@ -11,8 +11,10 @@ use file::model::{Action, EXEC_TIMEOUT, Step, StepKind};
 use play::claims::Mismatch;
 
 use super::progress::LATENCY;
-use super::{Binding, RealTarget, RoleState};
+use super::{Binding, Job, RealTarget, RoleState};
 use crate::look::Look;
+use crate::operation::RemoteOperation;
+use crate::readiness::SQL_REMEDY;
 use crate::roles::RoleKind;
 use crate::undo::MOVE_MAX;
 
@@ -67,37 +69,56 @@ impl Binding {
     /// Returns what kept the cluster from being ready when it was found, besides its defects.
     #[must_use]
     pub fn obstacles(&self) -> Vec<String> {
-        let degraded = self.found.degraded.iter().flatten();
-        let mut all =
-            Vec::from_iter(degraded.map(|it| format!("the virtual disk {it} lacks a copy")));
+        let mut all = Vec::new();
         for (resource, server) in &self.plan.products.sql {
-            let role = self
-                .plan
-                .model
-                .resources
-                .get(resource)
-                .map(|it| self.role_name(it.group));
-            for replica in server.replicas.iter().filter(|it| it.is_synchronous) {
+            let Some(role) = self.plan.model.resources.get(resource).map(|it| it.group) else {
+                continue;
+            };
+            let name = self.role_name(role);
+            let synchronous = || server.replicas.iter().filter(|it| it.is_synchronous);
+            // No secondary is synchronized with a primary that commits asynchronously.
+            let owner = self
+                .group(&self.found, role)
+                .and_then(|it| self.node(&it.by));
+            let is_in_step = synchronous().any(|it| Some(it.node) == owner);
+            for replica in synchronous() {
                 let alias = self.alias(replica.node);
-                let is_hidden = |it: &&Look| {
-                    !it.sql_error.is_empty()
-                        && it.replicas.iter().all(|it| Some(&it.name) != role.as_ref())
-                };
-                let error = self
-                    .reports
-                    .get(alias)
-                    .filter(is_hidden)
-                    .map(|it| &it.sql_error);
-                all.extend(
-                    error.map(|why| format!("SQL Server on {alias} cannot be asked: {why}")),
-                );
+                all.extend(self.survey.reports.get(alias).and_then(|look| {
+                    if look.replicas.iter().all(|it| it.name != name) {
+                        return look.sql_failure(alias);
+                    }
+                    (self.was_serving(role) && is_in_step && !look.is_synchronized(&name))
+                        .then(|| format!("the replica of {name} on {alias} is not synchronized"))
+                }));
             }
         }
+        all.dedup();
         all
     }
 
+    /// Checks that the operator may carry out a job, and its way back. `report` returns the latest
+    /// report of a node.
+    pub(super) fn check_rights<'l>(
+        &self,
+        job: &Job,
+        report: impl Fn(&str) -> Option<&'l Look>,
+    ) -> Result<(), String> {
+        let back = self.restoration(&job.roles, &BTreeSet::new());
+        let denial = |it: &RemoteOperation| {
+            let (RemoteOperation::Role(role, _), node) = (it, &it.sql_host()?.alias) else {
+                return None;
+            };
+            report(node)?.denial(node, &role.name)
+        };
+        match job.operations.iter().chain(&back).find_map(denial) {
+            Some(why) => Err(format!("your account lacks a right: {why}; {SQL_REMEDY}")),
+            None => Ok(()),
+        }
+    }
+
     /// Returns how long a role must run to have had its slowest health check.
-    fn stay(&self, role: GroupId) -> Duration {
+    #[must_use]
+    pub fn stay(&self, role: GroupId) -> Duration {
         let (model, defaults) = (&self.plan.model, &self.plan.defaults);
         let intervals = model
             .of_group(role)
@@ -234,13 +255,9 @@ impl RealTarget<'_> {
             .iter()
             .filter(|it| it.1.kind == RoleKind::Replicated);
         let (_, role) = roles.find(|(id, role)| {
-            let has_one = |look: &&Look| {
-                look.replicas
-                    .iter()
-                    .any(|it| it.name == role.name && it.state == "Synchronized")
-            };
+            let has_one = |look: &&Look| look.is_synchronized(&role.name);
             let found = aliases()
-                .filter_map(|it| binding.reports.get(it))
+                .filter_map(|it| binding.survey.reports.get(it))
                 .filter(has_one);
             self.is_up(**id)
                 && aliases()

@@ -114,9 +114,9 @@ impl RealTarget<'_> {
             .replicas
             .iter()
             .find(|it| Some(&it.name) == group.as_ref());
-        let found = found.ok_or_else(|| match look.sql_error.as_str() {
-            "" => Mismatch::False(format!("SQL Server on {name} shows no such replica")),
-            why => Mismatch::Unknown(format!("SQL Server on {name} cannot be asked: {why}")),
+        let found = found.ok_or_else(|| match look.sql_failure(&name) {
+            None => Mismatch::False(format!("SQL Server on {name} shows no such replica")),
+            Some(why) => Mismatch::Unknown(why),
         })?;
         if is.is_some_and(|it| it != ReplicaState::Synchronized) {
             return Err(unknown("why a replica is not synchronized"));

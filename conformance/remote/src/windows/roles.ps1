@@ -14,6 +14,7 @@ function Get-RoleResource([string]$Role, [string]$Name) {
 function Get-RoleState {
     $groups, $resources = @(Get-ClusterGroup), @(Get-ClusterResource)
     $replicated = @($resources | Where-Object { $_.ResourceType.Name -eq 'SQL Server Availability Group' })
+    $replicas = @(if ($replicated) { Get-LocalReplica $replicated.OwnerGroup.Name })
     @{
         core = "$($groups | Where-Object { "$($_.GroupType)" -eq 'Cluster' } | ForEach-Object { $_.Name })"
         groups = @(foreach ($it in $groups + @(Get-ClusterSharedVolume)) { Get-Held $it $it.OwnerNode })
@@ -21,7 +22,8 @@ function Get-RoleState {
         adapters = @(foreach ($it in Get-ClusterNetworkInterface) {
             @{ name = "$($it.Network)"; by = "$($it.Node)"; state = "$($it.State)" }
         })
-        replicas = @(if ($replicated) { Get-LocalReplica $replicated.OwnerGroup.Name })
+        replicas = $replicas
+        denied = @(foreach ($it in $replicas) { if ($it.is_denied) { $it.name } })
         sql_error = "$($Known.SqlError)"
     }
 }
@@ -49,9 +51,10 @@ filter Move-Guest([string]$Node) {
     if ((Get-Role $role.Name).OwnerNode.Name -eq $from) { throw "The live migration of $($role.Name) has failed." }
 }
 
+# A failover is only allowed in master (error 35208), whatever the default database of the login is.
 function Invoke-Sql([string]$Server, [string]$Statement, [int]$Seconds) {
     $table = New-Object Data.DataTable
-    $connection = "Server=$Server;Integrated Security=SSPI;Connect Timeout=5;Pooling=False"
+    $connection = "Server=$Server;Database=master;Integrated Security=SSPI;Connect Timeout=5;Pooling=False"
     $adapter = New-Object Data.SqlClient.SqlDataAdapter $Statement, $connection
     $adapter.SelectCommand.CommandTimeout = $Seconds
     $null = $adapter.Fill($table)
@@ -62,13 +65,16 @@ function Test-Lab { Get-Command Get-LabAvailabilityReplica -ListImported -ErrorA
 function Get-LabPath([string]$Group) { "SQLSERVER:\SQL\$env:COMPUTERNAME\DEFAULT\AvailabilityGroups\$Group" }
 
 # The replicas of this node. One is Synchronized if all of its databases are ready to fail over.
+# SQL Server documents that only for secondaries, so a primary always is.
 function Get-LocalReplica([string[]]$Groups) {
     if (Test-Lab) {
         return $Groups | ForEach-Object { Get-LabAvailabilityReplica (Get-LabPath $_) } |
             Where-Object Name -eq $env:COMPUTERNAME |
             ForEach-Object { @{ name = $_.AvailabilityGroup; by = $_.Role; state = $_.RollupSynchronizationState } }
     }
-    $query = "SELECT g.name, s.role_desc, MIN(CAST(c.is_failover_ready AS int)) AS is_ready
+    $query = "SELECT g.name, s.role_desc, MIN(CAST(c.is_failover_ready AS int)) AS is_ready,
+            HAS_PERMS_BY_NAME(g.name, 'AVAILABILITY GROUP', 'ALTER') AS may_alter,
+            HAS_PERMS_BY_NAME(NULL, NULL, 'ALTER ANY AVAILABILITY GROUP') AS may_alter_any
         FROM sys.availability_groups AS g
         JOIN sys.dm_hadr_availability_replica_states AS s ON s.group_id = g.group_id AND s.is_local = 1
         JOIN sys.dm_hadr_database_replica_cluster_states AS c ON c.replica_id = s.replica_id
@@ -79,8 +85,9 @@ function Get-LocalReplica([string[]]$Groups) {
         $server = $env:COMPUTERNAME + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')
         $rows = try { Invoke-Sql $server $query 5 } catch { $Known.SqlError = "${server}: $_" }
         foreach ($it in $rows | Where-Object name -in $Groups) {
-            $state = if ($it.is_ready -eq 1) { 'Synchronized' } else { 'NotReady' }
-            @{ name = $it.name; by = "$($it.role_desc)"; state = $state; server = $server }
+            $state = if ($it.is_ready -eq 1 -or $it.role_desc -eq 'PRIMARY') { 'Synchronized' } else { 'NotReady' }
+            $isDenied = $it.may_alter -eq 0 -and $it.may_alter_any -ne 1
+            @{ name = $it.name; by = "$($it.role_desc)"; state = $state; server = $server; is_denied = $isDenied }
         }
     }
 }

@@ -52,12 +52,16 @@ impl Contact {
             Ok(listed) => (listed.map(|it| it.snapshot), None),
             Err(why) => (None, Some(why)),
         };
-        match snapshot.or_else(|| survey.map(Survey::snapshot)) {
-            Some(snapshot) => HealthCheck {
-                broken: admin::defects(&snapshot),
+        match (survey, snapshot) {
+            (Some(survey), listed) => HealthCheck {
+                broken: survey.defects(listed.as_ref()),
                 incomplete,
             },
-            None => HealthCheck {
+            (None, Some(listed)) => HealthCheck {
+                broken: admin::defects(&listed),
+                incomplete,
+            },
+            (None, None) => HealthCheck {
                 broken: Vec::new(),
                 incomplete: incomplete.or(Some("not all nodes answer".to_owned())),
             },

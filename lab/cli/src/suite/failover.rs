@@ -158,10 +158,9 @@ fn prepare(
         }
         ClusterKind::Pacemaker => None,
     };
-    let defects = listed.as_ref().map_or_else(
-        || admin::defects(&connection.survey().snapshot()),
-        |it| admin::defects(&it.snapshot),
-    );
+    let defects = connection
+        .survey()
+        .defects(listed.as_ref().map(|it| &it.snapshot));
     let mut broken = Vec::from_iter(defects.into_iter().map(|it| it.text));
     check_health(&broken, flags)?;
     output::error("rehearsing the plan in the simulator");

@@ -195,6 +195,8 @@ pub(super) fn doctor(
         Ok(None) => return Ok(Exit::Usage),
         Err(finding) => (vec![finding], None),
     };
+    // Only a failover test needs these, so they do not keep cases from being counted.
+    let rights = survey.as_ref().and_then(Survey::sql_rights);
     // Counting the applicable cases simulates each of them, which is slow, so it is skipped if a
     // prerequisite is missing.
     let survey = survey.filter(|_| findings.iter().all(|it| it.missing.is_none()));
@@ -204,6 +206,7 @@ pub(super) fn doctor(
     let cases = survey.map(|it| plan(&it, Selection::default(), TIMEOUT));
     let coverage = cases.as_deref().map(Coverage::of);
     findings.extend(coverage.as_ref().and_then(Coverage::finding));
+    findings.extend(rights);
     let line = |it: &Finding| match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(
