@@ -44,7 +44,11 @@ impl Test {
     ///
     /// # Errors
     /// The reasons why the plan is refused, one on each line.
-    pub fn prepare(plan: &Lab, fresh: Option<&Model>, cluster: Connection) -> Result<Self, String> {
+    pub fn prepare(
+        plan: &Lab,
+        fresh: Option<&Model>,
+        mut cluster: Connection,
+    ) -> Result<Self, String> {
         let clients = plan
             .workloads
             .iter()
@@ -57,7 +61,7 @@ impl Test {
         binding.check(plan)?;
         let predicted = rehearsal::play(&binding, setup)?;
         Ok(Self {
-            preview: Preview::of(&binding, &predicted)?,
+            preview: Preview::of(&binding, &predicted, &mut cluster)?,
             cluster,
             binding,
             clients,

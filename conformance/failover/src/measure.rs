@@ -1,7 +1,8 @@
 //! Derives what each step has done to each role, from a simulated or a real run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::time::Duration;
 
 use base::{GroupId, Timestamp};
 use play::report::writes::FailoverRef;
@@ -9,6 +10,9 @@ use play::report::{Millis, Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
 
 use crate::record::Impact;
+
+/// What a real step takes beyond a simulated one: its command, and polls that show a quiet cluster.
+const STEP_OVERHEAD: Duration = Duration::from_secs(5);
 
 /// The line and column of a fault or action, and how often it was played before.
 pub(crate) type Place = (u32, u32, usize);
@@ -193,6 +197,35 @@ impl Run {
             }
         }
         impacts
+    }
+
+    /// Returns the time of the steps, and the stay for a health check after each step that starts a
+    /// service on a node for the first time.
+    pub(crate) fn times(&self, binding: &Binding) -> (Duration, Vec<Duration>) {
+        let (mut checked, mut periods) = (
+            BTreeSet::new(),
+            Vec::from_iter(self.periods().into_values()),
+        );
+        periods.sort_by_key(|it| it.row);
+        let stay = |period: &Period| {
+            let restarted = self
+                .impacts(period, binding)
+                .into_iter()
+                .filter(|(role, it)| {
+                    binding.is_service(*role)
+                        && it.downtime.length().is_some_and(|it| !it.is_zero())
+                        && checked.insert((*role, it.to.clone()))
+                });
+            restarted.map(|it| binding.stay(it.0)).max()
+        };
+        let stays = periods.iter().filter_map(stay).collect();
+        let end = self.steps.iter().map(|it| time(it.until)).max();
+        let start = self.steps.first().map(|it| time(it.at));
+        let acts = u32::try_from(periods.len()).unwrap_or(u32::MAX);
+        (
+            end.unwrap_or_default().since(start.unwrap_or_default()) + STEP_OVERHEAD * acts,
+            stays,
+        )
     }
 
     /// Returns, for each client, the seconds of the outages that lie mostly in a period.

@@ -6,14 +6,18 @@ use std::time::Duration;
 
 use base::{GroupId, NodeSet, Timestamp};
 use file::model::{Action, Backends, Claim, Step, StepKind};
+use file::position::Position;
 use play::report::{StepType, Verdict};
-use remote::scenario::{Binding, Terms, Translator};
+use remote::scenario::{Binding, Connection, Job, Terms, Translator};
 use serde::Serialize;
 
 use crate::measure::{Place, Places, Run, time};
 
 /// The default of the longest outage is this much more than twice the longest predicted one.
 const OUTAGE_MARGIN: Duration = Duration::from_secs(60);
+
+/// A job with the position of its step; the rollback has none.
+type Placed = (Option<Position>, Job);
 
 /// What a plan will do to a cluster.
 #[derive(Debug, Default, Serialize)]
@@ -22,6 +26,10 @@ pub struct Preview {
     pub roles: BTreeMap<String, Vec<f64>>,
     /// The outage at which it fails and restores the service, in seconds.
     pub max_outage_s: f64,
+    /// The predicted seconds from its start to its end, with the waits for health checks.
+    pub duration_s: f64,
+    /// What `crm_simulate` says that each step will stop, demote or migrate.
+    pub transitions: Vec<String>,
     /// What it uses of FailoverThreshold and QuarantineThreshold.
     pub thresholds: Vec<String>,
     /// The steps that fail in the simulator.
@@ -36,6 +44,9 @@ pub struct Preview {
     /// The steps that are no graceful stops, with the nodes that each takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
+    /// The predicted time of the steps, and the stay that follows each that restarts roles.
+    #[serde(skip)]
+    times: (Duration, Vec<Duration>),
 }
 
 /// Appends the steps that act on the cluster, in the order in which they are played.
@@ -53,9 +64,28 @@ fn flatten<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
 }
 
 impl Preview {
-    pub(crate) fn of(binding: &Binding, predicted: &Run) -> Result<Self, String> {
+    pub(crate) fn of(
+        binding: &Binding,
+        predicted: &Run,
+        cluster: &mut Connection,
+    ) -> Result<Self, String> {
         let mut preview = Self::default();
-        preview.translate(binding, predicted)?;
+        let (mut jobs, translator) = preview.translate(binding, predicted)?;
+        let all = binding.plan.model.groups.keys().copied().collect();
+        jobs.push((None, translator.clone().rollback(&all)));
+        preview.ask_cluster(binding, &jobs, cluster)?;
+        let allowed = &preview.terms.allowed;
+        preview
+            .commands
+            .extend(translator.rollback(allowed).commands(binding));
+        let services = allowed
+            .iter()
+            .filter(|it| binding.is_service(**it) && !binding.was_offline(**it));
+        preview.roles = services
+            .map(|it| (binding.role_name(*it), Vec::new()))
+            .collect();
+        preview.times = predicted.times(binding);
+        preview.add_times();
         check_roles(binding, predicted)?;
         for ((line, column, _), period) in &predicted.periods() {
             for (role, it) in predicted
@@ -155,9 +185,55 @@ impl Preview {
     /// Sets how long a restarted role stays on its node, instead of one IsAlive interval.
     pub fn stay_for(&mut self, time: Duration) {
         self.terms.stay = Some(time);
+        self.add_times();
     }
 
-    fn translate(&mut self, binding: &Binding, predicted: &Run) -> Result<(), String> {
+    fn add_times(&mut self) {
+        let stays = self.times.1.iter().map(|it| self.terms.stay.unwrap_or(*it));
+        self.duration_s = stays
+            .fold(self.times.0, Duration::saturating_add)
+            .as_secs_f64();
+    }
+
+    /// Adds the roles that the cluster itself says these jobs will interrupt.
+    fn ask_cluster(
+        &mut self,
+        binding: &Binding,
+        jobs: &[Placed],
+        cluster: &mut Connection,
+    ) -> Result<(), String> {
+        let all = cluster.forecast(binding, &Vec::from_iter(jobs.iter().map(|it| &it.1)))?;
+        for ((position, _), it) in jobs.iter().zip(all) {
+            let place =
+                position.map_or("the rollback".to_owned(), |it| format!("line {}", it.line));
+            if let Some(role) = it.unknown.first() {
+                return Err(format!(
+                    "{place}: it would interrupt {role}, which the file lacks; add that role"
+                ));
+            }
+            if !it.actions.is_empty() {
+                self.transitions
+                    .push(format!("{place}: {}", it.actions.join(", ")));
+            }
+            self.terms.allowed.extend(&it.roles);
+            if let Some(at) = position {
+                self.terms
+                    .predicted
+                    .entry((at.line, at.column))
+                    .or_default()
+                    .extend(it.roles);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the jobs of the plan in their order, and the translator at its end.
+    fn translate<'b>(
+        &mut self,
+        binding: &'b Binding,
+        predicted: &Run,
+    ) -> Result<(Vec<Placed>, Translator<'b>), String> {
+        let mut jobs = Vec::new();
         let (mut steps, mut refusals, periods) = (Vec::new(), Vec::new(), predicted.periods());
         let (mut translator, mut places, mut owners) = (
             Translator::new(binding),
@@ -186,29 +262,22 @@ impl Preview {
                     self.commands.extend(job.commands(binding));
                     self.losses
                         .extend((!job.is_graceful()).then_some((place, job.lost)));
-                    self.terms.allowed.extend(job.roles);
+                    self.terms.allowed.extend(&job.roles);
+                    jobs.push((Some(position), job));
                 }
                 Err(why) => {
                     refusals.push(format!("line {}:{}: {why}", position.line, position.column))
                 }
             }
             if is_timed {
-                self.commands.extend(translator.heal(id).commands(binding));
+                let repair = translator.heal(id);
+                self.commands.extend(repair.commands(binding));
+                jobs.push((Some(position), repair));
             }
         }
-        self.commands
-            .extend(translator.rollback(&self.terms.allowed).commands(binding));
-        let services = self
-            .terms
-            .allowed
-            .iter()
-            .filter(|it| binding.is_service(**it) && !binding.was_offline(**it));
-        self.roles = services
-            .map(|it| (binding.role_name(*it), Vec::new()))
-            .collect();
         refusals.dedup();
         if refusals.is_empty() {
-            Ok(())
+            Ok((jobs, translator))
         } else {
             Err(refusals.join("\n"))
         }
@@ -342,6 +411,10 @@ impl fmt::Display for Preview {
                 times.iter().copied().fold(0.0, f64::max),
             );
             match count {
+                0 if !self.transitions.is_empty() => writeln!(
+                    f,
+                    "  {role:<width$}  as crm_simulate says below; no time is predicted"
+                )?,
                 0 => writeln!(
                     f,
                     "  {role:<width$}  possibly; the simulator predicts no outage"
@@ -359,6 +432,12 @@ impl fmt::Display for Preview {
                 "  and once more each that has to be moved back afterwards"
             )?;
         }
+        crate::record::section(f, "What Pacemaker will do", &self.transitions)?;
+        writeln!(
+            f,
+            "\nDuration: about {} min, without the rollback\n  real boots, migrations and repairs may take much longer",
+            (self.duration_s / 60.0).ceil().max(1.0)
+        )?;
         writeln!(
             f,
             "\nLongest outage: {}\n  a longer one fails the test, which then restores the \

@@ -52,6 +52,8 @@ pub enum Request<'a> {
     Lock(&'a str),
     /// Removes the node's lock if this holder has it.
     Unlock(&'a str),
+    /// Asks Pacemaker what each of these steps would interrupt, and changes nothing.
+    Forecast(&'a [Vec<RemoteOperation>]),
     /// Lists the running programs, without using the cluster service.
     Programs,
     /// Runs a command line of the user's.

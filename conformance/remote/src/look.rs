@@ -80,6 +80,14 @@ pub(crate) struct Look {
     /// The failed operations that Pacemaker remembers. Windows logs events instead.
     #[serde(skip)]
     pub(crate) failures: Vec<Failure>,
+    /// What keeps Pacemaker from placing resources.
+    #[serde(skip)]
+    pub(crate) hindrances: Vec<Hindrance>,
+    /// Pacemaker's groups that are promoted on one node, and those that run on several.
+    #[serde(skip)]
+    pub(crate) promotable: Vec<String>,
+    #[serde(skip)]
+    pub(crate) clones: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -116,6 +124,17 @@ pub(crate) struct Held {
 pub(crate) struct Program {
     pub(crate) resource: String,
     pub(crate) process: u32,
+}
+
+/// A ban, a fail count or a maintenance mode.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Hindrance {
+    /// The resource or group, and the node; each is empty if it is about all.
+    pub(crate) resource: String,
+    pub(crate) node: String,
+    pub(crate) text: String,
+    /// Whether it belongs in a health check, unlike a ban that is part of the design.
+    pub(crate) is_defect: bool,
 }
 
 /// A failed operation of a resource.

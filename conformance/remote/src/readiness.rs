@@ -42,6 +42,11 @@ impl Survey {
                 text: format!("the virtual disk {it} lacks a copy"),
             }));
         }
+        let hindrances = self.look.hindrances.iter().filter(|it| it.is_defect);
+        all.extend(hindrances.map(|it| Defect {
+            kind: DefectKind::Resource,
+            text: it.text.clone(),
+        }));
         all
     }
 

@@ -418,7 +418,7 @@ impl Environment for Simulated {
             Request::Lock(holder) => Work::Lock(holder.to_owned()),
             Request::Unlock(holder) => Work::Unlock(holder.to_owned()),
             Request::Operation(operation) => Work::Operation(operation.clone()),
-            Request::Programs | Request::Line(_) => return Err("no program runs here".to_owned()),
+            _ => return Err("no program runs here".to_owned()),
         };
         if channel == Channel::Watch {
             state.truth.watched_until = now;

@@ -13,6 +13,7 @@ use sessions::{Answer, Session, Sessions};
 use super::hook::Hook;
 use super::{Channel, Environment, Manual, RemoteOperation, Request, Turn};
 use crate::dialect::{self, Locking};
+use crate::pacemaker::forecast;
 
 /// The longest wait, after which the caller looks for answers and drives its clients.
 const TICK: Duration = Duration::from_millis(25);
@@ -55,6 +56,7 @@ impl Network {
             }
             Request::Lock(holder) => dialect.lock(Locking::Take, holder),
             Request::Unlock(holder) => dialect.lock(Locking::Release, holder),
+            Request::Forecast(steps) => forecast::command(steps, &self.file),
             Request::Programs => dialect.ask_programs().to_owned(),
             Request::Line(line) => dialect.run_line(line),
             Request::Operation(it) => {

@@ -190,7 +190,7 @@ prefer() {
 }
 
 settle() {
-    crm_resource --wait --timeout "${1:-60s}"
+    if [ -n "${CIB_file:-}" ]; then simulate; else crm_resource --wait --timeout "${1:-60s}"; fi
 }
 
 # A move is a constraint, which must not outlast it.
@@ -198,11 +198,26 @@ move() {
     crm_resource --move --resource "$@" && settle && crm_resource --clear --resource "$1"
 }
 
-# pin ROLE NODE: moves a role of the user's by a constraint of our own, and leaves theirs alone.
-pin() {
+is_promotable() {
+    cibadmin --query --xpath "//master[@id='$1'] | //clone[@id='$1'][meta_attributes/nvpair[
+        @name='promotable' and contains(' true yes on y 1 ',
+        concat(' ', translate(@value, 'TRUEYSON', 'trueyson'), ' '))]]" >/dev/null 2>&1
+}
+
+# constrain ROLE NODE ATTRIBUTES
+constrain() {
     cibadmin --modify --allow-create --scope constraints \
-        --xml-text "<rsc_location id='la-pin-$1' rsc='$1' node='$2' score='INFINITY'/>" &&
-        settle 30m
+        --xml-text "<rsc_location id='la-pin-$1' rsc='$1' node='$2' score='INFINITY' $3/>"
+}
+
+# pin ROLE NODE: moves a role of the user's by a constraint of our own, and leaves theirs alone.
+# Schemas before that of Pacemaker 2.1 call the promoted role Master.
+pin() {
+    if is_promotable "$1"; then
+        constrain "$@" "role='Promoted'" >/dev/null 2>&1 || constrain "$@" "role='Master'"
+    else
+        constrain "$@" ''
+    fi && settle 30m
 }
 
 unpin() {
@@ -211,8 +226,16 @@ unpin() {
     case $constraints in *la-pin-*) cibadmin --delete-all --force --xpath "$pins" ;; esac
 }
 
+owner() {
+    if is_promotable "$1"; then
+        crm_resource --locate --resource "$1" | sed -nE 's/.* on: ([^ ]+) (Promoted|Master) *$/\1/p'
+    else
+        crm_resource --locate --quiet --resource "$1"
+    fi | sort -u
+}
+
 runs_on() {
-    settle 30m && [ "$(crm_resource --locate --quiet --resource "$1" | sort -u)" = "$2" ]
+    settle 30m && [ "$(owner "$1")" = "$2" ]
 }
 
 # restore ROLE NODE
@@ -220,6 +243,28 @@ restore() {
     runs_on "$@" || { pin "$@" && unpin && runs_on "$@"; } ||
         { echo "$1 is not on $2" && return 1; }
 }
+
+# simulate OPTION...: plays a transition on the copy of the configuration, and prints its actions.
+simulate() {
+    played=$(crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next" "$@") ||
+        { echo "$played" && return 1; }
+    echo "$played" | sed -nE 's/.*Resource action: +([^ ]+) +([a-z_]+) on ([^ ]+).*/#action \1 \2 \3/p'
+    mv "$CIB_file.next" "$CIB_file"
+}
+
+# forecast COMMAND...: runs each on a copy of the configuration, which Pacemaker's tools use instead
+# of the cluster if CIB_file names it. What the cluster is about to do anyway comes before any step.
+forecast() (
+    copy=$(mktemp -d) || exit
+    trap 'rm -r "$copy"' EXIT
+    cibadmin --query >"$copy/cib" || exit
+    export CIB_file="$copy/cib"
+    simulate || exit
+    for step; do
+        echo '#step'
+        [ -z "$step" ] || { eval "$step" && simulate; } || exit
+    done
+)
 
 run_line() {
     output=$(sh -c "$1" 2>&1) || { echo "exit code $?: $output" && return 1; }

@@ -1,5 +1,8 @@
 //! The dialect for Pacemaker on corosync: its command-line tools, run by `agent.sh`.
 
+mod clones;
+pub(crate) mod forecast;
+mod hindrances;
 mod status;
 
 use file::RealCluster;
@@ -212,6 +215,28 @@ mod tests {
             Vec::from_iter(texts),
             ["the start of my_web failed on p2 at noon: error no licence"]
         );
+    }
+
+    #[test]
+    fn a_promotable_clone_is_online_where_it_is_promoted_and_no_other_clone_has_an_owner() {
+        let instance = |id, role, node| {
+            format!("<resource id='{id}' role='{role}'><node name='{node}'/></resource>")
+        };
+        let status = format!(
+            "<pacemaker-result><resources>
+            <clone id='db-clone' multi_state='true'>{}<group id='both:1'>{}</group></clone>
+            <clone id='ping-clone' multi_state='false'>{}</clone></resources></pacemaker-result>",
+            instance("db", "Slave", "p1"),
+            instance("db:1", "Master", "p2"),
+            instance("ping", "Started", "p1"),
+        );
+        let look = Pacemaker.look(&status).unwrap();
+        let groups = Vec::from_iter(look.groups.iter().map(|it| [&it.name, &it.state, &it.by]));
+        assert_eq!(
+            groups,
+            [["db-clone", "Online", "p2"], ["ping-clone", "Offline", ""]]
+        );
+        assert_eq!(look.clones, ["ping-clone"]);
     }
 
     #[test]

@@ -7,6 +7,7 @@ use base::GroupState;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
+use super::{clones, hindrances};
 use crate::look::{Adapter, Failure, Held, Look, Node, Program, Setup};
 use crate::observer::resource_state;
 
@@ -78,7 +79,17 @@ fn millis(text: &str) -> Option<u32> {
 pub(super) fn look(text: &str) -> Result<Look, String> {
     let mut look = Look::default();
     let elements = elements(text)?;
-    elements.iter().for_each(|it| take(&mut look, it));
+    for (at, it) in elements.iter().enumerate() {
+        if it.path.ends_with("resources/clone") || it.path.ends_with("resources/bundle") {
+            let later = &elements[at + 1..];
+            let inner = later
+                .iter()
+                .take_while(|own| own.path.len() > it.path.len() && own.path.starts_with(&it.path));
+            clones::take(&mut look, it, &later[..inner.count()]);
+        }
+        take(&mut look, it);
+    }
+    look.hindrances = hindrances::all(&elements);
     for resource in look.resources.iter_mut().filter(|it| it.state == "Offline") {
         if has_failed(&elements, &resource.name) {
             "Failed".clone_into(&mut resource.state);
@@ -120,7 +131,7 @@ fn take(look: &mut Look, it: &Element) {
         "nodes/node" if it.text("type") == "member" => look.nodes.push(node(it)),
         // A fencing resource belongs to the cluster, and does not count as a role.
         "resources/resource" if it.text("resource_agent").starts_with("stonith") => {}
-        "resources/group" | "resources/resource" | "resources/clone" | "resources/bundle" => {
+        "resources/group" | "resources/resource" => {
             look.groups.push(Held {
                 name: it.text("id"),
                 ..Held::default()
@@ -190,8 +201,8 @@ fn resource(it: &Element, group: &Held) -> Held {
 }
 
 /// An XML element, with its path of element names.
-struct Element {
-    path: String,
+pub(super) struct Element {
+    pub(super) path: String,
     attributes: BTreeMap<String, String>,
 }
 
@@ -207,15 +218,15 @@ impl Element {
         }
     }
 
-    fn text(&self, name: &str) -> String {
+    pub(super) fn text(&self, name: &str) -> String {
         self.attributes.get(name).cloned().unwrap_or_default()
     }
 
-    fn number(&self, name: &str) -> u32 {
+    pub(super) fn number(&self, name: &str) -> u32 {
         self.text(name).parse().unwrap_or_default()
     }
 
-    fn is(&self, name: &str) -> bool {
+    pub(super) fn is(&self, name: &str) -> bool {
         self.text(name) == "true"
     }
 }

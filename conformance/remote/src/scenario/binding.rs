@@ -157,6 +157,14 @@ impl Binding {
             .map_or_else(|| self.plan.names.of_group(role), |it| it.name.clone())
     }
 
+    /// Returns the role that has this name in the cluster.
+    pub(super) fn role_named(&self, name: &str) -> Option<GroupId> {
+        self.roles
+            .iter()
+            .find(|it| it.1.name == name)
+            .map(|it| *it.0)
+    }
+
     /// Returns whether a role serves clients, so that its interruption needs consent.
     #[must_use]
     pub fn is_service(&self, role: GroupId) -> bool {

@@ -8,7 +8,7 @@ use play::claims::Mismatch;
 
 use super::target::TICK;
 use super::{RealTarget, RoleState};
-use crate::look::Look;
+use crate::look::{Hindrance, Look};
 use crate::operation::{RemoteOperation, Turn};
 use crate::roles::Placement;
 use crate::undo::in_order;
@@ -21,7 +21,7 @@ const COMMAND_MAX: Duration = Duration::from_secs(60);
 pub struct Trace {
     /// The first state of each role and all changes, in order.
     pub states: Vec<RoleState>,
-    /// The errors and warnings of the nodes.
+    /// The errors and warnings of the nodes, and what hinders Pacemaker.
     pub errors: Vec<(Timestamp, String)>,
     /// The roles that have not worked on a node, each with that node.
     pub failed_on: Vec<(GroupId, NodeId)>,
@@ -195,6 +195,32 @@ impl RealTarget<'_> {
         let listed = self.planned.known_failures.iter();
         logged
             .chain(listed.filter_map(|(it, at)| Some(((*at)?, it.text.clone()))))
+            .chain(self.hindrances().map(|it| (self.now, it.text.clone())))
             .collect()
+    }
+
+    /// Returns what keeps Pacemaker from placing the roles of the plan. If a role has not worked on
+    /// a node, only what applies to that node counts.
+    fn hindrances(&self) -> impl Iterator<Item = &Hindrance> {
+        let (binding, failed_on) = (self.binding, &self.progress.failed_on);
+        let all = self
+            .polls
+            .cluster()
+            .into_iter()
+            .flat_map(|it| &it.hindrances);
+        all.filter(move |it| {
+            let held = binding
+                .found
+                .resources
+                .iter()
+                .find(|own| own.name == it.resource);
+            let role = binding.role_named(held.map_or(&it.resource, |own| &own.by));
+            let is_about = |own: GroupId| it.resource.is_empty() || role == Some(own);
+            let is_there = |(_, node): &(GroupId, NodeId)| {
+                it.node.is_empty() || binding.node(&it.node) == Some(*node)
+            };
+            self.terms.allowed.iter().copied().any(is_about)
+                && (failed_on.is_empty() || failed_on.iter().any(is_there))
+        })
     }
 }

@@ -13,6 +13,7 @@
 mod binding;
 mod effects;
 mod ending;
+mod forecast;
 mod jobs;
 mod limit;
 mod progress;
@@ -41,6 +42,7 @@ use crate::undo::Guarded;
 
 pub use binding::Binding;
 pub use ending::Trace;
+pub use forecast::Consequences;
 pub use steps::{Job, Owners, Translator};
 pub use target::{RealTarget, RoleState, Terms};
 

@@ -34,6 +34,8 @@ pub struct Job {
     /// The nodes that it takes out of the cluster without notice.
     pub lost: NodeSet,
     pub(super) operations: Vec<RemoteOperation>,
+    /// The operations that the user's own means stand for.
+    pub(super) replaced: Vec<RemoteOperation>,
     pub(super) effects: Vec<Effect>,
     /// The nodes that it names.
     pub(super) nodes: NodeSet,
@@ -124,6 +126,8 @@ impl Job {
                     .iter()
                     .filter_map(RemoteOperation::opposite),
             );
+            job.replaced
+                .extend(fault.replaced.iter().filter_map(RemoteOperation::opposite));
             job.effects
                 .extend(fault.effects.iter().filter_map(Effect::reversed));
         }
@@ -261,6 +265,7 @@ impl<'b> Translator<'b> {
                 undo: means.undo.as_ref().map(fill),
             })
         };
+        job.replaced = std::mem::take(&mut job.operations);
         (job.operations, job.check) = (
             places.into_iter().map(manual).collect(),
             means.check.as_ref().map(fill),

@@ -290,12 +290,7 @@ impl RealTarget<'_> {
         reason: &str,
     ) {
         let binding = self.binding;
-        let Some(role) = binding
-            .roles
-            .iter()
-            .find(|it| it.1.name == resource.by)
-            .map(|it| *it.0)
-        else {
+        let Some(role) = binding.role_named(&resource.by) else {
             return;
         };
         let is_it = |it: &&Held| (&it.name, &it.by) == (&resource.name, &resource.by);

@@ -192,6 +192,12 @@ impl ClusterView for RealTarget<'_> {
             .binding
             .group(look, group)
             .ok_or_else(|| unknown("this role"))?;
+        if look.clones.contains(&held.name) {
+            return Err(unknown(&format!(
+                "one state of {}, which runs on several nodes",
+                held.name
+            )));
+        }
         let running_on = |look| {
             self.binding.node(
                 &self

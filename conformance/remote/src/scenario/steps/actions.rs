@@ -126,6 +126,12 @@ impl Translator<'_> {
     fn moving(&self, role: &str, to: Option<&String>, how: RoleKind) -> Result<Job, String> {
         let (id, mut role, _) = self.object(role)?;
         match (role.kind, how) {
+            _ if self.binding.found.clones.contains(&role.name) => {
+                return Err(format!(
+                    "{} runs on several nodes at once, so it cannot be moved",
+                    role.name
+                ));
+            }
             (RoleKind::Replicated, RoleKind::Plain) => {
                 return Err(
                     "an availability group fails over through SQL Server; write `do: failover`"

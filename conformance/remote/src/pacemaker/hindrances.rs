@@ -1,0 +1,76 @@
+//! Reads from the XML of `crm_mon` what keeps Pacemaker from placing a resource.
+
+use super::clones::primitive;
+use super::status::Element;
+use crate::look::Hindrance;
+
+/// Pacemaker's number for INFINITY.
+const INFINITY: u32 = 1_000_000;
+
+pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
+    let (mut all, mut node) = (Vec::new(), String::new());
+    let is_halted = |it: &Element| it.is("maintenance-mode");
+    let is_halted = elements.iter().any(is_halted);
+    let mut add = |resource: &str, node: &str, is_defect, text| {
+        let it = Hindrance {
+            resource: resource.to_owned(),
+            node: node.to_owned(),
+            text,
+            is_defect,
+        };
+        if !all.contains(&it) {
+            all.push(it);
+        }
+    };
+    for it in elements {
+        let (id, name) = (it.text("id"), it.text("name"));
+        let id = primitive(&id);
+        match it.path.trim_start_matches("pacemaker-result/") {
+            "summary/cluster_options" if is_halted => {
+                add(
+                    "",
+                    "",
+                    true,
+                    "the cluster is in maintenance mode".to_owned(),
+                );
+            }
+            "nodes/node" if it.is("maintenance") && !is_halted => {
+                add("", &name, true, format!("{name} is in maintenance mode"));
+            }
+            "bans/ban" => {
+                let (resource, node) = (it.text("resource"), it.text("node"));
+                let text = format!("the constraint {id} bans {resource} from {node}");
+                add(&resource, &node, false, text);
+            }
+            "node_history/node" => node = name,
+            "node_history/node/resource_history" => {
+                let (count, limit) = (score(it, "fail-count"), score(it, "migration-threshold"));
+                if limit > 0 && count >= limit {
+                    let count = if count < INFINITY {
+                        count.to_string()
+                    } else {
+                        "INFINITY".to_owned()
+                    };
+                    let text = format!(
+                        "{id} is barred from {node} by a fail count of {count}, until \
+                         `crm_resource --cleanup`"
+                    );
+                    add(id, &node, true, text);
+                }
+            }
+            path if path.ends_with("/resource") && it.text("managed") == "false" && !is_halted => {
+                let text = format!("{id} is unmanaged or in maintenance mode");
+                add(id, "", false, text);
+            }
+            _ => {}
+        }
+    }
+    all
+}
+
+fn score(it: &Element, name: &str) -> u32 {
+    match it.text(name).as_str() {
+        "INFINITY" => INFINITY,
+        _ => it.number(name),
+    }
+}
