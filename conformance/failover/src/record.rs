@@ -3,6 +3,7 @@
 mod circumstances;
 mod compare;
 mod page;
+mod sentences;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -50,6 +51,8 @@ pub struct RecordedStep {
     /// Its place, text and verdict.
     #[serde(flatten)]
     pub step: Step,
+    /// What it does, in plain words.
+    pub sentence: String,
     /// The roles that changed up to the next fault or action.
     pub roles: Vec<Impact>,
     /// The seconds for which each client had no answer.
@@ -225,7 +228,9 @@ impl Record {
         predicted: &Run,
         errors: &[(Timestamp, String)],
     ) -> Self {
-        let bare = |it: &Step| RecordedStep {
+        let sentences = sentences::of(&binding.lab.scenario, &measured.steps);
+        let bare = |(it, sentence): (&Step, String)| RecordedStep {
+            sentence,
             step: it.clone(),
             roles: Vec::new(),
             outages_s: BTreeMap::new(),
@@ -234,7 +239,7 @@ impl Record {
             reasons: Vec::new(),
         };
         let (mut steps, periods, expected) = (
-            Vec::from_iter(measured.steps.iter().map(bare)),
+            Vec::from_iter(measured.steps.iter().zip(sentences).map(bare)),
             measured.periods(),
             predicted.periods(),
         );

@@ -92,11 +92,10 @@ fn step(it: &RecordedStep) -> String {
             .map(|it| format!("<dd>{}", Text(&it))),
     );
     format!(
-        "<dt><span class={}>{}</span> {} <code>{}</code> <small>{}</small>{}",
+        "<dt><span class={}>{}</span> {} <small>{}</small>{}",
         tone(step.verdict),
         step.verdict.label(),
-        step.step.label(),
-        Text(&step.text),
+        Text(&it.sentence),
         Text(&step.place()),
         lines.collect::<String>()
     )

@@ -433,3 +433,20 @@ fn a_drain_waits_for_the_repair_after_the_drain_before_it() {
     };
     assert!(drained.since(resumed) > seconds(100), "{}", outcome.story());
 }
+
+#[test]
+fn a_record_words_its_steps_and_the_preview_knows_their_duration() {
+    let mut trial = trial(&[DB], &[], &[]);
+    trial.plan.drains = true;
+    let folder = tempfile::tempdir().unwrap();
+    let test = trial.prepare(folder.path()).unwrap();
+    let predicted = test.preview.duration_s;
+    let steps = trial.play(test).unwrap().unwrap().steps;
+    let text = Vec::from_iter(steps.iter().map(|it| it.sentence.as_str())).join(" ");
+    let expected = "Check that n1 and n2 are up. Check that the witness is online. Check that each \
+        role is online. Move db to n2. Check that db is online on n2. Move db to n1. Check that db \
+        is online on n1. Pause n1, and move its roles away.";
+    assert!(text.starts_with(expected) && !text.contains('`'), "{text}");
+    let took = steps.last().unwrap().step.until.seconds();
+    assert!((predicted / took - 1.0).abs() < 0.2, "{predicted} {took}");
+}
