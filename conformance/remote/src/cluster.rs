@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use file::RealCluster;
-use sessions::{Answer, DIAGNOSIS_MAX, Secrets};
+use sessions::{Answer, Secrets, connect_timeout};
 
 use crate::environment::{Channel, Clock, Environment, Network, Request};
 use crate::look::{Look, Program, Records, Setup};
@@ -221,7 +221,7 @@ impl Cluster {
     /// Lets one node search its processes, as a poll does once a case has a program.
     pub(crate) fn search_programs(&mut self) {
         if let Some(node) = self.speaker.clone() {
-            let _only_timed = self.ask(&node, Request::Programs, DIAGNOSIS_MAX);
+            let _only_timed = self.ask(&node, Request::Programs, connect_timeout());
         }
     }
 

@@ -69,6 +69,8 @@ pub(crate) struct Look {
     pub(crate) core: String,
     /// The adapters, each named after its network.
     pub(crate) adapters: Vec<Held>,
+    /// The addresses in no network of their role's owner; only read if an address has failed.
+    pub(crate) foreign_addresses: Vec<String>,
     /// The replicas on this node, each named after its group; `by` has its role in SQL Server.
     pub(crate) replicas: Vec<Held>,
     /// The error of a SQL Server on this node that could not be asked for its replicas.
@@ -195,8 +197,55 @@ impl Look {
         )
     }
 
+    /// Counts a failed address of another subnet as offline, if all else in its role is online.
+    /// Event 1045 says that such a failure may be normal.
+    pub(crate) fn excuse_foreign_addresses(&mut self) {
+        let is_foreign = |it: &Held| self.foreign_addresses.contains(&it.name);
+        let failed = self
+            .resources
+            .iter()
+            .filter(|it| it.state == "Failed" && is_foreign(it));
+        for role in Vec::from_iter(failed.map(|it| it.by.clone())) {
+            let own = self.resources.iter_mut().filter(|it| it.by == role);
+            let (foreign, others): (Vec<_>, Vec<_>) = own.partition(|it| is_foreign(it));
+            if others.is_empty() || others.iter().any(|it| it.state != "Online") {
+                continue;
+            }
+            foreign
+                .into_iter()
+                .for_each(|it| "Offline".clone_into(&mut it.state));
+            let groups = self.groups.iter_mut().filter(|it| it.name == role);
+            groups.for_each(|it| "Online".clone_into(&mut it.state));
+        }
+    }
+
     /// Returns whether the node has quorum and sees all nodes as members.
     pub(crate) fn is_whole(&self) -> bool {
         self.member().is_some() && self.nodes.iter().all(Node::is_member)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::dialect::Dialect;
+    use crate::windows::Windows;
+
+    #[test]
+    fn a_failed_address_of_another_subnet_is_excused_only_if_its_role_runs() {
+        for (name, expected) in [
+            ("Online", ["Online", "Offline"]),
+            ("Offline", ["Failed"; 2]),
+        ] {
+            let held = |name, by, state| json!({ "name": name, "by": by, "state": state });
+            let status = json!({
+                "groups": [held("ag", "n2", "Failed")],
+                "resources": [held("far", "ag", "Failed"), held("listener", "ag", name)],
+                "foreign_addresses": ["far"],
+            });
+            let look = Windows.look(&status.to_string()).unwrap();
+            assert_eq!([&look.groups[0].state, &look.resources[0].state], expected);
+        }
     }
 }

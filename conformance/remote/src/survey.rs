@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::Generation;
 use file::{ClusterKind, May, RealCluster, Transport};
 use serde_json::{Value, json};
-use sessions::{DIAGNOSIS_MAX, Finding, advice, transcript};
+use sessions::{Finding, advice, connect_timeout, transcript};
 
 use crate::cluster::Cluster;
 use crate::journal::Journal;
@@ -42,11 +42,11 @@ pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_within(file, None)
 }
 
-/// Checks like [`examine`], but returns within 30 seconds however many nodes hang. If all answer,
-/// it also reads whether the cluster is ready for a failover test.
+/// Checks like [`examine`], but returns after [`connect_timeout`] however many nodes hang. If all
+/// answer, it also reads whether the cluster is ready for a failover test.
 #[must_use]
 pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
-    examine_within(file, Some(DIAGNOSIS_MAX))
+    examine_within(file, Some(connect_timeout()))
 }
 
 fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {

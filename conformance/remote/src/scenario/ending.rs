@@ -103,7 +103,7 @@ impl RealTarget<'_> {
             before,
             after,
             took,
-            warnings: self.warnings,
+            warnings: [self.warnings, self.jobs.warnings].concat(),
             states: self.seen.states,
             failed_on: self.progress.failed_on,
             alarm: self.alarm.map(|it| it.why),

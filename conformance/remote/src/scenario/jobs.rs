@@ -65,6 +65,7 @@ struct Running {
     /// The time at which the stage is given up.
     limit: Timestamp,
     setback: Option<Setback>,
+    warnings: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -72,6 +73,8 @@ pub(super) struct Jobs {
     queue: VecDeque<Order>,
     running: Option<Running>,
     pub(super) faults: Faults,
+    /// The warnings of the commands that have succeeded.
+    pub(super) warnings: Vec<String>,
 }
 
 impl Jobs {
@@ -129,6 +132,7 @@ impl Jobs {
                 stage: Stage::Sending,
                 limit: Timestamp::NEVER,
                 setback: None,
+                warnings: Vec::new(),
             });
         }
         guarded.cluster.deadline = Some(guarded.cluster.clock.now() + PROBE_MAX);
@@ -141,7 +145,9 @@ impl Jobs {
             Ok(false) => return None,
             other => other.map(drop),
         };
-        Some((self.running.take()?.order.id, result))
+        let ended = self.running.take()?;
+        self.warnings.extend(ended.warnings);
+        Some((ended.order.id, result))
     }
 }
 
@@ -221,7 +227,7 @@ impl Running {
     }
 
     fn take(
-        &self,
+        &mut self,
         operation: &RemoteOperation,
         answer: Result<Answer, String>,
         guarded: &mut Guarded,
@@ -231,7 +237,11 @@ impl Running {
             (RemoteOperation::Manual(undo), _) if ok && self.order.job.is_repair => guarded
                 .owe(&[RemoteOperation::Undone(undo.clone())])
                 .map_err(Setback::Hindered),
-            _ if ok => Ok(()),
+            _ if ok => {
+                self.warnings
+                    .extend(text.strip_prefix("warning: ").map(str::to_owned));
+                Ok(())
+            }
             (_, Some(node)) => Err(Setback::Hindered(format!("{}: {text}", node.alias))),
             (RemoteOperation::Manual(_), _) => Err(Setback::Hindered(text)),
             _ if code == DENIED => Err(Setback::Hindered(format!(

@@ -31,7 +31,7 @@ use std::time::Duration;
 
 use file::RealCluster;
 use play::shell::{End, Finished};
-use sessions::DIAGNOSIS_MAX;
+use sessions::connect_timeout;
 
 use crate::cluster::Cluster;
 use crate::environment::{Environment, Request};
@@ -100,10 +100,11 @@ impl Connection {
 /// Runs a command line on a node, which is named as in the subject file, in a session of its own.
 #[must_use]
 pub fn run_on_node(file: &RealCluster, alias: &str, line: &str, timeout: Duration) -> Finished {
-    let answer = match Cluster::new(file).ask(alias, Request::Line(line), timeout + DIAGNOSIS_MAX) {
-        Ok(answer) => answer,
-        Err(why) => return Finished::silent(End::NotStarted(why)),
-    };
+    let answer =
+        match Cluster::new(file).ask(alias, Request::Line(line), timeout + connect_timeout()) {
+            Ok(answer) => answer,
+            Err(why) => return Finished::silent(End::NotStarted(why)),
+        };
     let failure = answer
         .text
         .strip_prefix("exit code ")

@@ -84,7 +84,9 @@ impl Dialect for Windows {
     }
 
     fn look(&self, answer: &str) -> Result<Look, String> {
-        serde_json::from_str(answer).map_err(|why| why.to_string())
+        let mut look: Look = serde_json::from_str(answer).map_err(|why| why.to_string())?;
+        look.excuse_foreign_addresses();
+        Ok(look)
     }
 
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {

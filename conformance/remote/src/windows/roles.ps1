@@ -11,17 +11,30 @@ function Get-RoleResource([string]$Role, [string]$Name) {
     throw "$Role has no resource $Name."
 }
 
+# The addresses that are in no network of their role's owner. They only matter if one has failed.
+function Get-ForeignAddress($Resources, $Adapters) {
+    $addresses = @($Resources | Where-Object { $_.ResourceType.Name -eq 'IP Address' -and "$($_.State)" -ne 'Online' })
+    if (-not ($addresses | Where-Object { "$($_.State)" -eq 'Failed' })) { return }
+    foreach ($it in $addresses) {
+        $network = "$(($it | Get-ClusterParameter | Where-Object Name -eq Network).Value)"
+        $own = $Adapters | Where-Object { $_.name -eq $network -and $_.by -eq $it.OwnerNode.Name }
+        if ($network -and -not $own) { $it.Name }
+    }
+}
+
 function Get-RoleState {
     $groups, $resources = @(Get-ClusterGroup), @(Get-ClusterResource)
     $replicated = @($resources | Where-Object { $_.ResourceType.Name -eq 'SQL Server Availability Group' })
     $replicas = @(if ($replicated) { Get-LocalReplica $replicated.OwnerGroup.Name })
+    $adapters = @(foreach ($it in Get-ClusterNetworkInterface) {
+        @{ name = "$($it.Network)"; by = "$($it.Node)"; state = "$($it.State)" }
+    })
     @{
         core = "$($groups | Where-Object { "$($_.GroupType)" -eq 'Cluster' } | ForEach-Object { $_.Name })"
         groups = @(foreach ($it in $groups + @(Get-ClusterSharedVolume)) { Get-Held $it $it.OwnerNode })
         resources = @(foreach ($it in $resources) { Get-Held $it $it.OwnerGroup })
-        adapters = @(foreach ($it in Get-ClusterNetworkInterface) {
-            @{ name = "$($it.Network)"; by = "$($it.Node)"; state = "$($it.State)" }
-        })
+        adapters = $adapters
+        foreign_addresses = @(Get-ForeignAddress $resources $adapters)
         replicas = $replicas
         denied = @(foreach ($it in $replicas) { if ($it.is_denied) { $it.name } })
         sql_error = "$($Known.SqlError)"
@@ -36,19 +49,35 @@ function Get-StorageState {
     }) }
 }
 
-# Microsoft documents that this cmdlet needs CredSSP in a remote session. If access is denied, a
-# task runs it with the credentials of the computer.
+# Microsoft documents that this cmdlet needs CredSSP in a remote session, but not the error without
+# it. So until it has worked in a session, any error is followed by a task, which has the credentials
+# of the computer.
 filter Move-Guest([string]$Node) {
     $role, $from, $to = $_, $_.OwnerNode.Name, @{}
     if ($Node) { $to.Node = $Node }
     if ("$($role.State)" -ne 'Online') { return $role | Move-ClusterGroup @to }
-    try { return $role | Move-ClusterVirtualMachineRole @to -MigrationType Live }
-    catch { if ($Transport -eq 'local' -or (Get-Code $_.Exception) -ne 5) { throw } }
-    $target = if ($Node) { "-Node '$($Node.Replace("'", "''"))'" }
-    Start-SystemTask ("Get-ClusterGroup | Where-Object Id -eq '$($role.Id)' | " +
-        "Move-ClusterVirtualMachineRole $target -MigrationType Live")
+    try {
+        $null = $role | Move-ClusterVirtualMachineRole @to -MigrationType Live
+        $Known.Migrates = $true
+        return
+    } catch {
+        $first, $now = $_.Exception, (Get-Role $role.Name)
+        $isUnharmed = "$($now.State)" -eq 'Online' -and $now.OwnerNode.Name -eq $from
+        if ($Transport -eq 'local' -or $Known.Migrates -or -not $isUnharmed) { throw }
+    }
+    $target, $log = $(if ($Node) { "-Node '$($Node.Replace("'", "''"))'" }), "$env:SystemRoot\Cluster\la-task.txt"
+    Start-SystemTask ("try { Get-ClusterGroup | Where-Object Id -eq '$($role.Id)' | " +
+        "Move-ClusterVirtualMachineRole $target -MigrationType Live -ErrorAction Stop } " +
+        "catch { Set-Content '$log' `$_.Exception.Message -Encoding UTF8 }")
     while (Skip-Missing { Get-ScheduledTask -TaskName la-task }) { Start-Sleep -Milliseconds 500 }
-    if ((Get-Role $role.Name).OwnerNode.Name -eq $from) { throw "The live migration of $($role.Name) has failed." }
+    $why = Get-Content $log -ErrorAction Ignore
+    Remove-Item $log -ErrorAction Ignore
+    if ((Get-Role $role.Name).OwnerNode.Name -eq $from) {
+        throw "The live migration of $($role.Name) has failed: $(if ($why) { $why } else { $first.Message })"
+    }
+    if ((Get-Code $first) -ne 5) {
+        "warning: $($role.Name) has migrated only at the second attempt, by a task; the first gave: $($first.Message)"
+    }
 }
 
 # A failover is only allowed in master (error 35208), whatever the default database of the login is.

@@ -29,13 +29,12 @@ function Resolve-SpareName([string]$Name) {
     catch { @() }
 }
 
-# With the resource the cluster deletes the record and the account. The short TTL lets that show.
+# With the resource the cluster deletes the record, which the short TTL lets show. It only disables
+# the account: DeleteVcoOnResCleanup is a property of the type, and would apply to the user's names.
 function Add-SpareName([string]$Name, [string]$Address) {
     $used = @(Get-UsedValue 'Network Name' Name) + @(Get-ClusterNode).Name
     if ($Name -in $used -or @(Resolve-SpareName $Name) -ne $Address) { throw "The spare name $Name is in use." }
-    Add-SpareResource name 'Network Name' | Set-ClusterParameter -Multiple @{
-        DnsName = $Name; HostRecordTTL = 10; DeleteVcoOnResCleanup = 1
-    }
+    Add-SpareResource name 'Network Name' | Set-ClusterParameter -Multiple @{ DnsName = $Name; HostRecordTTL = 10 }
     # Name is documented as required, and as read-only where it follows DnsName.
     try { Get-ClusterResource la-spare.name | Set-ClusterParameter Name $Name } catch { "$_" }
     Add-ClusterResourceDependency la-spare.name la-spare.ip

@@ -4,8 +4,14 @@ use std::time::Duration;
 
 use file::{ClusterKind, Transport};
 
-/// The timeout of a diagnosis, for all nodes together.
-pub const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
+/// Returns the time that all nodes together have for their first answer: the seconds in
+/// `LOOKSALIVE_CONNECT_TIMEOUT`, from 1 to 3600, or else 25 s.
+#[must_use]
+pub fn connect_timeout() -> Duration {
+    let seconds = std::env::var("LOOKSALIVE_CONNECT_TIMEOUT").ok();
+    let seconds = seconds.and_then(|it| it.trim().trim_end_matches('s').parse::<u64>().ok());
+    Duration::from_secs(seconds.unwrap_or(25).clamp(1, 3_600))
+}
 
 pub(crate) const SSH_FAILED: &str = "ssh failed";
 pub(crate) const REMOTING_FAILED: &str = "remoting failed";
@@ -55,8 +61,8 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
     (
         NO_INPUT,
-        "if the node is busy, try again later; otherwise update OpenSSH there, and report this \
-         with the zip of `doctor --report DIR`",
+        "if the node is busy, allow more seconds with LOOKSALIVE_CONNECT_TIMEOUT; otherwise update \
+         OpenSSH there, and report this with the zip of `doctor --report DIR`",
         None,
     ),
     (
@@ -76,7 +82,8 @@ const ADVICE: &[(&str, &str, Option<&str>)] = &[
     ),
     (
         NO_REPLY,
-        "the node is overloaded or its cluster service hangs: try `Get-Cluster` there",
+        "the node is overloaded or its cluster service hangs: try `Get-Cluster` there, or allow \
+         more seconds with LOOKSALIVE_CONNECT_TIMEOUT",
         Some("the node is overloaded or its cluster service hangs: try `crm_mon -1` there"),
     ),
     (

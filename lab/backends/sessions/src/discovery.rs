@@ -7,7 +7,7 @@ use file::{ClusterKind, RealCluster, Transport};
 use serde::Deserialize;
 
 use crate::agent::Agent;
-use crate::diagnosis::{DIAGNOSIS_MAX, Finding, advice};
+use crate::diagnosis::{Finding, advice, connect_timeout};
 use crate::link::Link;
 use crate::powershell::remoting;
 use crate::secrets::Secrets;
@@ -53,7 +53,7 @@ fn ask(function: &str, name: &str) -> Result<RealCluster, String> {
     let launch = Launch::in_powershell(agent);
     let mut link = Link::open(name, launch, Agent::PowerShell(""), &Secrets::default())?;
     link.send(&request);
-    let answer = link.receive(Instant::now() + DIAGNOSIS_MAX)?;
+    let answer = link.receive(Instant::now() + connect_timeout())?;
     let printed = answer.ok_or_else(|| link.silence())?.done()?;
     let found: Found = serde_json::from_str(&printed)
         .map_err(|why| format!("its answer cannot be read: {why}"))?;

@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use file::RealCluster;
 
 use crate::agent::Agent;
-use crate::diagnosis::{DIAGNOSIS_MAX, advice};
+use crate::diagnosis::{advice, connect_timeout};
 use crate::pool::{Session, Sessions};
 
 /// The script that answers a reader's requests on each node. It has no command that changes a
@@ -36,12 +36,12 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Connects to all nodes at once; returns within 30 seconds however many hang.
+    /// Connects to all nodes at once; returns after [`connect_timeout`] however many hang.
     #[must_use]
     pub fn connect(file: &RealCluster) -> Self {
         let mut sessions = Sessions::new(file.clone(), AGENT);
         let mut nodes: Vec<String> = file.nodes.iter().map(|(node, _)| node.clone()).collect();
-        let answers = ask_each(&mut sessions, &nodes, "Get-Version", DIAGNOSIS_MAX);
+        let answers = ask_each(&mut sessions, &nodes, "Get-Version", connect_timeout());
         let versions = answers
             .iter()
             .filter_map(|(node, it)| Some((node.clone(), it.clone().ok()?)))
@@ -104,7 +104,7 @@ impl Reader {
     fn ask(&mut self, node: &str, command: &str) -> Result<String, String> {
         self.sessions.link(node, Session::Main)?.send(command);
         self.sessions
-            .answer(node, Instant::now() + DIAGNOSIS_MAX)?
+            .answer(node, Instant::now() + connect_timeout())?
             .done()
     }
 

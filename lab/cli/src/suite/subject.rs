@@ -14,7 +14,7 @@ use file::RealCluster;
 use remote::{Forecast, Survey};
 use serde::Serialize;
 use serde_json::{Value, json};
-use sessions::{DIAGNOSIS_MAX, Finding};
+use sessions::{Finding, connect_timeout};
 
 use crate::backend::Backend;
 use crate::cluster_name::ClusterName;
@@ -177,7 +177,7 @@ pub(super) fn doctor(
             let timeout = if survey.is_some() {
                 TIMEOUT
             } else {
-                DIAGNOSIS_MAX.saturating_sub(began.elapsed())
+                connect_timeout().saturating_sub(began.elapsed())
             };
             let is_listed = collecting.is_some() && survey.is_some();
             let health = health.insert(contact.health(collecting, survey.as_ref(), timeout));
