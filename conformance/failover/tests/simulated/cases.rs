@@ -211,20 +211,24 @@ fn a_failure_that_a_step_asks_for_passes() {
 }
 
 #[test]
-fn a_command_of_the_users_may_make_a_role_fail() {
-    let steps = [
-        MOVE_DB,
-        "{ do: exec, node: n2, command: kill it, run: 10s }",
-        ALL_ONLINE,
-    ];
-    let outcome = trial(
-        &[DB],
-        &steps,
-        &[Surprise::RoleFails("db".to_owned()).after(1, 73)],
-    )
-    .run();
-    assert_eq!(outcome.truth.surprises.len(), 1);
-    assert_ends(&outcome, Passed, "");
+fn a_command_of_the_users_explains_a_failure_only_on_its_own_node() {
+    for (command, verdict, words) in [
+        (
+            "{ do: exec, node: n2, command: kill it, run: 10s }",
+            Passed,
+            "the effect of `exec`",
+        ),
+        (
+            "{ do: exec, node: n1, command: test it, run: 10s }",
+            Inconclusive,
+            "after an `exec`",
+        ),
+    ] {
+        let fails = Surprise::RoleFails("db".to_owned()).after(1, 73);
+        let outcome = trial(&[DB], &[MOVE_DB, command, ALL_ONLINE], &[fails]).run();
+        assert_ends(&outcome, verdict, words);
+        assert_restored(&outcome);
+    }
 }
 
 #[test]

@@ -156,8 +156,17 @@ impl RealTarget<'_> {
             matches!(it, Obstacle::Stay(..)) || !gives_back()
         });
         let is_ready = self.wait_out(obstacle);
-        if let (true, StepKind::Do(Action::Exec { timeout, .. }, _)) = (is_ready, &step.kind) {
-            self.plan_for_command(timeout.unwrap_or(EXEC_TIMEOUT) + LATENCY);
+        if let (true, StepKind::Do(Action::Exec { nodes, timeout, .. }, _)) = (is_ready, &step.kind)
+        {
+            // The operator's machine is no member.
+            let on = self
+                .binding
+                .select(nodes, &self.owners())
+                .unwrap_or_default();
+            self.plan_for_command(
+                on.into_iter().collect(),
+                timeout.unwrap_or(EXEC_TIMEOUT) + LATENCY,
+            );
         }
         is_ready
     }

@@ -4,25 +4,21 @@
 //! fault explains their failures too. Any other failure of a healthy role or node fails the test.
 //! Any other change is somebody else's work, which ends the test without a verdict.
 
-use std::cmp::Reverse;
+mod failures;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::restype::ResourceKind;
 use base::{GroupId, NodeId, NodeSet, Timestamp};
 use file::model::Failback;
 use play::claims::Mismatch;
 
 use super::effects::Effect;
 use super::{Job, RealTarget, RoleState};
-use crate::look::{Failure, Held, Logged, Look};
+use crate::look::{Failure, Held, Look};
 
-/// The event that a node logs for each failure of a resource.
-const RESOURCE_FAILED: u16 = 1069;
 /// How long a cluster must be quiet after a fault, until nothing more is put down to it.
 const AFTERMATH: Duration = Duration::from_secs(10);
-/// How long a role that the cluster moves by itself may be offline on its way.
-const TRANSIT_MAX: Duration = Duration::from_secs(20);
 
 /// What the steps so far explain.
 #[derive(Debug, Default)]
@@ -35,6 +31,8 @@ pub(super) struct Planned {
     /// The time up to which each role may change, and up to which it may fail.
     changes: BTreeMap<GroupId, Timestamp>,
     failures: BTreeMap<GroupId, Timestamp>,
+    /// The nodes that `exec` steps have run on, and the time up to which these may cause failures.
+    commanded: Option<(NodeSet, Timestamp)>,
     /// The nodes that may be no members, and those of them that are known to be none.
     pub(super) leaving: NodeSet,
     pub(super) gone: NodeSet,
@@ -129,8 +127,9 @@ impl RealTarget<'_> {
         Ok(())
     }
 
-    /// Notes that a command of the user's may do anything to the cluster for some time.
-    pub(super) fn plan_for_command(&mut self, time: Duration) {
+    /// Notes that a command of the user's may change anything in the cluster for some time, and make
+    /// resources fail on the nodes that it runs `on`.
+    pub(super) fn plan_for_command(&mut self, on: NodeSet, time: Duration) {
         if let Err(why) = self.owe_restoration(&self.planned.displaced.clone()) {
             self.raise(Mismatch::Unknown(why), true);
         }
@@ -139,7 +138,9 @@ impl RealTarget<'_> {
             self.binding.plan.all(),
         );
         let planned = &mut self.planned;
-        planned.explain(&roles, &roles);
+        planned.explain(&roles, &BTreeSet::new());
+        let earlier = planned.commanded.filter(|it| it.1 == Timestamp::NEVER);
+        planned.commanded = Some((on.union(earlier.unwrap_or_default().0), Timestamp::NEVER));
         (planned.leaving, planned.paused) = (nodes, nodes);
         planned.held_until = planned.held_until.max(self.now + time);
     }
@@ -171,6 +172,7 @@ impl RealTarget<'_> {
             .changes
             .values_mut()
             .chain(planned.failures.values_mut())
+            .chain(planned.commanded.as_mut().map(|it| &mut it.1))
         {
             *until = self.seen.at.min(*until);
         }
@@ -237,113 +239,6 @@ impl RealTarget<'_> {
         self.raise(Mismatch::False(what), true);
     }
 
-    /// Checks the events that a node has logged since its last report.
-    pub(super) fn check_events(&mut self, node: NodeId, events: &[Logged]) {
-        let (binding, alias) = (self.binding, self.binding.alias(node));
-        let Some(report) = self.polls.reports.get(alias).filter(|it| it.look.is_ok()) else {
-            return;
-        };
-        let since = self
-            .planned
-            .heard_at
-            .insert(node, report.began)
-            .unwrap_or_default();
-        for event in events.iter().filter(|it| it.id == RESOURCE_FAILED) {
-            if let Some(resource) = named_in(&event.text, &binding.found.resources) {
-                self.check_failure(resource, Some(node), since, &event.text);
-            }
-        }
-    }
-
-    /// Checks the failed operations that Pacemaker lists, and the roles that stay on their way.
-    pub(super) fn check_failures(&mut self) {
-        let (binding, known) = (self.binding, &self.planned.known_failures);
-        let listed = self.polls.cluster().into_iter().flat_map(|it| &it.failures);
-        for it in Vec::from_iter(listed.filter(|it| !known.contains_key(it)).cloned()) {
-            if let Some(resource) = binding
-                .found
-                .resources
-                .iter()
-                .find(|own| own.name == it.resource)
-            {
-                self.check_failure(resource, binding.node(&it.node), self.seen.at, &it.text);
-            }
-            self.planned.known_failures.insert(it, Some(self.now));
-        }
-        let is_stopped = |role: &GroupId| {
-            self.seen.at > self.seen.changed_at + TRANSIT_MAX
-                && binding
-                    .group(&self.seen.last, *role)
-                    .is_some_and(|it| it.state == "Offline")
-        };
-        for role in Vec::from_iter(self.planned.drifted.iter().copied().filter(is_stopped)) {
-            self.blame_others(role);
-        }
-    }
-
-    /// Fails the test for a failure of a resource after `since`, unless a fault explains it.
-    fn check_failure(
-        &mut self,
-        resource: &Held,
-        node: Option<NodeId>,
-        since: Timestamp,
-        reason: &str,
-    ) {
-        let binding = self.binding;
-        let Some(role) = binding.role_named(&resource.by) else {
-            return;
-        };
-        let is_it = |it: &&Held| (&it.name, &it.by) == (&resource.name, &resource.by);
-        let was_online = binding
-            .found
-            .resources
-            .iter()
-            .find(is_it)
-            .is_some_and(|it| it.state == "Online");
-        let is_out = |node| {
-            self.planned.gone.contains(node)
-                || (self.planned.leaving.contains(node)
-                    && !binding.view(&self.seen.last).contains(node))
-        };
-        if !was_online
-            || !binding.was_serving(role)
-            || self
-                .planned
-                .failures
-                .get(&role)
-                .is_some_and(|until| *until >= since)
-            || node.is_some_and(is_out)
-            || (self.is_spare_address(role, &resource.name) && self.is_explained(role, since))
-        {
-            return;
-        }
-        self.planned.foreign.remove(&role);
-        self.progress.failed_on.extend(node.map(|it| (role, it)));
-        let place = node
-            .map(|it| format!(" on {}", binding.plan.names.of_node(it)))
-            .unwrap_or_default();
-        let reason = if reason.is_empty() {
-            String::new()
-        } else {
-            format!(": {reason}")
-        };
-        let what = format!(
-            "{} of {} has failed{place}, which no step has asked for{reason}",
-            resource.name, resource.by
-        );
-        self.raise(Mismatch::False(what), false);
-    }
-
-    /// Returns whether a resource is one of several addresses of a role. It may fail in a move to
-    /// another subnet, where a different one is used.
-    fn is_spare_address(&self, role: GroupId, name: &str) -> bool {
-        let resources = self.binding.plan.model.of_group(role);
-        let addresses =
-            Vec::from_iter(resources.filter(|it| it.1.kind() == ResourceKind::IpAddress));
-        let is_it = |id| self.binding.resources.get(id).is_some_and(|it| it == name);
-        addresses.len() > 1 && addresses.iter().any(|it| is_it(&it.0))
-    }
-
     fn is_explained(&self, role: GroupId, since: Timestamp) -> bool {
         self.planned
             .changes
@@ -404,62 +299,6 @@ impl RealTarget<'_> {
                 "{name} was moved, stopped or restarted, but not by a step that names it"
             )),
             false,
-        );
-    }
-}
-
-/// Returns the resource that the text of an event names together with its role, in any language.
-/// The first in quotes wins, since its type follows; or else the longest, since one name may be
-/// part of another.
-fn named_in<'r>(text: &str, resources: &'r [Held]) -> Option<&'r Held> {
-    let is_in_word = |it: char| it.is_alphanumeric() || "-_".contains(it);
-    let mentions = |name: &str| {
-        text.match_indices(name).any(|(at, _)| {
-            !text[..at].ends_with(is_in_word) && !text[at + name.len()..].starts_with(is_in_word)
-        })
-    };
-    let named = resources
-        .iter()
-        .filter(|it| mentions(&it.name) && mentions(&it.by));
-    let quoted_at = |it: &Held| text.find(&format!("'{}'", it.name)).map(Reverse);
-    named.max_by_key(|it| (quoted_at(it), it.name.len() + it.by.len()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_event_names_the_resource_whose_whole_name_and_role_it_has() {
-        let held = |(name, by): (&str, &str)| Held {
-            name: name.to_owned(),
-            by: by.to_owned(),
-            state: String::new(),
-        };
-        let all = [
-            ("Disk 1", "db"),
-            ("Disk 12", "db"),
-            ("File Server", "db"),
-            ("FS", "db"),
-            ("x", "db-2"),
-        ]
-        .map(held);
-        let named = |text| named_in(text, &all).map(|it| it.name.as_str());
-        assert_eq!(
-            named("Cluster resource 'Disk 12' in clustered role 'db' failed."),
-            Some("Disk 12")
-        );
-        assert_eq!(
-            named("Cluster resource 'FS' of type 'File Server' in clustered role 'db' failed."),
-            Some("FS")
-        );
-        assert_eq!(
-            named("La ressource « Disk 1 » du rôle « db » a échoué."),
-            Some("Disk 1")
-        );
-        assert_eq!(
-            named("Cluster resource 'FS' in clustered role 'db-2' failed."),
-            None
         );
     }
 }
