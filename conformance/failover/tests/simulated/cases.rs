@@ -451,6 +451,6 @@ fn a_record_words_its_steps_and_the_preview_knows_their_duration() {
         role is online. Move db to n2. Check that db is online on n2. Move db to n1. Check that db \
         is online on n1. Pause n1, and move its roles away.";
     assert!(text.starts_with(expected) && !text.contains('`'), "{text}");
-    let took = steps.last().unwrap().step.until.seconds();
+    let took = steps.last().unwrap().step.until.duration().as_secs_f64();
     assert!((predicted / took - 1.0).abs() < 0.2, "{predicted} {took}");
 }

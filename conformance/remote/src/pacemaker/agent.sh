@@ -199,9 +199,7 @@ move() {
 }
 
 is_promotable() {
-    cibadmin --query --xpath "//master[@id='$1'] | //clone[@id='$1'][meta_attributes/nvpair[
-        @name='promotable' and contains(' true yes on y 1 ',
-        concat(' ', translate(@value, 'TRUEYSON', 'trueyson'), ' '))]]" >/dev/null 2>&1
+    crm_mon --output-as xml --inactive | grep -F "<clone id=\"$1\"" | grep -q 'multi_state="true"'
 }
 
 # constrain ROLE NODE ATTRIBUTES
