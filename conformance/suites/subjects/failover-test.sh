@@ -1,20 +1,21 @@
 #!/bin/sh
 # `looksalive run --cluster` on the roles of a lab that stands in for a cluster of Windows.
 #
-#   failover-test.sh PROGRAM PART [CLIENT]
+#   failover-test.sh PROGRAM PART[/remoting] [CLIENT]
 #
-#   file-server, availability-group, hyper-v   the generated plan passes, and can be interrupted
+#   file-server, availability-group, hyper-v   the generated plan passes; the first can be interrupted
 #   sample     one role passes, and one that cannot move fails
 #   defects    five defects are named, each with its node
 #   guards     consent, refusals, the user's own steps, and the record
-#   nodes      restarts, power-offs and a partition
+#   nodes      each other action and fault, once
 #
+# These try the scripts and the transports; the crate `failover` tests decisions in virtual time.
 # With CLIENT, that looksalive is tested, by remoting instead of SSH. Needs what stand-in.sh says.
-# STEPS are the steps to interrupt; by default all.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
-program=$(realpath "$1") part=$2
+program=$(realpath "$1") part=${2%/remoting}
+[ "$part" = "$2" ] || set -- "$@" "$program"
 here=$(cd "$(dirname "$0")" && pwd)
 speed=1 size=2
 . "$here/stand-in.sh"
@@ -36,6 +37,7 @@ for it in json.load(sys.stdin)["labs"][0]["groups"]:
     print(it["name"], it["state"], it["owner"])'
     "$program" cluster list node | awk '{ print $2, $3 }'
     leftovers
+    find "$LOOKSALIVE_STATE" -name la-lock
 }
 is_online() { ! state | grep -v Available | grep -i 'offline\|pending\|partial'; }
 is_as_before() { state | diff before -; }
@@ -73,13 +75,12 @@ survives() {
 sound() {
     check "it passes in the simulator" prints 0 'verdict: passed' run plan.yaml
     check "it passes on the cluster" plays 0 '^passed'
-    cat said
-    count=$(begun)
-    check "it has moves and drains" test "$count" -ge 6
-    for step in ${STEPS:-$(seq "$count")}; do
-        check "Ctrl-C at step $step" survives INT "$step"
-        check "kill -9 at step $step, and gc" survives KILL "$step"
-    done
+    tee whole <said
+    check "it has moves and drains" test "$(begun)" -ge 6
+    [ "$part" = file-server ] || return 0
+    check "Ctrl-C in a move" survives INT 1
+    check "kill -9 in a drain, and gc" survives KILL "$(grep '^looksalive: line [0-9]' "$folder/whole" |
+        grep -n -m 1 drain | cut -d : -f 1)"
 }
 
 is_refused_for() {
@@ -156,16 +157,32 @@ guards() {
         verify: no-lost-ack }]' >>plan.yaml
     check "a file on a share" plays 0 'io: [1-9][0-9]* acknowledged, 0 lost'
     check "that file is removed" rmdir mounted
+    lock=$(echo "$LOOKSALIVE_STATE"/*/nodes/srv2)/C/Windows/Cluster/la-lock
+    echo somebody >"$lock"
+    check "another operator's lock" is_refused_for 'somebody is running a failover test'
+    touch -d '6 minutes ago' "$lock"
+    check "one that has expired" plays 0 '^passed'
+    check "each node was locked" test -z "$(grep 'not locked' said)"
     sed -i s/CLU7/CLU8/ plan.yaml
     check "another cluster" plays 3 'it is for CLU8'
 }
 
 nodes() {
-    for round in restarts power-offs partitions; do
-        import_plan --with "$round"
-        check "$round" plays 0 '^passed'
-        cat said
-    done
+    online='expect: { role: all, is: online, within: 5m }'
+    back='{ do: heal, expect: { node: all, is: up, within: 5m } }'
+    steps '{ do: offline, role: files }' '{ do: online, role: files }' \
+        '{ do: pause, node: srv2 }' '{ do: resume, node: srv2 }' \
+        "{ fault: { resource: files/disk, do: fail }, $online }" \
+        "{ fault: { node: srv1, do: reboot }, $online }" 'expect: { node: all, is: up, within: 5m }' \
+        "{ fault: { node: srv2, do: stop-service }, $online }" "$back" \
+        "{ fault: { node: srv1, do: kill-service }, $online }" "$back" \
+        "{ fault: { partition: { between: [srv1, srv2] } }, $online }" "$back" \
+        "{ expect: { exec: hostname, node: srv2 } }"
+    # Only a subject file has power hooks.
+    [ "$cluster" = --cluster=srv1 ] ||
+        printf '  - %s\n' "{ fault: { node: srv2, do: power-off }, $online }" "$back" >>plan.yaml
+    check "each action and fault" plays 0 '^passed'
+    cat said
 }
 
 soon is_online >/dev/null

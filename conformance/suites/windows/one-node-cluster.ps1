@@ -59,6 +59,17 @@ function Add-SampleRole {
     $null = Start-ClusterGroup sample
 }
 
+# One node cannot take a role over, so the plan stops and starts the role, and pauses the node.
+function Test-Failover {
+    $plan = Join-Path $Folder 'plan.yaml'
+    & $Program import --cluster . --test-plan --no-clients -o $plan --force | Out-Host
+    if ($LASTEXITCODE) { return "import has exited with $LASTEXITCODE" }
+    $online = 'expect: { role: sample, is: online }'
+    Add-Content $plan ('  - { do: offline, role: sample }', "  - { do: online, role: sample, $online }",
+        '  - { do: pause, node: owner-of(sample) }', "  - { do: resume, node: owner-of(sample), $online }")
+    Test-Command run 0 '(?m)^passed' ('run', $plan, '--cluster', '.', '--yes', '--allow', 'sample', '--stay', '5s')
+}
+
 # Returns a complaint for each command that goes wrong. $Cases narrows the safe profile.
 function Test-Program([string[]]$Cases = @()) {
     $null = New-Item $Folder -ItemType Directory -Force
@@ -70,6 +81,7 @@ function Test-Program([string[]]$Cases = @()) {
     $null = Test-ClusterResourceFailure sleeper
     Start-Sleep 5
     Test-Command why 0 sleeper ('why', '--cluster', '.', '--last', '10m')
+    Test-Failover
     $safe = @('conformance', 'run') + $Cases + @('--profile', 'safe', '--yes', '--format', 'text')
     Test-Command safe 0 'test result: ok' ($safe + @('--cluster', '.'))
     # The node's own name would bypass remoting.
