@@ -347,5 +347,7 @@ fn a_quarantined_node_and_a_degraded_virtual_disk_are_broken() {
         assert_eq!(broken(cluster), [admin::DefectKind::Node], "{status}");
     }
     let degraded = sound().with("VirtualDisk", "guests", "HealthStatus", "Warning");
+    let defects = admin::defects(&read(&degraded.file.to_string()).snapshot);
+    assert!(defects[0].text.contains("guests"), "{defects:?}");
     assert_eq!(broken(degraded), [admin::DefectKind::VirtualDisk]);
 }

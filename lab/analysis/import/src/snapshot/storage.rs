@@ -164,10 +164,11 @@ impl Builder<'_> {
         for (number, disk) in disks.enumerate() {
             let is_virtual =
                 is_direct && (disk.shared_volume || disk.name.starts_with("Cluster Virtual Disk"));
-            disk.disk = Some(format!(
-                "{}/{number}",
-                if is_virtual { POOL } else { ARRAY }
-            ));
+            // The health check names a virtual disk by this.
+            disk.disk = Some(match is_virtual {
+                true => format!("{POOL}/{}", disk.name),
+                false => format!("{ARRAY}/{number}"),
+            });
             volumes.extend(is_virtual.then_some(disk));
         }
         let records = records_of(&volumes, listed, tiers);
