@@ -36,12 +36,13 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Connects to all nodes at once; returns after [`connect_timeout`] however many hang.
+    /// Connects to all nodes at once. It waits three times as long as a diagnosis, because a node
+    /// that is busy with an incident is the one whose logs matter.
     #[must_use]
     pub fn connect(file: &RealCluster) -> Self {
         let mut sessions = Sessions::new(file.clone(), AGENT);
         let mut nodes: Vec<String> = file.nodes.iter().map(|(node, _)| node.clone()).collect();
-        let answers = ask_each(&mut sessions, &nodes, "Get-Version", connect_timeout());
+        let answers = ask_each(&mut sessions, &nodes, "Get-Version", connect_timeout() * 3);
         let versions = answers
             .iter()
             .filter_map(|(node, it)| Some((node.clone(), it.clone().ok()?)))
