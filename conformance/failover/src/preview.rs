@@ -435,7 +435,8 @@ impl fmt::Display for Preview {
         crate::record::section(f, "What Pacemaker will do", &self.transitions)?;
         writeln!(
             f,
-            "\nDuration: about {} min, without the rollback\n  real boots, migrations and repairs may take much longer",
+            "\nDuration: about {} min, without the rollback\n  real boots, migrations and repairs \
+             may take much longer",
             (self.duration_s / 60.0).ceil().max(1.0)
         )?;
         writeln!(

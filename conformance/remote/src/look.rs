@@ -34,6 +34,9 @@ pub(crate) struct Setup {
     /// The interfaces on `networks` that are not up.
     #[serde(default)]
     pub(crate) broken_interfaces: Vec<String>,
+    /// Pacemaker's constraints that hold a resource on a node as firmly as a move pulls it away.
+    #[serde(skip)]
+    pub(crate) ties: Vec<Hindrance>,
     /// The holder of the node's lock; empty if that is free.
     #[serde(default)]
     pub(crate) holder: String,

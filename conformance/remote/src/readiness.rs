@@ -1,5 +1,5 @@
-//! Says what keeps a cluster from being ready for a failover test, as it was found. `doctor` and the
-//! test itself both ask that; `scenario::ready` goes on asking between steps.
+//! Says what keeps a cluster from being ready for a failover test, as it was found. `doctor` and
+//! the test itself both ask that; `scenario::ready` goes on asking between steps.
 
 use admin::{Defect, DefectKind, Snapshot};
 use sessions::Finding;
@@ -9,9 +9,8 @@ use crate::look::Look;
 use crate::survey::Survey;
 
 /// The advice for a log-on that SQL Server refuses something.
-pub(crate) const SQL_REMEDY: &str = "a failover test needs a login on each replica, with VIEW SERVER \
-                                     STATE, VIEW ANY DEFINITION, ALTER ANY DATABASE and ALTER on the \
-                                     availability group";
+pub(crate) const SQL_REMEDY: &str = "a failover test needs a login on each replica, with \
+    VIEW SERVER STATE, VIEW ANY DEFINITION, ALTER ANY DATABASE and ALTER on the availability group";
 
 impl Survey {
     /// Reads each node's report with all of the user's objects.

@@ -38,11 +38,12 @@ state() {
     on p1 crm_mon -1 | grep Online
 }
 
+resource='{ type: generic-application, command: x }'
 # plan ROLES STEP...
 plan() {
     sed '/^  roles:/q' "$here/roles/pacemaker.yaml" >plan.yaml
     for role in $1; do
-        echo "    $role: { resources: { ${role%-clone}: { type: generic-application, command: x } } }"
+        echo "    $role: { resources: { ${role%-clone}: $resource } }"
     done >>plan.yaml
     shift
     { echo scenario: && printf '  - %s\n' "$@"; } >>plan.yaml
@@ -61,7 +62,8 @@ ends() {
 plays() {
     code=$1 pattern=$2 roles=$3
     shift 3
-    ends "$code" "$pattern" run plan.yaml --yes --stay 1s --allow "$roles" "$@" && state | diff before -
+    ends "$code" "$pattern" run plan.yaml --yes --stay 1s --allow "$roles" "$@" &&
+        state | diff before -
 }
 as_another() (export LOOKSALIVE_STATE="$folder/another" && "$@")
 is_on() { on p1 crm_resource --locate --resource "$1" | grep "$2"; }
@@ -86,7 +88,8 @@ plan 'web reports' "$(move web)" 'run: 10m'
 "$program" run plan.yaml --subject cluster.yaml --yes --allow web,reports >first 2>&1 &
 running="$running $!" first=$!
 within 60 is_on web p2
-check "a second operator is refused" as_another ends 3 'is running a failover test' run plan.yaml --dry-run
+check "a second operator is refused" \
+    as_another ends 3 'is running a failover test' run plan.yaml --dry-run
 kill -KILL $first
 on p1 touch -d '6 minutes ago' /var/lib/pacemaker/la-lock
 check "by the lock of any node" as_another ends 3 'is running a failover test' doctor
@@ -100,8 +103,12 @@ plan 'web reports' "$(move web)"
 add constraints "<rsc_location id='never' rsc='web' node='p2' score='-INFINITY'/>"
 check "a ban is named" plays 1 'the constraint never bans web from p2' web,reports
 on p1 cibadmin --delete --xml-text "<rsc_location id='never'/>"
+add constraints "<rsc_location id='cli-prefer-web' rsc='web' node='p1' score='INFINITY'/>"
+check "so is an earlier move" plays 1 'cli-prefer-web holds web on p1' web,reports
+on p1 cibadmin --delete --xml-text "<rsc_location id='cli-prefer-web'/>"
 on p1 crm_attribute --type crm_config --name maintenance-mode --update true
-check "maintenance mode is refused" ends 3 'the cluster is in maintenance mode' run plan.yaml --dry-run
+check "maintenance mode is refused" \
+    ends 3 'the cluster is in maintenance mode' run plan.yaml --dry-run
 on p1 crm_attribute --type crm_config --name maintenance-mode --delete >/dev/null
 # shellcheck disable=SC2016 # The agent expands it.
 on p2 sed -i '2i [ "$1" != start ] || { echo "ocf-exit-reason:no licence" >&2; exit 1; }' \

@@ -3,7 +3,7 @@
 #
 #   failover-test.sh PROGRAM PART[/remoting] [CLIENT]
 #
-#   file-server, availability-group, hyper-v   the generated plan passes; the first can be interrupted
+#   file-server, availability-group, hyper-v   the generated plan passes; the first is interrupted
 #   sample     one role passes, and one that cannot move fails
 #   defects    five defects are named, each with its node
 #   guards     consent, refusals, the user's own steps, and the record
@@ -79,8 +79,8 @@ sound() {
     check "it has moves and drains" test "$(begun)" -ge 6
     [ "$part" = file-server ] || return 0
     check "Ctrl-C in a move" survives INT 1
-    check "kill -9 in a drain, and gc" survives KILL "$(grep '^looksalive: line [0-9]' "$folder/whole" |
-        grep -n -m 1 drain | cut -d : -f 1)"
+    drain=$(grep '^looksalive: line [0-9]' whole | grep -n -m 1 drain | cut -d : -f 1)
+    check "kill -9 in a drain, and gc" survives KILL "$drain"
 }
 
 is_refused_for() {
@@ -173,7 +173,8 @@ nodes() {
     steps '{ do: offline, role: files }' '{ do: online, role: files }' \
         '{ do: pause, node: srv2 }' '{ do: resume, node: srv2 }' \
         "{ fault: { resource: files/disk, do: fail }, $online }" \
-        "{ fault: { node: srv1, do: reboot }, $online }" 'expect: { node: all, is: up, within: 5m }' \
+        "{ fault: { node: srv1, do: reboot }, $online }" \
+        'expect: { node: all, is: up, within: 5m }' \
         "{ fault: { node: srv2, do: stop-service }, $online }" "$back" \
         "{ fault: { node: srv1, do: kill-service }, $online }" "$back" \
         "{ fault: { partition: { between: [srv1, srv2] } }, $online }" "$back" \

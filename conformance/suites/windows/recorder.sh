@@ -40,7 +40,8 @@ calls() {
     results=$1 records=$2
     shift 2
     rm -f "$files/la-app.script.calls"
-    returned=$(wine cscript //nologo 'C:\windows\Cluster\la-recorder\recorder.js' "$@" | tr -d '\r' | xargs)
+    returned=$(wine cscript //nologo 'C:\windows\Cluster\la-recorder\recorder.js' "$@" |
+        tr -d '\r' | xargs)
     recorded=$(sed -E 's/^[0-9]{13} //' "$files/la-app.script.calls" | tr -d '\r' | xargs)
     echo "returned: $returned; recorded: $recorded"
     [ "$returned" = "$results" ] && [ "$recorded" = "$records" ]

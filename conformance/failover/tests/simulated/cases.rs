@@ -454,3 +454,15 @@ fn a_record_words_its_steps_and_the_preview_knows_their_duration() {
     let took = steps.last().unwrap().step.until.duration().as_secs_f64();
     assert!((predicted / took - 1.0).abs() < 0.2, "{predicted} {took}");
 }
+
+#[test]
+fn a_node_that_is_lost_during_the_rollback_prevents_a_pass() {
+    let slow = Surprise::Fault("{ resource: db/engine, do: slow, entry: online, latency: 40s }");
+    let mut trial = Trial::on(&design(3, &[DB]), 1);
+    trial.steps = vec![MOVE_DB];
+    trial.surprises = vec![
+        slow.after(1, 30),
+        Surprise::NodeFails("n3".to_owned()).after(2, 0),
+    ];
+    assert_ends(&trial.run(), Inconclusive, "n3 is Down after the rollback");
+}

@@ -62,6 +62,7 @@ setup() {
     corosync-quorumtool -s |
         sed -n "s/^ *[0x]* *\([0-9]*\) *Qdevice.*/<key name='qdevice' is='\1'\/>/p"
     cibadmin --query --scope crm_config
+    cibadmin --query --scope constraints
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi
     if [ -d /run/systemd/system ] && ! ssh_is_enabled; then echo '<manual-ssh/>'; fi
 }
@@ -246,7 +247,8 @@ restore() {
 simulate() {
     played=$(crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next" "$@") ||
         { echo "$played" && return 1; }
-    echo "$played" | sed -nE 's/.*Resource action: +([^ ]+) +([a-z_]+) on ([^ ]+).*/#action \1 \2 \3/p'
+    echo "$played" |
+        sed -nE 's/.*Resource action: +([^ ]+) +([a-z_]+) on ([^ ]+).*/#action \1 \2 \3/p'
     mv "$CIB_file.next" "$CIB_file"
 }
 

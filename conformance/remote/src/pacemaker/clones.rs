@@ -1,7 +1,7 @@
 //! Reads clones and bundles from the XML of `crm_mon`.
 //!
-//! A promotable clone is a role that is online where it is promoted. Any other runs on several nodes
-//! at once, so it has no owner.
+//! A promotable clone is a role that is online where it is promoted. Any other runs on several
+//! nodes at once, so it has no owner.
 
 use super::status::Element;
 use crate::look::{Held, Look};

@@ -68,9 +68,20 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
     all
 }
 
+/// Reads a location constraint with an infinite score, as `crm_resource --move` leaves it behind.
+pub(super) fn tie(it: &Element) -> Option<Hindrance> {
+    let (id, resource, node) = (it.text("id"), it.text("rsc"), it.text("node"));
+    (it.path == "constraints/rsc_location" && score(it, "score") >= INFINITY).then(|| Hindrance {
+        text: format!("the constraint {id} holds {resource} on {node}"),
+        resource,
+        node: String::new(),
+        is_defect: false,
+    })
+}
+
 fn score(it: &Element, name: &str) -> u32 {
     match it.text(name).as_str() {
-        "INFINITY" => INFINITY,
+        "INFINITY" | "+INFINITY" => INFINITY,
         _ => it.number(name),
     }
 }

@@ -29,6 +29,7 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
             .filter(|it| it.path == "lock")
             .map(|it| it.text("holder"))
             .collect(),
+        ties: elements.iter().filter_map(hindrances::tie).collect(),
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
         no_firewall: (!has("firewall")).then(|| "nft is missing or cannot be used".to_owned()),

@@ -87,14 +87,16 @@ impl RealTarget<'_> {
         cluster.unlock();
         let took = cluster.clock.since(Timestamp::ZERO);
         let before = self.describe(&self.binding.found);
-        let unseen = after
-            .as_ref()
-            .err()
-            .map(|why| format!("the cluster could not be read after the rollback: {why}"));
+        let damage = match &after {
+            Ok(look) => self.damage(look),
+            Err(why) => Some(format!(
+                "the cluster could not be read after the rollback: {why}"
+            )),
+        };
         let after = after.map(|it| self.describe(&it)).unwrap_or_default();
         Trace {
             errors: self.errors(),
-            doubt: restored.err().or(unseen),
+            doubt: restored.err().or(damage),
             not_restored: after
                 .iter()
                 .filter(|it| !before.contains(it))
@@ -165,6 +167,22 @@ impl RealTarget<'_> {
         self.jobs.faults.after_rollback(&mut self.guarded.cluster)
     }
 
+    /// Describes a node or service that has failed by the end of the rollback, which no poll of a
+    /// step has watched. An alarm has already ended a run that saw it earlier.
+    fn damage(&self, look: &Look) -> Option<String> {
+        let binding = self.binding;
+        let node = look.nodes.iter().find(|it| !it.is_member());
+        let services = binding.roles.keys().filter(|it| binding.was_serving(**it));
+        let mut services = services.filter_map(|it| binding.group(look, *it));
+        let role = services.find(|it| it.state == "Failed");
+        let (name, state) = node
+            .map(|it| (&it.name, &it.state))
+            .or(role.map(|it| (&it.name, &it.state)))?;
+        self.alarm
+            .is_none()
+            .then(|| format!("{name} is {state} after the rollback"))
+    }
+
     /// Describes the nodes and services of a report.
     fn describe(&self, look: &Look) -> Vec<String> {
         let binding = self.binding;
@@ -208,7 +226,7 @@ impl RealTarget<'_> {
             .cluster()
             .into_iter()
             .flat_map(|it| &it.hindrances);
-        all.filter(move |it| {
+        all.chain(&binding.survey.setup.ties).filter(move |it| {
             let held = binding
                 .found
                 .resources

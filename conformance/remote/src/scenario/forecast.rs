@@ -1,5 +1,5 @@
-//! Asks the cluster itself what the jobs of a plan will interrupt. Pacemaker's constraints tie roles
-//! together in ways that a lab file does not have.
+//! Asks the cluster itself what the jobs of a plan will interrupt. Pacemaker's constraints tie
+//! roles together in ways that a lab file does not have.
 
 use std::collections::BTreeSet;
 

@@ -127,8 +127,8 @@ impl RealTarget<'_> {
         Ok(())
     }
 
-    /// Notes that a command of the user's may change anything in the cluster for some time, and make
-    /// resources fail on the nodes that it runs `on`.
+    /// Notes that a command of the user's may change anything in the cluster for some time, and
+    /// make resources fail on the nodes that it runs `on`.
     pub(super) fn plan_for_command(&mut self, on: NodeSet, time: Duration) {
         if let Err(why) = self.owe_restoration(&self.planned.displaced.clone()) {
             self.raise(Mismatch::Unknown(why), true);

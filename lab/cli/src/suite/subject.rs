@@ -207,13 +207,6 @@ pub(super) fn doctor(
     let coverage = cases.as_deref().map(Coverage::of);
     findings.extend(coverage.as_ref().and_then(Coverage::finding));
     findings.extend(rights);
-    let line = |it: &Finding| match &it.missing {
-        None => format!("{:<36} ok\n", it.needs),
-        Some(why) => format!(
-            "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
-            it.needs, "", it.remedy
-        ),
-    };
     let need = |it: &Finding| {
         let remedy = it.missing.as_ref().map(|_| it.remedy);
         json!({ "needs": it.needs, "missing": it.missing, "mend": remedy })
@@ -222,7 +215,7 @@ pub(super) fn doctor(
     let mut text: String = health
         .iter()
         .map(|it| format!("{it}\n"))
-        .chain(findings.iter().map(line))
+        .chain(findings.iter().map(finding_line))
         .collect();
     text.extend(coverage.as_ref().map(Coverage::text));
     print(
@@ -232,6 +225,16 @@ pub(super) fn doctor(
     )?;
     let lacks = findings.iter().any(|it| it.missing.is_some());
     Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
+}
+
+fn finding_line(it: &Finding) -> String {
+    match &it.missing {
+        None => format!("{:<36} ok\n", it.needs),
+        Some(why) => format!(
+            "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
+            it.needs, "", it.remedy
+        ),
+    }
 }
 
 pub(super) fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()> {
