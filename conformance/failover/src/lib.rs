@@ -12,7 +12,7 @@ mod rehearsal;
 mod workstation;
 
 use std::sync::atomic::AtomicBool;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use file::RealCluster;
 use file::model::Lab;
@@ -119,6 +119,18 @@ impl Test {
         let was_stopped = play::Target::has_stopped(&target);
         let is_open = |it: &Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
         let mut trace = target.finish(!played.steps.iter().any(is_open));
+        // What fails after somebody else's change says nothing about the cluster.
+        for step in played
+            .steps
+            .iter_mut()
+            .filter(|it| it.verdict == Verdict::Failed)
+        {
+            // Reports round times to microseconds.
+            let decided_at = measure::time(step.until) + Duration::from_millis(1);
+            if trace.disturbed_at.is_some_and(|it| it <= decided_at) {
+                step.verdict = Verdict::Inconclusive;
+            }
+        }
         let starts = measure::starts(&trace.states, binding);
         let (verdict, why, workloads) = played.conclude(&binding.lab, &binding.plan, &starts);
         let measured = Run {
@@ -126,7 +138,7 @@ impl Test {
             states: std::mem::take(&mut trace.states),
             workloads,
         };
-        let mut record = Record::of(binding, &measured, &self.predicted, &trace.errors);
+        let mut record = Record::of(binding, &measured, &self.predicted, &trace);
         record.thresholds = self.preview.thresholds_after(binding, &measured);
         // The clients of a run that was stopped have had no time for their last answer.
         (record.verdict, record.problems) = match was_stopped {

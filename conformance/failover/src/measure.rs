@@ -93,7 +93,7 @@ fn impact(
     let (role, last) = (binding.role_name(was.role), states.last()?);
     let placed = states
         .iter()
-        .find(|it| it.owner == last.owner && it.owner != was.owner);
+        .find(|it| it.owner.is_some() && it.owner == last.owner && it.owner != was.owner);
     Some(Impact {
         from: node(&was),
         to: node(last),

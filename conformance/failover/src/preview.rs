@@ -32,7 +32,7 @@ pub struct Preview {
     pub transitions: Vec<String>,
     /// What it uses of FailoverThreshold and QuarantineThreshold.
     pub thresholds: Vec<String>,
-    /// The steps that fail in the simulator.
+    /// The steps that are predicted to fail, and what else the user has to know.
     pub warnings: Vec<String>,
     /// Whether an action is among them.
     #[serde(skip)]
@@ -109,8 +109,8 @@ impl Preview {
             .steps
             .iter()
             .filter(|it| it.verdict == Verdict::Failed);
-        preview.has_failing_action = failed.clone().any(|it| it.step == StepType::Do);
-        preview.warnings = failed
+        preview.has_failing_action |= failed.clone().any(|it| it.step == StepType::Do);
+        let failures = failed
             .map(|it| {
                 format!(
                     "{} fails in the simulator: {}",
@@ -118,8 +118,15 @@ impl Preview {
                     it.detail.as_deref().unwrap_or_default()
                 )
             })
-            .take(5)
-            .collect();
+            .take(5);
+        preview.warnings.extend(failures);
+        let paused = binding
+            .paused()
+            .iter()
+            .map(|it| binding.plan.names.of_node(it));
+        preview
+            .warnings
+            .extend(paused.map(|it| format!("{it} is paused, and stays so")));
         let expects = predicted.steps.iter().any(|it| it.step == StepType::Expect)
             || binding.lab.workloads.iter().any(|it| !it.verify.is_empty());
         preview
@@ -211,6 +218,9 @@ impl Preview {
                     "{place}: it would interrupt {role}, which the file lacks; add that role"
                 ));
             }
+            self.has_failing_action |= !it.stranded.is_empty();
+            self.warnings
+                .extend(it.stranded.iter().map(|it| format!("after {place}, {it}")));
             if !it.actions.is_empty() {
                 self.transitions
                     .push(format!("{place}: {}", it.actions.join(", ")));

@@ -8,9 +8,9 @@ mod sentences;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use base::Timestamp;
+use play::claims::Mismatch;
 use play::report::{Step, Verdict, WorkloadSeen};
-use remote::scenario::Binding;
+use remote::scenario::{Binding, Trace};
 use serde::Serialize;
 
 use crate::measure::{Period, Run, time};
@@ -222,16 +222,18 @@ fn online_on(binding: &Binding, measured: &Run) -> BTreeMap<String, Vec<String>>
 }
 
 impl Record {
-    pub(crate) fn of(
-        binding: &Binding,
-        measured: &Run,
-        predicted: &Run,
-        errors: &[(Timestamp, String)],
-    ) -> Self {
+    pub(crate) fn of(binding: &Binding, measured: &Run, predicted: &Run, trace: &Trace) -> Self {
         let sentences = sentences::of(&binding.lab.scenario, &measured.steps);
         let bare = |(it, sentence): (&Step, String)| RecordedStep {
             sentence,
-            step: it.clone(),
+            step: Step {
+                // The player words this remark for a step that has failed.
+                warning: it
+                    .warning
+                    .clone()
+                    .filter(|_| it.verdict != Verdict::Inconclusive),
+                ..it.clone()
+            },
             roles: Vec::new(),
             outages_s: BTreeMap::new(),
             predicted_outages_s: BTreeMap::new(),
@@ -250,10 +252,17 @@ impl Record {
                 expected.get(place).map(|it| (predicted, it)),
             );
         }
-        if let Some(row) = steps
+        // A failure that the supervisor has found belongs to the latest fault or action.
+        let is_alarmed = matches!(trace.alarm, Some(Mismatch::False(_)));
+        let latest = periods
+            .values()
+            .map(|it| it.row)
+            .max()
+            .filter(|_| is_alarmed);
+        let failed = steps
             .iter()
-            .position(|it| it.step.verdict == Verdict::Failed)
-        {
+            .position(|it| it.step.verdict == Verdict::Failed);
+        if let Some(row) = failed.or(latest) {
             let since = periods
                 .values()
                 .filter(|it| it.row <= row)
@@ -261,7 +270,7 @@ impl Record {
                 .max()
                 .unwrap_or_default();
             let reasons = &mut steps[row].reasons;
-            for (_, error) in errors.iter().filter(|it| it.0 >= since) {
+            for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
                 if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
                     reasons.push(error.clone());
                 }
@@ -316,7 +325,7 @@ impl Record {
         if all.is_empty() {
             format!(
                 "{moved} of {} roles came online on another node; {clients}",
-                self.online_on.len()
+                self.online_on.values().filter(|it| !it.is_empty()).count()
             )
         } else {
             all.join("; ")

@@ -74,7 +74,7 @@ fn add_shares(plan: &Lab, lab: &mut Lab) {
     }
 }
 
-/// Returns the prediction. Without `setup`, the roles are moved to their real owners first.
+/// Returns the prediction. Without `setup`, roles and nodes are given their real states first.
 pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, String> {
     let mut lab = binding.lab.clone();
     let step = |name: &str, kind| Step {
@@ -86,15 +86,19 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
     };
     if setup.is_empty() {
         let (names, context) = (&binding.plan.names, file::words::Context::of(&lab.text)?);
-        for (role, owner) in binding.first_owners() {
-            let action = context.action(
-                &[],
-                &format!(
-                    "{{ do: move, role: {}, to: {} }}",
-                    quote(&names.of_group(role)),
-                    names.of_node(owner)
-                ),
-            )?;
+        let moves = binding.first_owners().into_iter().map(|(role, owner)| {
+            format!(
+                "{{ do: move, role: {}, to: {} }}",
+                quote(&names.of_group(role)),
+                names.of_node(owner)
+            )
+        });
+        let pauses = binding
+            .paused()
+            .iter()
+            .map(|it| format!("{{ do: pause, node: {} }}", names.of_node(it)));
+        for action in moves.chain(pauses) {
+            let action = context.action(&[], &action)?;
             setup.push(step(
                 SETUP_STEP,
                 StepKind::Do(action, file::model::Ending::Succeeds),

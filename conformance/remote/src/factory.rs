@@ -78,7 +78,7 @@ impl Remote {
             progress("took back what an earlier run had left on the cluster");
         }
         let survey = Arc::new(
-            survey::fit(&mut guarded.cluster)
+            survey::fit(&mut guarded.cluster, survey::Paused::Refused)
                 .map_err(broken)?
                 .timed(&mut guarded.cluster),
         );

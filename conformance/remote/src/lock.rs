@@ -15,8 +15,8 @@ use crate::environment::Request;
 /// The time after its last renewal at which a lock expires.
 pub const LOCK_TIME: Duration = Duration::from_secs(300);
 /// The advice for an operator who is refused.
-pub(crate) const REMEDY: &str = "wait until that test has ended; if it was killed, its operator's \
-                                 `looksalive gc` unlocks the cluster, and so do 5 minutes";
+pub(crate) const REMEDY: &str = "wait until that test has ended; if it was killed, its operator \
+    must run `looksalive gc`, and its lock expires after 5 minutes";
 /// How long nodes have to answer a request for their lock.
 const ANSWER_MAX: Duration = Duration::from_secs(20);
 

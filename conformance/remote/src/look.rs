@@ -200,6 +200,14 @@ impl Look {
         )
     }
 
+    /// Returns the name of the group of a resource; any other name is taken for a group's.
+    pub(crate) fn role_of<'a>(&'a self, name: &'a str) -> &'a str {
+        self.resources
+            .iter()
+            .find(|it| it.name == name)
+            .map_or(name, |it| &it.by)
+    }
+
     /// Counts a failed address of another subnet as offline, if all else in its role is online.
     /// Event 1045 says that such a failure may be normal.
     pub(crate) fn excuse_foreign_addresses(&mut self) {

@@ -314,7 +314,8 @@ impl Subject for Real {
     fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
         self.finish()?;
         // Somebody may have given the cluster a role since the last case.
-        let survey = survey::fit(&mut self.shared.lock().cluster).map_err(broken)?;
+        let survey = survey::fit(&mut self.shared.lock().cluster, survey::Paused::Refused)
+            .map_err(broken)?;
         *self = Self {
             checks: std::mem::take(&mut self.checks),
             // The survey was a poll.
@@ -352,7 +353,7 @@ impl Subject for Real {
         }
         let end = self.now() + RECOVERY_MAX;
         loop {
-            let now = survey::fit(&mut self.shared.lock().cluster);
+            let now = survey::fit(&mut self.shared.lock().cluster, survey::Paused::Refused);
             let why = now.map_or_else(Some, |it| it.damage(&self.script.survey))?;
             if self.now() > end {
                 return Some(format!(

@@ -18,6 +18,13 @@ use crate::operation::{Member, Own};
 pub(crate) const WITNESS_REMEDY: &str =
     "repair it and bring it online; without its vote the loss of a node may stop the cluster";
 
+/// Whether a run can begin while a node is paused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Paused {
+    Refused,
+    Accepted,
+}
+
 /// A real cluster as it was found.
 #[derive(Debug, Clone)]
 pub struct Survey {
@@ -52,7 +59,7 @@ pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
 fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {
     let mut cluster = Cluster::new(file);
     cluster.deadline = time.map(|it| cluster.clock.now() + it);
-    let (mut findings, survey) = take(&mut cluster);
+    let (mut findings, survey) = take(&mut cluster, Paused::Refused);
     let mut survey = survey.map(|it| it.timed(&mut cluster));
     if let Some(survey) = survey.as_mut().filter(|_| time.is_some())
         && let Err(why) = survey.read_roles(&mut cluster)
@@ -76,8 +83,8 @@ fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, 
 }
 
 /// Returns the survey, or an error if a prerequisite of all cases is missing.
-pub(crate) fn fit(cluster: &mut Cluster) -> Result<Survey, String> {
-    let (findings, survey) = take(cluster);
+pub(crate) fn fit(cluster: &mut Cluster, paused: Paused) -> Result<Survey, String> {
+    let (findings, survey) = take(cluster, paused);
     record(&findings);
     let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
     survey
@@ -91,7 +98,7 @@ fn record(findings: &[Finding]) {
     }
 }
 
-fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
+fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>) {
     let (mut findings, mut told) = (Vec::new(), Vec::new());
     for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
@@ -105,13 +112,18 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
     let other = holders.find(|it| !it.is_empty() && *it != cluster.holder);
     if let Some(other) = other.filter(|_| !cluster.file.may.is_empty()) {
         let missing = Some(lock::held_by(other));
-        findings.insert(
-            0,
-            Finding::new("the cluster for itself", missing, lock::REMEDY),
+        // Whatever else is missing may be that test's doing, and must not be repaired.
+        return (
+            vec![Finding::new(
+                "the cluster for itself",
+                missing,
+                lock::REMEDY,
+            )],
+            None,
         );
     }
     let survey = Survey::of(&cluster.file, told);
-    findings.extend(survey.iter().flat_map(Survey::findings));
+    findings.extend(survey.iter().flat_map(|it| it.findings(paused)));
     (findings, survey)
 }
 
@@ -232,13 +244,15 @@ impl Survey {
         what == May::Read || self.file.may.contains(&what)
     }
 
-    pub(crate) fn findings(&self) -> Vec<Finding> {
+    pub(crate) fn findings(&self, paused: Paused) -> Vec<Finding> {
         let nodes = || self.look.nodes.iter();
         let once = |name: &&String| self.members.iter().filter(|it| it.name == **name).count() == 1;
         let strange = listed("not so", nodes().map(|it| &it.name).filter(|it| !once(it)));
         let down = listed(
             "not so",
-            nodes().filter(|it| it.state != "Up").map(|it| &it.name),
+            nodes()
+                .filter(|it| it.state != "Up" && !(it.is_member() && paused == Paused::Accepted))
+                .map(|it| &it.name),
         );
         let mixed = self
             .setup

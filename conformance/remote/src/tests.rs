@@ -173,7 +173,7 @@ fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
             ..Held::default()
         });
         survey
-            .findings()
+            .findings(crate::survey::Paused::Refused)
             .iter()
             .filter_map(Finding::complaint)
             .collect::<String>()

@@ -102,7 +102,11 @@ check "and unlocks" diff before after
 plan 'web reports' "$(move web)"
 add constraints "<rsc_location id='never' rsc='web' node='p2' score='-INFINITY'/>"
 check "a ban is named" plays 1 'the constraint never bans web from p2' web,reports
+plan 'web reports db-clone' '{ do: drain, node: p1, expect: { role: all, is: online } }'
+check "a drain that would strand a role is refused" \
+    plays 3 'web would not start on any node; the constraint never bans' web,reports,db-clone
 on p1 cibadmin --delete --xml-text "<rsc_location id='never'/>"
+plan 'web reports' "$(move web)"
 add constraints "<rsc_location id='cli-prefer-web' rsc='web' node='p1' score='INFINITY'/>"
 check "so is an earlier move" plays 1 'cli-prefer-web holds web on p1' web,reports
 on p1 cibadmin --delete --xml-text "<rsc_location id='cli-prefer-web'/>"

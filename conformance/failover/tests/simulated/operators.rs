@@ -4,9 +4,11 @@ use play::report::Verdict::{Inconclusive, Passed};
 use tempfile::tempdir;
 
 use crate::cases::{MOVE_DB, assert_ends, trial};
-use crate::designs::{DB, ORDERS};
+use crate::cluster::Simulated;
+use crate::designs::{DB, ORDERS, design};
 use crate::seconds;
 use crate::surprise::Surprise;
+use crate::trial::Trial;
 
 const REFUSAL: &str = "is running a failover test on this cluster";
 
@@ -73,4 +75,36 @@ fn a_failover_without_the_right_to_it_is_refused_before_consent_and_before_its_s
     let outcome = trial(&[ORDERS], &["run: 10s", there], &[revoked]).run();
     assert_ends(&outcome, Inconclusive, denial);
     assert!(outcome.truth.commands.is_empty());
+}
+
+#[test]
+fn a_node_that_somebody_had_paused_stays_so_and_the_others_are_tested() {
+    let cluster = Simulated::form(&design(3, &[DB]), 1);
+    {
+        let mut state = cluster.0.lock();
+        state.schedule(&[Surprise::ColleaguePauses("n3".to_owned()).after(0, 0)]);
+        state.idle(seconds(10));
+    }
+    let mut trial = Trial::of(cluster);
+    trial.steps = vec!["{ do: drain, node: n3 }"];
+    let refusal = trial.prepare(tempdir().unwrap().path()).unwrap_err();
+    assert!(
+        refusal.contains("n3 was paused before the test"),
+        "{refusal}"
+    );
+    (trial.steps, trial.plan.drains) = (Vec::new(), true);
+    let outcome = trial.run();
+    assert_ends(&outcome, Passed, "drain, node: n2");
+    assert_eq!(
+        (&*outcome.after["n3"], &outcome.after),
+        ("Paused", &outcome.before)
+    );
+}
+
+#[test]
+fn a_colleagues_change_before_the_first_poll_is_no_failure() {
+    let mut stop = Surprise::ColleagueStops("db".to_owned()).after(0, 0);
+    stop.delay = std::time::Duration::from_millis(700);
+    let outcome = trial(&[DB], &[], &[stop]).run();
+    assert_ends(&outcome, Inconclusive, "db was moved, stopped or restarted");
 }

@@ -71,6 +71,13 @@ impl Outcome {
                 .any(|it| (it.0 - STEP..it.0 + after).contains(&at))
     }
 
+    /// Returns whether a role was down at some time after this one. A cluster refuses to stop a
+    /// guest while that migrates.
+    fn went_down(&self, role: &str, after: Timestamp) -> bool {
+        let mut own = self.truth.outages.iter().filter(|it| it.role == role);
+        own.any(|it| it.period.to.is_none_or(|end| end > after))
+    }
+
     /// A failure that the test could see, and an interruption, prevent a pass.
     fn has_no_false_pass(&self) -> bool {
         let prevents = |(at, surprise): &(Timestamp, Surprise)| {
@@ -78,7 +85,11 @@ impl Outcome {
                 Surprise::RoleFails(_) if !self.is_near_fault(*at) => seconds(6),
                 Surprise::NodeFails(_) => DETECTION,
                 Surprise::CtrlC => Duration::ZERO,
-                Surprise::ColleagueStops(_) if !self.is_near_fault(*at) => STEP,
+                Surprise::ColleagueStops(role)
+                    if !self.is_near_fault(*at) && self.went_down(role, *at) =>
+                {
+                    STEP
+                }
                 _ => return false,
             };
             *at + margin < self.truth.watched_until

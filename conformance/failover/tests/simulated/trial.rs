@@ -56,7 +56,11 @@ pub(crate) struct Outcome {
 impl Trial {
     /// Forms a cluster, and imports it.
     pub(crate) fn on(design: &str, seed: u64) -> Self {
-        let cluster = Simulated::form(design, seed);
+        Self::of(Simulated::form(design, seed))
+    }
+
+    /// Imports a cluster as it is now.
+    pub(crate) fn of(cluster: Arc<Simulated>) -> Self {
         let snapshot = {
             let session = &mut cluster.0.lock().session;
             let inquiry = session.inquire().unwrap();

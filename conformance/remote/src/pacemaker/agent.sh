@@ -263,6 +263,8 @@ forecast() (
     for step; do
         echo '#step'
         [ -z "$step" ] || { eval "$step" && simulate; } || exit
+        echo '#state'
+        crm_mon --output-as xml --inactive --exclude all --include resources || exit
     done
 )
 

@@ -3,6 +3,7 @@
 use super::clones::primitive;
 use super::{Pacemaker, word};
 use crate::dialect::Dialect;
+use crate::look::Look;
 use crate::operation::{RemoteOperation, Turn};
 use crate::roles::RoleCommand;
 
@@ -53,29 +54,31 @@ fn simulated(operation: &RemoteOperation, file: &file::RealCluster) -> Option<St
     }
 }
 
-/// Reads the answer to [`command`], which has the words `#step`, and `#action RESOURCE TASK NODE`.
-pub(crate) fn read(answer: &str) -> Vec<Vec<Interruption>> {
-    let (mut steps, mut words) = (Vec::<Vec<_>>::new(), answer.split_whitespace());
-    while let Some(word) = words.next() {
-        if word == "#step" {
-            steps.push(Vec::new());
-        } else if word == "#action"
-            && let (Some(resource), Some(task), Some(node)) =
-                (words.next(), words.next(), words.next())
-            && let Some(step) = steps.last_mut()
-        {
-            let verb = match task {
-                "stop" => "stops",
-                "demote" => "demotes",
-                "migrate_to" => "migrates",
-                _ => continue,
-            };
-            step.push(Interruption {
-                verb,
-                resource: primitive(resource).to_owned(),
-                node: node.to_owned(),
-            });
-        }
-    }
-    steps
+/// Reads the answer to [`command`]. Each step has the word `#step`, any `#action RESOURCE TASK
+/// NODE`, and `#state` with the XML of `crm_mon`. Returns its interruptions, and the state after
+/// it.
+pub(crate) fn read(answer: &str) -> Result<Vec<(Vec<Interruption>, Look)>, String> {
+    let step = |text: &str| {
+        let (actions, state) = text.split_once("#state").ok_or("a step has no result")?;
+        let actions = actions.split("#action").skip(1).filter_map(interruption);
+        Ok((actions.collect(), Pacemaker.look(state.trim())?))
+    };
+    answer.split("#step").skip(1).map(step).collect()
+}
+
+fn interruption(action: &str) -> Option<Interruption> {
+    let mut words = action.split_whitespace();
+    let resource = primitive(words.next()?).to_owned();
+    let verb = match words.next()? {
+        "stop" => "stops",
+        "demote" => "demotes",
+        "migrate_to" => "migrates",
+        _ => return None,
+    };
+    let node = words.next()?.to_owned();
+    Some(Interruption {
+        verb,
+        resource,
+        node,
+    })
 }

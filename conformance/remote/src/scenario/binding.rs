@@ -183,6 +183,13 @@ impl Binding {
             .is_some_and(|it| it.state == "Offline")
     }
 
+    /// Returns the nodes that were found paused.
+    #[must_use]
+    pub fn paused(&self) -> NodeSet {
+        let paused = self.found.nodes.iter().filter(|it| it.state == "Paused");
+        paused.filter_map(|it| self.node(&it.name)).collect()
+    }
+
     /// Returns whether the cluster is one of Windows.
     #[must_use]
     pub fn is_windows(&self) -> bool {

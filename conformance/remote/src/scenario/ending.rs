@@ -27,6 +27,8 @@ pub struct Trace {
     pub failed_on: Vec<(GroupId, NodeId)>,
     /// Why the supervisor has ended the run: a failure, or a doubt.
     pub alarm: Option<Mismatch>,
+    /// When somebody else changed the cluster, unless a failure has been found too.
+    pub disturbed_at: Option<Timestamp>,
     /// Why else the run cannot pass, such as an incomplete rollback.
     pub doubt: Option<String>,
     /// What does not change the verdict, but has to be mentioned.
@@ -96,6 +98,10 @@ impl RealTarget<'_> {
         let after = after.map(|it| self.describe(&it)).unwrap_or_default();
         Trace {
             errors: self.errors(),
+            disturbed_at: self
+                .planned
+                .disturbed_at
+                .filter(|_| !self.has_found_failure()),
             doubt: restored.err().or(damage),
             not_restored: after
                 .iter()
@@ -151,7 +157,7 @@ impl RealTarget<'_> {
     fn restore(&mut self) -> Result<(), String> {
         // A role that a failure has moved on from where a step had put it is still ours to restore.
         let mut ours = BTreeSet::new();
-        if matches!(&self.alarm, Some(it) if matches!(it.why, Mismatch::False(_))) {
+        if self.has_found_failure() {
             ours.extend(&self.planned.displaced);
             ours.extend(self.terms.allowed.iter().filter(|_| self.planned.has_fault));
         }
@@ -227,12 +233,7 @@ impl RealTarget<'_> {
             .into_iter()
             .flat_map(|it| &it.hindrances);
         all.chain(&binding.survey.setup.ties).filter(move |it| {
-            let held = binding
-                .found
-                .resources
-                .iter()
-                .find(|own| own.name == it.resource);
-            let role = binding.role_named(held.map_or(&it.resource, |own| &own.by));
+            let role = binding.role_named(binding.found.role_of(&it.resource));
             let is_about = |own: GroupId| it.resource.is_empty() || role == Some(own);
             let is_there = |(_, node): &(GroupId, NodeId)| {
                 it.node.is_empty() || binding.node(&it.node) == Some(*node)

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 
 use base::GroupId;
 
+use super::effects::Effect;
 use super::{Binding, Connection, Job};
 use crate::environment::Request;
+use crate::look::{Held, Look};
 use crate::pacemaker::forecast::{self, Interruption};
 use crate::polls::POLL_MAX;
 
@@ -19,6 +21,9 @@ pub struct Consequences {
     pub unknown: BTreeSet<String>,
     /// Each action as a clause, also those on instances of clones.
     pub actions: Vec<String>,
+    /// The roles that start nowhere afterwards although no step has stopped one, each in a clause
+    /// with what hinders it.
+    pub stranded: Vec<String>,
 }
 
 impl Connection {
@@ -44,12 +49,43 @@ impl Connection {
         let answer = cluster.ask(&node, Request::Forecast(&steps), timeout);
         let answer = answer.and_then(sessions::Answer::done);
         let answer = answer.map_err(|why| format!("crm_simulate has failed on {node}: {why}"))?;
-        let steps = forecast::read(&answer);
-        Ok(steps.iter().map(|it| binding.consequences(it)).collect())
+        let steps = forecast::read(&answer)?;
+        let (mut all, mut before) = (Vec::new(), &binding.found);
+        for (job, (interruptions, after)) in jobs.iter().zip(&steps) {
+            let mut own = binding.consequences(interruptions);
+            if !matches!(job.effects[..], [Effect::Switched(_, _, false)]) {
+                own.stranded = binding.stranded(before, after);
+            }
+            all.push(own);
+            before = after;
+        }
+        Ok(all)
     }
 }
 
 impl Binding {
+    fn stranded(&self, before: &Look, after: &Look) -> Vec<String> {
+        let runs = |role: &Held| role.state == "Online";
+        let ran = |role: &Held| {
+            before
+                .groups
+                .iter()
+                .any(|it| it.name == role.name && runs(it))
+        };
+        let describe = |role: &Held| {
+            let hindrances = self.found.hindrances.iter();
+            let own = hindrances.filter(|it| self.found.role_of(&it.resource) == role.name);
+            let reasons: String = own.map(|it| format!("; {}", it.text)).collect();
+            format!("{} would not start on any node{reasons}", role.name)
+        };
+        after
+            .groups
+            .iter()
+            .filter(|it| ran(it) && !runs(it))
+            .map(describe)
+            .collect()
+    }
+
     fn consequences(&self, interruptions: &[Interruption]) -> Consequences {
         let mut all = Consequences::default();
         for Interruption {

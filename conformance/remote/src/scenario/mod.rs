@@ -59,7 +59,7 @@ impl Connection {
     /// Connects to all nodes.
     ///
     /// # Errors
-    /// A node is not up, another run has the cluster, or a killed run has left changes.
+    /// A node is no member, another run has the cluster, or a killed run has left changes.
     pub fn open(file: &RealCluster, progress: fn(&str)) -> Result<Self, String> {
         Self::of(factory::guard(file, progress).map_err(|why| why.to_string())?)
     }
@@ -80,7 +80,7 @@ impl Connection {
         if !guarded.owed()?.is_empty() {
             return Err(factory::CHANGES_STAND.to_owned());
         }
-        let mut survey = survey::fit(&mut guarded.cluster)?;
+        let mut survey = survey::fit(&mut guarded.cluster, survey::Paused::Accepted)?;
         survey.read_roles(&mut guarded.cluster)?;
         let found = survey.reports.values().next();
         Ok(Self {

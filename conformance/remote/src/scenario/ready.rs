@@ -282,7 +282,11 @@ impl RealTarget<'_> {
     fn repair(&self) -> Option<Obstacle> {
         let (binding, look) = (self.binding, self.polls.cluster()?);
         let known = binding.found.degraded.as_ref()?;
-        if look.nodes.iter().any(|it| it.state != "Up") {
+        if look
+            .nodes
+            .iter()
+            .any(|it| it.state != "Up" && it.state != binding.found.state_of(&it.name))
+        {
             return None;
         }
         let Some(degraded) = look

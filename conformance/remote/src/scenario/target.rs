@@ -143,7 +143,7 @@ impl<'a> RealTarget<'a> {
             jobs: Jobs::default(),
             progress: Progress::default(),
             seen: Seen::default(),
-            planned: Planned::after(&look),
+            planned: Planned::after(&look, binding),
             outages: Outages::default(),
             readiness: Readiness::default(),
             alarm: None,
@@ -163,6 +163,11 @@ impl<'a> RealTarget<'a> {
         if let (Mismatch::Unknown(_), Mismatch::False(_)) = (&alarm.why, &why) {
             alarm.why = why;
         }
+    }
+
+    /// Returns whether the run is ended for a failure, and not for a doubt.
+    pub(super) fn has_found_failure(&self) -> bool {
+        matches!(&self.alarm, Some(it) if matches!(it.why, Mismatch::False(_)))
     }
 
     /// Takes the next report, or waits for it at most to `limit`, and sends what is due.

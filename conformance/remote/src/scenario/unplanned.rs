@@ -14,7 +14,7 @@ use file::model::Failback;
 use play::claims::Mismatch;
 
 use super::effects::Effect;
-use super::{Job, RealTarget, RoleState};
+use super::{Binding, Job, RealTarget, RoleState};
 use crate::look::{Failure, Held, Look};
 
 /// How long a cluster must be quiet after a fault, until nothing more is put down to it.
@@ -45,6 +45,8 @@ pub(super) struct Planned {
     with_quorum: BTreeMap<GroupId, RoleState>,
     /// The roles that somebody else has changed.
     pub(super) foreign: BTreeSet<GroupId>,
+    /// When somebody else was first seen to have changed a role or node.
+    pub(super) disturbed_at: Option<Timestamp>,
     /// The roles that a step has left on another node or in another state than it found.
     pub(super) displaced: BTreeSet<GroupId>,
     /// When the last answered poll of each node began; its next events are from after that.
@@ -54,8 +56,23 @@ pub(super) struct Planned {
 }
 
 impl Planned {
-    pub(super) fn after(look: &Look) -> Self {
+    /// Starts from the last report before the run, so that the first poll can show a change too.
+    pub(super) fn after(look: &Look, binding: &Binding) -> Self {
+        let state = |role: &GroupId| {
+            let held = binding.group(look, *role)?;
+            let found = binding.group(&binding.found, *role)?;
+            let state = RoleState {
+                at: Timestamp::ZERO,
+                role: *role,
+                owner: binding.node(&held.by),
+                is_up: held.state == "Online"
+                    || (held.state == "PartialOnline" && found.state == held.state),
+            };
+            Some((*role, state))
+        };
         Self {
+            paused: binding.paused(),
+            with_quorum: binding.roles.keys().filter_map(state).collect(),
             known_failures: look.failures.iter().map(|it| (it.clone(), None)).collect(),
             ..Self::default()
         }
@@ -214,10 +231,7 @@ impl RealTarget<'_> {
                         .paused
                         .union(self.planned.leaving)
                         .contains(*node) => {}
-                "Paused" => self.raise(
-                    Mismatch::Unknown(format!("somebody else has paused {name}")),
-                    false,
-                ),
+                "Paused" => self.note_disturbance(format!("somebody else has paused {name}")),
                 _ if self.planned.leaving.contains(*node) => {}
                 _ => self.fail_cluster(format!("{name} is {state}, which no step has caused")),
             }
@@ -259,8 +273,10 @@ impl RealTarget<'_> {
         let Some(was) = was.filter(|it| (it.owner, it.is_up) != (now.owner, now.is_up)) else {
             return;
         };
-        let has_failure = matches!(&self.alarm, Some(it) if matches!(it.why, Mismatch::False(_)));
-        if !binding.was_serving(role) || self.is_explained(role, self.seen.at) || has_failure {
+        if !binding.was_serving(role)
+            || self.is_explained(role, self.seen.at)
+            || self.has_found_failure()
+        {
             return;
         }
         if self.moves_by_itself(role) {
@@ -294,11 +310,13 @@ impl RealTarget<'_> {
     fn blame_others(&mut self, role: GroupId) {
         self.planned.foreign.insert(role);
         let name = self.binding.role_name(role);
-        self.raise(
-            Mismatch::Unknown(format!(
-                "{name} was moved, stopped or restarted, but not by a step that names it"
-            )),
-            false,
-        );
+        self.note_disturbance(format!(
+            "{name} was moved, stopped or restarted, but not by a step that names it"
+        ));
+    }
+
+    fn note_disturbance(&mut self, what: String) {
+        self.planned.disturbed_at.get_or_insert(self.now);
+        self.raise(Mismatch::Unknown(what), false);
     }
 }

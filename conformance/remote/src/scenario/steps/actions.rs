@@ -50,6 +50,11 @@ impl Translator<'_> {
         };
         let pause = |name: &String, turn, is_paused| {
             let nodes = named(std::slice::from_ref(name))?;
+            if !nodes.intersection(self.binding.paused()).is_empty() {
+                return Err(format!(
+                    "{name} was paused before the test, which leaves it so"
+                ));
+            }
             Ok::<_, String>(self.on_nodes(nodes, Some(turn), Effect::Paused(nodes, is_paused)))
         };
         match operation {
