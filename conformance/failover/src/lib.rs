@@ -165,14 +165,14 @@ impl Record {
     fn conclude(&mut self, binding: &Binding, trace: Trace) {
         self.verdict = match (&trace.alarm, self.verdict) {
             (Some(Mismatch::False(_)), _) => Verdict::Failed,
-            (alarm, Verdict::Passed) if alarm.is_some() || trace.doubt.is_some() => {
+            (alarm, Verdict::Passed) if alarm.is_some() || !trace.doubts.is_empty() => {
                 Verdict::Inconclusive
             }
             (_, other) => other,
         };
         self.problems
             .splice(0..0, trace.alarm.map(|it| it.to_string()));
-        self.problems.extend(trace.doubt);
+        self.problems.extend(trace.doubts);
         self.warnings = trace.warnings;
         for (role, node) in trace.failed_on {
             let place = (binding.role_name(role), binding.plan.names.of_node(node));

@@ -157,6 +157,7 @@ guards() {
         verify: no-lost-ack }]' >>plan.yaml
     check "a file on a share" plays 0 'io: [1-9][0-9]* acknowledged, 0 lost'
     check "that file is removed" rmdir mounted
+    sed -i '/^workload:/,$d' plan.yaml
     lock=$(echo "$LOOKSALIVE_STATE"/*/nodes/srv2)/C/Windows/Cluster/la-lock
     echo somebody >"$lock"
     check "another operator's lock" is_refused_for 'somebody is running a failover test'

@@ -1,7 +1,7 @@
 //! Carries out the operations of a failover test on a simulated cluster, as the agent for Windows
 //! does with cmdlets.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use admin::{MigrationType, Operation};
 use base::{GroupId, GroupState, NodeId, NodeState, ResourceState, Timestamp};
@@ -37,8 +37,7 @@ pub(crate) struct Command {
 /// The firewall rules of partitions, each by its node.
 #[derive(Debug, Default)]
 pub(crate) struct Firewalls {
-    rules: BTreeSet<String>,
-    fault: Option<surroundings::FaultId>,
+    rules: BTreeMap<String, surroundings::FaultId>,
 }
 
 /// The holder of each node's lock, and when that was renewed.
@@ -92,7 +91,7 @@ impl Command {
                     .to_string();
             }
             RemoteOperation::Verify(node, Verify::Cut(..))
-                if !firewalls.rules.contains(&node.name) =>
+                if !firewalls.rules.contains_key(&node.name) =>
             {
                 command.error = Some("the firewall rule is not active".to_owned());
             }
@@ -150,27 +149,24 @@ impl Command {
 }
 
 impl Firewalls {
-    /// The rules of either side alone cut the sides off from each other.
+    /// A rule cuts only its own node off from the addresses that it names.
     fn cut(&mut self, session: &mut Session, node: &Member, from: &[String]) {
-        self.rules.insert(node.name.clone());
-        if self.fault.is_some() {
-            return;
-        }
-        let is_cut = |address: String| from.contains(&address);
         let machines = session.world().plan.members.iter().map(|it| &it.machine);
-        let sides: (Vec<_>, Vec<_>) = machines.partition(|it| is_cut(it.adapters[0].1.to_string()));
-        let [one, other] = [sides.0, sides.1]
-            .map(|side| Vec::from_iter(side.iter().map(|it| it.name.as_str())).join(", "));
+        let others = machines.filter(|it| from.contains(&it.adapters[0].1.to_string()));
+        let (own, others) = (
+            &node.name,
+            Vec::from_iter(others.map(|it| it.name.as_str())).join(", "),
+        );
         inject(
             session,
-            &format!("{{ partition: {{ between: [[{one}], [{other}]] }} }}"),
+            &format!("{{ partition: {{ between: [[{own}], [{others}]] }} }}"),
         );
-        self.fault = session.world().log.active_faults().last().map(|it| it.0);
+        let fault = session.world().log.active_faults().last().unwrap().0;
+        self.rules.insert(own.clone(), fault);
     }
 
     fn reconnect(&mut self, session: &mut Session, node: &Member) {
-        self.rules.remove(&node.name);
-        if let Some(fault) = self.fault.take_if(|_| self.rules.is_empty()) {
+        if let Some(fault) = self.rules.remove(&node.name) {
             play::faults::heal(session.world_mut(), fault);
         }
     }

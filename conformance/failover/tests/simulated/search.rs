@@ -20,6 +20,9 @@ const STEP: Duration = seconds(20);
 /// The same for a fault, which includes a node's return.
 const FAULT: Duration = seconds(400);
 
+/// Seeds that have found a defect. They are added to a search that begins at 1.
+const KNOWN: &[u64] = &[903, 1227, 1636, 2380, 2463];
+
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
     let mut trial = Trial::on(&designs::draw(&mut rng), seed);
@@ -214,7 +217,9 @@ impl Outcome {
 #[test]
 fn surprises_cause_no_false_verdict_and_no_harm() {
     let (mut failures, mut short_losses, mut passes) = (Vec::new(), 0, 0);
-    for seed in depth::seeds("FAILOVER_SEEDS", 1..=depth::choose(25, 100)) {
+    let seeds = depth::seeds("FAILOVER_SEEDS", 1..=depth::choose(25, 100));
+    let known = KNOWN.iter().filter(|_| *seeds.start() == 1).copied();
+    for seed in seeds.clone().chain(known) {
         let outcome = draw(seed).run();
         let violations = outcome.violations();
         if !violations.is_empty() {

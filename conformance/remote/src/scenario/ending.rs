@@ -6,6 +6,7 @@ use std::time::Duration;
 use base::{GroupId, NodeId, Timestamp};
 use play::claims::Mismatch;
 
+use super::sight::BLIND_MIN;
 use super::target::TICK;
 use super::{RealTarget, RoleState};
 use crate::look::{Hindrance, Look};
@@ -30,7 +31,7 @@ pub struct Trace {
     /// When somebody else changed the cluster, unless a failure has been found too.
     pub disturbed_at: Option<Timestamp>,
     /// Why else the run cannot pass, such as an incomplete rollback.
-    pub doubt: Option<String>,
+    pub doubts: Vec<String>,
     /// What does not change the verdict, but has to be mentioned.
     pub warnings: Vec<String>,
     /// The nodes and roles before the run, each in a clause.
@@ -102,7 +103,7 @@ impl RealTarget<'_> {
                 .planned
                 .disturbed_at
                 .filter(|_| !self.has_found_failure()),
-            doubt: restored.err().or(damage),
+            doubts: restored.err().into_iter().chain(damage).collect(),
             not_restored: after
                 .iter()
                 .filter(|it| !before.contains(it))
@@ -130,6 +131,8 @@ impl RealTarget<'_> {
             let is_busy = !self.jobs.is_idle() || awaited.any(|it| it.is_for_restart());
             let is_needed =
                 self.outages.is_exceeded() || (self.outages.is_open() && self.has_lost_a_node());
+            // Without contact there is no end to wait for.
+            let is_needed = is_needed || self.now > self.seen.at + BLIND_MIN;
             if (is_needed || !is_busy || self.now > end) && !self.is_recovering() {
                 return self.jobs.abandon(&mut self.guarded.cluster);
             }

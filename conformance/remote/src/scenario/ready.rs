@@ -221,7 +221,7 @@ impl RealTarget<'_> {
             .binding
             .plan
             .all()
-            .difference(self.planned.leaving)
+            .difference(self.planned.absent())
             .iter();
         let silent = nodes.find(|it| !self.answers(*it));
         self.unchecked_role()
@@ -257,7 +257,7 @@ impl RealTarget<'_> {
     /// the nodes that no step has taken away.
     fn lagging_role(&self) -> Option<Obstacle> {
         let binding = self.binding;
-        let nodes = binding.plan.all().difference(self.planned.leaving);
+        let nodes = binding.plan.all().difference(self.planned.absent());
         let aliases = || nodes.iter().map(|it| binding.alias(it));
         let mut roles = binding
             .roles

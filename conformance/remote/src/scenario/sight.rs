@@ -10,7 +10,7 @@ use super::RealTarget;
 use crate::look::Look;
 
 /// The least time for which a run goes on without contact. Polls block during a regroup.
-const BLIND_MIN: Duration = Duration::from_secs(60);
+pub(super) const BLIND_MIN: Duration = Duration::from_secs(60);
 
 impl RealTarget<'_> {
     /// Returns the report that stands for the cluster, or `None` if the cluster has no quorum.

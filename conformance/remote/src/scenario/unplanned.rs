@@ -36,6 +36,8 @@ pub(super) struct Planned {
     /// The nodes that may be no members, and those of them that are known to be none.
     pub(super) leaving: NodeSet,
     pub(super) gone: NodeSet,
+    /// Those that have come back since, although the cluster may not be calm yet.
+    returned: NodeSet,
     pub(super) paused: NodeSet,
     /// Whether a node may have returned, after which a cluster moves roles by itself.
     has_returned: bool,
@@ -89,9 +91,15 @@ impl Planned {
     pub(super) fn note_shown(&mut self, effect: &Effect) {
         self.note_verified(effect);
         if let Effect::Back(nodes) = effect {
+            self.returned = self.returned.union(*nodes);
             (self.gone, self.is_open, self.has_returned) =
                 (self.gone.difference(*nodes), true, true);
         }
+    }
+
+    /// Returns the nodes that a step may have taken away, and that have not come back.
+    pub(super) fn absent(&self) -> NodeSet {
+        self.leaving.difference(self.returned)
     }
 
     fn explain(&mut self, changes: &BTreeSet<GroupId>, failures: &BTreeSet<GroupId>) {
@@ -133,13 +141,14 @@ impl RealTarget<'_> {
             match effect {
                 Effect::Gone { nodes, .. } | Effect::Split(nodes) | Effect::Unplugged(nodes, _) => {
                     planned.leaving = planned.leaving.union(*nodes);
+                    planned.returned = planned.returned.difference(*nodes);
                 }
                 Effect::Paused(nodes, true) => planned.paused = planned.paused.union(*nodes),
                 _ => {}
             }
         }
         if job.is_fault() && job.effects.is_empty() {
-            planned.leaving = binding.plan.all();
+            (planned.leaving, planned.returned) = (binding.plan.all(), NodeSet::EMPTY);
         }
         Ok(())
     }
@@ -158,7 +167,7 @@ impl RealTarget<'_> {
         planned.explain(&roles, &BTreeSet::new());
         let earlier = planned.commanded.filter(|it| it.1 == Timestamp::NEVER);
         planned.commanded = Some((on.union(earlier.unwrap_or_default().0), Timestamp::NEVER));
-        (planned.leaving, planned.paused) = (nodes, nodes);
+        (planned.leaving, planned.paused, planned.returned) = (nodes, nodes, NodeSet::EMPTY);
         planned.held_until = planned.held_until.max(self.now + time);
     }
 

@@ -104,12 +104,16 @@ impl RealTarget<'_> {
             names.group(group).map(|it| self.binding.role_name(it)),
             names.of_node(node),
         );
-        let Some(look) = self.polls.of(self.binding.alias(node)) else {
-            return Err(match self.planned.gone.contains(node) {
-                true => Mismatch::False(format!("{name} is down")),
-                false => Mismatch::Unknown(format!("there is no contact with {name}")),
-            });
-        };
+        // The last report of a node outlives the node, until a poll has timed out.
+        if self.planned.gone.contains(node) {
+            return Err(Mismatch::False(format!("{name} is down")));
+        }
+        let look = self
+            .polls
+            .of(self.binding.alias(node))
+            .filter(|_| self.answers(node));
+        let look =
+            look.ok_or_else(|| Mismatch::Unknown(format!("there is no contact with {name}")))?;
         let found = look
             .replicas
             .iter()

@@ -255,7 +255,7 @@ impl Entry {
             } else if let Some(why) = self.attempt(guarded) {
                 self.refusals += 1;
                 if self.refusals >= ATTEMPTS_MAX {
-                    self.status = Status::GivenUp(why);
+                    self.status = Status::GivenUp(format!("{} is not restored: {why}", self.name));
                 }
             }
         }
