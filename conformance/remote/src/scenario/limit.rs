@@ -169,7 +169,12 @@ impl RealTarget<'_> {
     pub(super) fn is_recovering(&self) -> bool {
         let is_recovering = |role| {
             let mut resources = self.binding.plan.model.of_group(role);
-            let is_recent = |it: &RoleState| it.is_up && self.now < it.at + RECOVERY_MAX;
+            // The last report may be of a node that has been lost since.
+            let is_recent = |it: &RoleState| {
+                it.is_up
+                    && self.now < it.at + RECOVERY_MAX
+                    && it.owner.is_some_and(|it| self.answers(it))
+            };
             resources.any(|it| matches!(it.1.kind().runner(), Runner::SqlServer { .. }))
                 && self.seen.roles.get(&role).is_some_and(is_recent)
         };
