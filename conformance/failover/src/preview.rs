@@ -44,6 +44,9 @@ pub struct Preview {
     /// The steps that are no graceful stops, with the nodes that each takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
+    /// How many steps interrupt each role, by `crm_simulate`.
+    #[serde(skip)]
+    counts: BTreeMap<String, usize>,
     /// The predicted time of the steps, and the stay that follows each that restarts roles.
     #[serde(skip)]
     times: (Duration, Vec<Duration>),
@@ -227,6 +230,9 @@ impl Preview {
             }
             self.terms.allowed.extend(&it.roles);
             if let Some(at) = position {
+                for role in &it.roles {
+                    *self.counts.entry(binding.role_name(*role)).or_default() += 1;
+                }
                 self.terms
                     .predicted
                     .entry((at.line, at.column))
@@ -420,11 +426,12 @@ impl fmt::Display for Preview {
                 times.iter().sum::<f64>(),
                 times.iter().copied().fold(0.0, f64::max),
             );
+            let asked = self.counts.get(role).copied().unwrap_or_default();
             match count {
-                0 if !self.transitions.is_empty() => writeln!(
-                    f,
-                    "  {role:<width$}  as crm_simulate says below; no time is predicted"
-                )?,
+                _ if asked > count => {
+                    writeln!(f, "  {role:<width$}  {asked} ×, as crm_simulate says below")?
+                }
+                0 if !self.transitions.is_empty() => writeln!(f, "  {role:<width$}  possibly")?,
                 0 => writeln!(
                     f,
                     "  {role:<width$}  possibly; the simulator predicts no outage"

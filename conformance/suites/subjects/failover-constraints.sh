@@ -119,4 +119,8 @@ on p2 sed -i '2i [ "$1" != start ] || { echo "ocf-exit-reason:no licence" >&2; e
     /usr/lib/ocf/resource.d/pacemaker/Dummy
 check "a failed start is quoted" plays 1 'the start of web failed on p2 .*no licence' web,reports
 check "doctor names its fail count" ends 0 'web is barred from p2 by a fail count' doctor
+on p1 crm_resource --cleanup >/dev/null && on p1 crm_resource --wait
+plan 'web reports db-clone' '{ do: drain, node: p1, expect: { role: all, is: online } }'
+check "a failed start ends a drain" plays 1 'web .*has failed on p2' web,reports,db-clone
+check "without waiting for the longest outage" test -z "$(grep 'did not end\|ended before' printed)"
 [ "$failed" = 0 ]

@@ -138,6 +138,10 @@ impl RealTarget<'_> {
                     .group(last, *id)
                     .is_none_or(|it| it.state != "Online" && it.state != "Failed")
         };
+        // A test that has already failed does not keep a role down to see whether it recovers.
+        if self.has_found_failure() {
+            return Duration::ZERO;
+        }
         let has_failure = last.resources.iter().any(|it| it.state == "Failed");
         let delays = binding
             .plan

@@ -226,8 +226,10 @@ impl<'b> Translator<'b> {
 
     fn admit(&self, operation: &RemoteOperation) -> Result<(), String> {
         let survey = &self.binding.survey;
-        dialect::command(operation, &survey.file)
-            .map_err(|why| format!("{why}; or add `by` with your own command"))?;
+        dialect::command(operation, &survey.file).map_err(|why| match operation.is_hook() {
+            true => format!("{why}; or add `by` with your own command"),
+            false => "no command of ours does this on Pacemaker; add `by` with your own".to_owned(),
+        })?;
         if !survey.allows(operation.needs()) {
             return Err(format!(
                 "it needs `{}` in `may` of the subject file",
