@@ -19,7 +19,7 @@ use file::model::Lab;
 use import::Model;
 use play::Workstation;
 use play::claims::Mismatch;
-use play::report::{Step, Verdict};
+use play::report::{Step, StepType, Verdict};
 use remote::scenario::{Binding, Connection, RealTarget, Trace};
 
 use measure::Run;
@@ -116,7 +116,12 @@ impl Test {
         let (binding, terms) = (&self.binding, self.preview.terms.clone());
         let mut target = RealTarget::open(self.cluster, binding, terms, clients, is_interrupted)?;
         let mut played = play::play_on(&mut target, progress);
-        let was_stopped = play::Target::has_stopped(&target);
+        // A fault or action without a result ends the run at once too.
+        let is_cut_short = |it: &Step| {
+            it.verdict == Verdict::Inconclusive && matches!(it.step, StepType::Fault | StepType::Do)
+        };
+        let was_stopped =
+            play::Target::has_stopped(&target) || played.steps.iter().any(is_cut_short);
         let is_open = |it: &Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
         let mut trace = target.finish(!played.steps.iter().any(is_open));
         // What fails after somebody else's change says nothing about the cluster.

@@ -21,7 +21,7 @@ const STEP: Duration = seconds(20);
 const FAULT: Duration = seconds(400);
 
 /// Seeds that have found a defect. They are added to a search that begins at 1.
-const KNOWN: &[u64] = &[903, 1227, 1636, 2380, 2463, 4348];
+const KNOWN: &[u64] = &[903, 1227, 1636, 2380, 2463, 4348, 8634];
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
@@ -74,11 +74,11 @@ impl Outcome {
                 .any(|it| (it.0 - STEP..it.0 + after).contains(&at))
     }
 
-    /// Returns whether a role was down at some time after this one. A cluster refuses to stop a
+    /// Returns whether a role was down soon after this time. A cluster refuses to stop a
     /// guest while that migrates.
     fn went_down(&self, role: &str, after: Timestamp) -> bool {
         let mut own = self.truth.outages.iter().filter(|it| it.role == role);
-        own.any(|it| it.period.to.is_none_or(|end| end > after))
+        own.any(|it| it.period.from < after + STEP && it.period.to.is_none_or(|end| end > after))
     }
 
     /// A failure that the test could see, and an interruption, prevent a pass.
