@@ -84,6 +84,9 @@ plan 'web reports db-clone' '{ do: drain, node: p1, expect: { role: all, is: onl
     '{ do: resume, node: p1 }'
 check "a drain takes all roles away" plays 0 'stops ping on p1' web,reports,db-clone
 
+plan 'web reports db-clone' '{ fault: { node: p1, do: stop-service, for: 1m } }'
+check "the roles of a lost node are announced" plays 0 'loses db on p1' db-clone --dry-run
+
 plan 'web reports' "$(move web)" 'run: 10m'
 "$program" run plan.yaml --subject cluster.yaml --yes --allow web,reports >first 2>&1 &
 running="$running $!" first=$!

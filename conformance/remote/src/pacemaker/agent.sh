@@ -264,7 +264,7 @@ forecast() (
         echo '#step'
         [ -z "$step" ] || { eval "$step" && simulate; } || exit
         echo '#state'
-        crm_mon --output-as xml --inactive --exclude all --include resources || exit
+        crm_mon --output-as xml --inactive --exclude all --include nodes,resources || exit
     done
 )
 

@@ -61,7 +61,9 @@ pub(crate) fn read(answer: &str) -> Result<Vec<(Vec<Interruption>, Look)>, Strin
     let step = |text: &str| {
         let (actions, state) = text.split_once("#state").ok_or("a step has no result")?;
         let actions = actions.split("#action").skip(1).filter_map(interruption);
-        Ok((actions.collect(), Pacemaker.look(state.trim())?))
+        let mut look = Pacemaker.look(state.trim())?;
+        look.groups.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok((actions.collect(), look))
     };
     answer.split("#step").skip(1).map(step).collect()
 }

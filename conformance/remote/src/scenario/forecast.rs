@@ -52,7 +52,18 @@ impl Connection {
         let steps = forecast::read(&answer)?;
         let (mut all, mut before) = (Vec::new(), &binding.found);
         for (job, (interruptions, after)) in jobs.iter().zip(&steps) {
-            let mut own = binding.consequences(interruptions);
+            // `crm_simulate` stops nothing on a node that it has taken down.
+            let lost = before.resources.iter().filter_map(|it| {
+                let node = &before.group(&it.by)?.by;
+                let is_lost = it.state == "Online" && after.state_of(node) == "Down";
+                is_lost.then(|| Interruption {
+                    verb: "loses",
+                    resource: it.name.clone(),
+                    node: node.clone(),
+                })
+            });
+            let mut own =
+                binding.consequences(&Vec::from_iter(lost.chain(interruptions.iter().cloned())));
             if !matches!(job.effects[..], [Effect::Switched(_, _, false)]) {
                 own.stranded = binding.stranded(before, after);
             }
@@ -101,8 +112,9 @@ impl Binding {
             let Some(held) = self.found.resources.iter().find(|it| it.name == *resource) else {
                 continue;
             };
-            // Clients of a promotable clone notice only the demotion of its primary.
-            if self.found.promotable.contains(&held.by) && *verb != "demotes" {
+            // Clients of a promotable clone notice only what happens to its primary, which is demoted
+            // before it stops.
+            if self.found.promotable.contains(&held.by) && *verb == "stops" {
                 continue;
             }
             match self.role_named(&held.by) {
