@@ -108,11 +108,17 @@ impl Preview {
             }
         }
         preview.choose_limit(binding, predicted);
+        preview.add_warnings(binding, predicted);
+        preview.thresholds = preview.thresholds_after(binding, predicted);
+        Ok(preview)
+    }
+
+    fn add_warnings(&mut self, binding: &Binding, predicted: &Run) {
         let failed = predicted
             .steps
             .iter()
             .filter(|it| it.verdict == Verdict::Failed);
-        preview.has_failing_action |= failed.clone().any(|it| it.step == StepType::Do);
+        self.has_failing_action |= failed.clone().any(|it| it.step == StepType::Do);
         let failures = failed
             .map(|it| {
                 format!(
@@ -122,21 +128,17 @@ impl Preview {
                 )
             })
             .take(5);
-        preview.warnings.extend(failures);
+        self.warnings.extend(failures);
         let paused = binding
             .paused()
             .iter()
             .map(|it| binding.plan.names.of_node(it));
-        preview
-            .warnings
+        self.warnings
             .extend(paused.map(|it| format!("{it} is paused, and stays so")));
         let expects = predicted.steps.iter().any(|it| it.step == StepType::Expect)
             || binding.lab.workloads.iter().any(|it| !it.verify.is_empty());
-        preview
-            .warnings
+        self.warnings
             .extend((!expects).then(|| "the plan has no `expect`, so it cannot pass".to_owned()));
-        preview.thresholds = preview.thresholds_after(binding, predicted);
-        Ok(preview)
     }
 
     /// Returns the seconds of the longest predicted outage of a role.

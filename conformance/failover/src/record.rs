@@ -13,7 +13,7 @@ use play::report::{Step, Verdict, WorkloadSeen};
 use remote::scenario::{Binding, Trace};
 use serde::Serialize;
 
-use crate::measure::{Period, Run, time};
+use crate::measure::{Period, Place, Run, time};
 
 pub use circumstances::Circumstances;
 pub use compare::Times;
@@ -204,6 +204,34 @@ impl RecordedStep {
     }
 }
 
+/// Adds the cluster's own errors to the step that has failed.
+fn quote_errors(steps: &mut [RecordedStep], periods: &BTreeMap<Place, Period>, trace: &Trace) {
+    // A failure that the supervisor has found belongs to the latest fault or action.
+    let is_alarmed = matches!(trace.alarm, Some(Mismatch::False(_)));
+    let latest = periods
+        .values()
+        .map(|it| it.row)
+        .max()
+        .filter(|_| is_alarmed);
+    let failed = steps
+        .iter()
+        .position(|it| it.step.verdict == Verdict::Failed);
+    if let Some(row) = failed.or(latest) {
+        let since = periods
+            .values()
+            .filter(|it| it.row <= row)
+            .map(|it| it.time.start)
+            .max()
+            .unwrap_or_default();
+        let reasons = &mut steps[row].reasons;
+        for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
+            if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
+                reasons.push(error.clone());
+            }
+        }
+    }
+}
+
 fn online_on(binding: &Binding, measured: &Run) -> BTreeMap<String, Vec<String>> {
     let mut online_on = BTreeMap::<_, Vec<_>>::new();
     for it in measured
@@ -252,31 +280,7 @@ impl Record {
                 expected.get(place).map(|it| (predicted, it)),
             );
         }
-        // A failure that the supervisor has found belongs to the latest fault or action.
-        let is_alarmed = matches!(trace.alarm, Some(Mismatch::False(_)));
-        let latest = periods
-            .values()
-            .map(|it| it.row)
-            .max()
-            .filter(|_| is_alarmed);
-        let failed = steps
-            .iter()
-            .position(|it| it.step.verdict == Verdict::Failed);
-        if let Some(row) = failed.or(latest) {
-            let since = periods
-                .values()
-                .filter(|it| it.row <= row)
-                .map(|it| it.time.start)
-                .max()
-                .unwrap_or_default();
-            let reasons = &mut steps[row].reasons;
-            for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
-                if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
-                    reasons.push(error.clone());
-                }
-            }
-        }
-
+        quote_errors(&mut steps, &periods, trace);
         let lab = &binding.lab;
         Self {
             failover_record: VERSION,

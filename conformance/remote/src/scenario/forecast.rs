@@ -112,8 +112,8 @@ impl Binding {
             let Some(held) = self.found.resources.iter().find(|it| it.name == *resource) else {
                 continue;
             };
-            // Clients of a promotable clone notice only what happens to its primary, which is demoted
-            // before it stops.
+            // Clients of a promotable clone notice only what happens to its primary, which is
+            // demoted before it stops.
             if self.found.promotable.contains(&held.by) && *verb == "stops" {
                 continue;
             }
