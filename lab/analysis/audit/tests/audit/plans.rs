@@ -113,7 +113,11 @@ fn the_plan_of_each_collected_design_passes() {
 #[test]
 fn a_plan_passes_unless_the_audit_does_not() {
     let (mut all, mut passed) = ([fixtures("audit"), fixtures("listings")].concat(), 0);
-    let sample = ["instance-with-group-for-dr.txt", "votes-at-the-dr-site.txt"];
+    let sample = [
+        "instance-with-group-for-dr.txt",
+        "votes-at-the-dr-site.txt",
+        "rack-zones.txt",
+    ];
     all.retain(|it| plays_all() || sample.iter().any(|name| it.0.ends_with(name)));
     for (name, listing) in all {
         let bytes = listing.clone().into_bytes();

@@ -121,7 +121,10 @@ impl<'a> Planner<'a> {
             steps.push(expecting(Yaml::EMPTY, [back]));
         }
         let mut resume = act("resume", [("node", node)]);
-        resume.put("failback", raw(true));
+        // The failback of the core group would end with the error of a witness that has failed.
+        if self.model.snapshot.witness().is_none() || self.model.has_working_witness() {
+            resume.put("failback", raw(true));
+        }
         steps.push(expecting(
             resume,
             self.all_online().into_iter().chain(self.all_synchronized()),
