@@ -15,7 +15,7 @@ use crate::syntax::{Decoder, LabFile};
 use crate::yaml::Node;
 
 /// The newest schema version, which new files should use.
-pub const SCHEMA_VERSION: u32 = 5;
+pub const SCHEMA_VERSION: u32 = 6;
 /// All versions that this program reads.
 pub(crate) const VERSIONS: RangeInclusive<u32> = 1..=SCHEMA_VERSION;
 
@@ -108,6 +108,8 @@ const VERSION_5: Defaults = Defaults {
     ..VERSION_4
 };
 
+const VERSION_6: Defaults = Defaults { ..VERSION_5 };
+
 impl Defaults {
     /// Returns the default `SameSubnetThreshold` that this schema version imposes on the Windows
     /// release `generation`; `None` if the release keeps its own default.
@@ -124,7 +126,8 @@ pub(super) fn defaults(file: &LabFile) -> Defaults {
         Some(2) => VERSION_2,
         Some(3) => VERSION_3,
         Some(4) => VERSION_4,
-        _ => VERSION_5,
+        Some(5) => VERSION_5,
+        _ => VERSION_6,
     }
 }
 
