@@ -11,7 +11,7 @@ use file::model::{Claim, Expectation, Mode};
 
 use super::Player;
 use super::evidence::CLIENT_POLL;
-use super::watch::{Facts, check_pause};
+use super::facts::{Facts, check_pause};
 use crate::claims::Found;
 use crate::report::Verdict;
 use crate::settling::Rest;

@@ -7,7 +7,7 @@ use base::Timestamp;
 use file::model::{Claim, Expectation};
 
 use super::Player;
-use super::watch::check_pause;
+use super::facts::check_pause;
 use crate::machines::SHUTDOWN_TIMEOUT;
 use crate::report::{Target, Verdict};
 use crate::session::Injection;

@@ -4,8 +4,9 @@ use admin::{ExpectationResult, Outcome, Response};
 use base::Timestamp;
 use file::model::{Claim, Expectation};
 
+use super::facts::Facts;
 use super::summary::is_wanted;
-use super::watch::{Facts, Watch};
+use super::watch::Watch;
 use crate::Emulated;
 use crate::report::Millis;
 use crate::session::Session;

@@ -28,6 +28,7 @@ mod ending;
 mod evidence;
 mod exec;
 mod expecting;
+mod facts;
 mod failover;
 mod faults;
 mod grading;
@@ -61,6 +62,7 @@ use check::Check;
 use confirmation::Unconfirmed;
 pub use downtime::{Downtime, Outage};
 pub use expecting::Expecting;
+use facts::Facts;
 pub(crate) use failover::count as failover_count;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use status::messages as status_messages;
@@ -69,7 +71,6 @@ pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
 pub use ticket::OpenTicket;
-use watch::Facts;
 
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);

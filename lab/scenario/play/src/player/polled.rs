@@ -5,7 +5,7 @@ use file::model::{Action, Claim, Step, StepKind};
 
 use super::Player;
 use super::action::{action_text, is_disruptive};
-use super::watch::Facts;
+use super::facts::Facts;
 use crate::claims::{Mismatch, Truth};
 use crate::report::{StepType, Verdict};
 use crate::session::groups_of;

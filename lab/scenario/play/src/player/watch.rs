@@ -2,7 +2,6 @@
 //! expectation's claim is the condition that must hold. The cluster has settled when it has
 //! finished reacting to all faults.
 
-use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
@@ -10,6 +9,7 @@ use file::model::{Claim, ClusterState, Expectation, Leftover, Mode, Timing};
 
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
+use super::facts::Facts;
 use super::leftover::may_be_leftover;
 use super::polled;
 use crate::Target;
@@ -22,77 +22,46 @@ const LAST_RUN: Duration = Duration::from_secs(1);
 /// The interval at which an unknown claim is checked while nothing changes.
 const REGROUP_POLL: Duration = Duration::from_secs(1);
 
-/// The state that claims are checked against.
-pub(super) struct Facts<'a> {
-    pub(super) target: &'a mut dyn Target,
-    pub(super) clients: &'a [Record],
+/// What the latest check has found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    /// The command of an `exec` without `within` does not run before the cluster has settled.
+    Postponed,
+    /// The claim is not known to hold.
+    Waiting,
+    /// The claim was false in the last poll that began before its deadline.
+    Overdue,
+    /// The claim has held since this time.
+    Holding(Timestamp),
 }
 
-impl Facts<'_> {
-    /// Returns when to ask again whether the cluster has reached `rest`, and its clients have
-    /// connected again; `None` if that is so.
-    pub(super) fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
-        self.target.unsettled_until(rest).or_else(|| {
-            let is_awaited = |it: &Record| match self.target.world() {
-                Some(world) => it.is_reconnecting(world, rest == Rest::Final),
-                None => it.may_recover(self.target),
-            };
-            self.clients
-                .iter()
-                .any(is_awaited)
-                .then(|| self.target.now() + CLIENT_POLL)
-        })
-    }
-
-    /// Checks a claim; an error describes what was found instead.
-    fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Truth {
-        let Claim::Workload {
-            name,
-            pause_min,
-            pause_max,
-        } = claim
-        else {
-            return claims::evaluate(claim, self.target, blocker)
-                .and_then(|()| polled::check_clients(claim, self));
-        };
-        let found = match self.clients.iter().find(|it| it.name() == name) {
-            Some(client) => check_pause(
-                client,
-                Timestamp::ZERO..Timestamp::NEVER,
-                *pause_min,
-                *pause_max,
-            ),
-            None => Err(format!("{name} has had no answer at all")),
-        };
-        found.map_err(Mismatch::False)
-    }
+/// What all checks so far have found. It only moves forward.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum History {
+    NeverFalse,
+    WasFalse,
+    /// The claim has held after it was false.
+    CameTrue,
 }
 
-/// Checks that the longest outage of a client in a period is within these bounds.
-pub(super) fn check_pause(
-    client: &Record,
-    period: Range<Timestamp>,
-    least: Duration,
-    most: Option<Duration>,
-) -> Found {
-    let name = client.name();
-    let pause = client.longest_in(period);
-    let pause = pause.ok_or_else(|| format!("{name} has had no answer at all"))?;
-    let wanted = match most.filter(|it| pause > *it) {
-        Some(most) => format!("{:.3}", most.as_secs_f64()),
-        None if pause < least => format!("at least {:.3}", least.as_secs_f64()),
-        None => return Ok(()),
-    };
-    let is_open = client.open_outage() >= Some(pause);
-    let rest = if is_open && pause > least {
-        "; the outage had not ended"
-    } else {
-        ""
-    };
-    let pause = pause.as_secs_f64();
-    Err(format!(
-        "{name} was without an answer for {pause:.3} s, not {wanted} s{rest}"
-    ))
+/// The time by which a claim must begin to hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Deadline {
+    /// The end of `within`, which starts at this time.
+    CountedFrom(Timestamp),
+    /// The recovery of the cluster, which is tested again at this time.
+    Recovery(Timestamp),
+}
+
+/// What the next check waits for, if nothing changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum NextCheck {
+    /// The time at which the expectation is decided.
+    Decision,
+    /// The claim is unknown, and is checked again at this time.
+    Retry(Timestamp),
+    /// A write of the claim's workload, which may be in an outage that has not ended.
+    Write,
 }
 
 /// Whether it counts that a claim holds, given that the cluster may still be reacting to a fault.
@@ -113,29 +82,15 @@ enum Evidence {
 pub(super) struct Watch {
     expectation: Expectation,
     began: Timestamp,
-    /// When the time of `within` starts.
-    counted_from: Timestamp,
-    /// The deadline of a claim that has no `within` and waits for the cluster. It moves on until
-    /// the cluster has recovered.
-    open_deadline: Option<Timestamp>,
-    /// The claim has been found to be false.
-    was_false: bool,
-    /// The claim was false in the last poll that began before its deadline.
-    was_false_when_due: bool,
-    /// It has held after that.
-    came_true: bool,
-    /// While the claim is unknown: when to check it again.
-    unknown_until: Option<Timestamp>,
-    /// The command of an `exec` without `within` does not run before the cluster has settled.
-    is_postponed: bool,
-    holds_since: Option<Timestamp>,
+    state: State,
+    history: History,
+    deadline: Deadline,
+    next_check: NextCheck,
     evidence: Evidence,
     /// When a provisional claim stopped holding.
     lost_at: Option<Timestamp>,
     /// The command of an `exec`.
     probe: Option<Probe>,
-    /// The claim holds so far, but its workload may be in an outage that has not ended.
-    awaits_write: bool,
     /// For a claim about many groups: the group that failed the last check, at which the next check
     /// begins.
     blocker: GroupId,
@@ -162,25 +117,28 @@ impl Watch {
         Self {
             expectation,
             began: now,
-            counted_from: now,
-            open_deadline: is_open.then_some(now),
-            was_false: false,
-            came_true: false,
-            was_false_when_due: false,
-            unknown_until: None,
-            is_postponed: is_open && mode == Mode::Settled && probe.is_some(),
+            state: match is_open && mode == Mode::Settled && probe.is_some() {
+                true => State::Postponed,
+                false => State::Waiting,
+            },
+            history: History::NeverFalse,
+            deadline: match is_open {
+                true => Deadline::Recovery(now),
+                false => Deadline::CountedFrom(now),
+            },
+            next_check: NextCheck::Decision,
             evidence,
             lost_at: None,
-            holds_since: None,
             probe,
-            awaits_write: false,
             blocker: GroupId(0),
         }
     }
 
     /// Counts `within` from an earlier time.
     pub(super) fn count_from(&mut self, start: Timestamp) {
-        self.counted_from = start;
+        if let Deadline::CountedFrom(at) = &mut self.deadline {
+            *at = start;
+        }
     }
 
     /// Returns a copy of this watch that takes over its running command.
@@ -201,7 +159,10 @@ impl Watch {
     }
 
     pub(super) fn holds_since(&self) -> Option<Timestamp> {
-        self.holds_since
+        match self.state {
+            State::Holding(since) => Some(since),
+            _ => None,
+        }
     }
 
     /// Returns whether the expectation would have passed by now, had the cluster settled.
@@ -238,11 +199,11 @@ impl Watch {
 
     /// Returns whether the claim has come true, rather than held from before.
     pub(super) fn has_seen_effect(&self) -> bool {
-        self.came_true || self.claim().is_event()
+        self.history == History::CameTrue || self.claim().is_event()
     }
 
     pub(super) fn holds(&self) -> bool {
-        self.holds_since.is_some()
+        self.holds_since().is_some()
     }
 
     /// Returns whether the command of an `exec` claim is running.
@@ -261,12 +222,11 @@ impl Watch {
 
     /// Returns when the expectation has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
-        match &self.probe {
-            Some(probe) if !self.is_postponed => probe.deadline(self.schedule()),
-            _ => self
-                .unknown_until
-                .or(self.decided_at())
-                .filter(|_| !self.awaits_write),
+        match (&self.probe, self.next_check) {
+            (Some(probe), _) if self.state != State::Postponed => probe.deadline(self.schedule()),
+            (_, NextCheck::Decision) => self.decided_at(),
+            (_, NextCheck::Retry(at)) => Some(at),
+            (_, NextCheck::Write) => None,
         }
     }
 
@@ -275,7 +235,7 @@ impl Watch {
         let result = self.collect(facts);
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe)
-            && !self.is_postponed
+            && self.state != State::Postponed
         {
             probe.start_if_due(facts.target, schedule);
         }
@@ -285,11 +245,14 @@ impl Watch {
     /// Polls like [`Self::poll`], but starts no command.
     pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
         let now = facts.target.now();
-        if self.open_deadline.is_some_and(|it| it <= now) {
-            self.open_deadline = facts.unsettled_until(Rest::Recovered).or(Some(now));
-            self.is_postponed &= self.first_by() > now;
+        if matches!(self.deadline, Deadline::Recovery(at) if at <= now) {
+            let next = facts.unsettled_until(Rest::Recovered).unwrap_or(now);
+            self.deadline = Deadline::Recovery(next);
+            if self.state == State::Postponed && next <= now {
+                self.state = State::Waiting;
+            }
         }
-        self.unknown_until = None;
+        self.next_check = NextCheck::Decision;
         if self.holds() || now >= self.first_by() {
             // A failure may be final now, so check the groups from the start: the message should
             // name the first group that fails.
@@ -313,11 +276,11 @@ impl Watch {
         );
         let is_new = found.is_ok() && !self.holds() && is_limited;
         let client = self.client(facts.clients).filter(|_| is_new);
-        self.awaits_write = client.is_some_and(|it| !it.has_written_since(self.began));
-        if self.awaits_write {
+        if client.is_some_and(|it| !it.has_written_since(self.began)) {
+            self.next_check = NextCheck::Write;
             return None;
         }
-        if found.is_ok() && self.was_false_when_due {
+        if found.is_ok() && self.state == State::Overdue {
             return Some(Err(polled::between_polls()));
         }
         if found.is_ok() {
@@ -345,14 +308,17 @@ impl Watch {
         let is_lasting = timing.mode == Mode::Settled
             || timing.always
             || (timing.held_for.is_some() && was_quorate);
-        if (self.holds() || (is_lasting && !self.was_false))
+        if (self.holds() || (is_lasting && self.history == History::NeverFalse))
             && claims::awaits_regroup(self.claim(), facts.target)
         {
-            self.unknown_until = Some(now + REGROUP_POLL);
+            self.next_check = NextCheck::Retry(now + REGROUP_POLL);
             return None;
         }
-        self.was_false = true;
-        let has_held = self.holds_since.take().is_some();
+        self.history = self.history.max(History::WasFalse);
+        let has_held = self.holds();
+        if has_held {
+            self.state = State::Waiting;
+        }
         self.evidence = match self.evidence {
             Evidence::Unchecked => Evidence::Own,
             Evidence::Provisional(_) => {
@@ -369,7 +335,7 @@ impl Watch {
             && self.probe.is_none()
             && facts.target.observed_at() < self.first_by()
         {
-            (self.was_false_when_due, self.unknown_until) = (true, Some(now + CLIENT_POLL));
+            (self.state, self.next_check) = (State::Overdue, NextCheck::Retry(now + CLIENT_POLL));
             return None;
         }
         let may_be_missed = timing.mode == Mode::Once
@@ -387,7 +353,9 @@ impl Watch {
     /// Records that the claim holds now; returns whether the expectation has passed.
     fn note_holding(&mut self, facts: &mut Facts<'_>) -> bool {
         let now = facts.target.now();
-        self.came_true = self.was_false;
+        if self.history == History::WasFalse {
+            self.history = History::CameTrue;
+        }
         let is_first_check = self.evidence == Evidence::Unchecked;
         if let Mode::SettledIf(when) = self.expectation.timing.mode
             && !self.holds()
@@ -399,10 +367,8 @@ impl Watch {
                 false => Evidence::Own,
             };
         }
-        let (since, timing) = (
-            *self.holds_since.get_or_insert(now),
-            self.expectation.timing,
-        );
+        let (since, timing) = (self.holds_since().unwrap_or(now), self.expectation.timing);
+        self.state = State::Holding(since);
         if timing.always || now < since + timing.held_for.unwrap_or_default() {
             return false;
         }
@@ -421,7 +387,9 @@ impl Watch {
 
     fn explain(&self, found: String) -> String {
         let hint = match self.expectation.timing.mode {
-            Mode::Settled if self.came_true || self.claim().is_about_failure() => {
+            Mode::Settled
+                if self.history == History::CameTrue || self.claim().is_about_failure() =>
+            {
                 "; for a passing state add `once: true`"
             }
             _ => "",
@@ -440,8 +408,12 @@ impl Watch {
     fn check_in_time(&self, target: &dyn Target) -> Found {
         let (now, within) = (target.now(), self.expectation.timing.within);
         let is_late = now > self.first_by() + LAST_RUN + target.lateness();
-        if within.is_some() && is_late && !self.holds() && target.lab().needs_measurements {
-            let took = now.since(self.counted_from).as_secs_f64();
+        if let Some(within) = within
+            && is_late
+            && !self.holds()
+            && target.lab().needs_measurements
+        {
+            let took = (now.since(self.first_by()) + within).as_secs_f64();
             return Err(format!("the command succeeded only after {took:.1} s"));
         }
         Ok(())
@@ -449,14 +421,16 @@ impl Watch {
 
     /// Returns the time by which the claim must begin to hold.
     fn first_by(&self) -> Timestamp {
-        self.open_deadline
-            .unwrap_or(self.counted_from + self.expectation.timing.within.unwrap_or_default())
+        match self.deadline {
+            Deadline::CountedFrom(at) => at + self.expectation.timing.within.unwrap_or_default(),
+            Deadline::Recovery(at) => at,
+        }
     }
 
     /// Returns when the expectation is decided if nothing changes.
     fn decided_at(&self) -> Option<Timestamp> {
         let timing = self.expectation.timing;
-        match self.holds_since {
+        match self.holds_since() {
             Some(_) if let Evidence::Provisional(Some(next_check)) = self.evidence => {
                 Some(next_check)
             }
