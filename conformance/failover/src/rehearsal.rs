@@ -193,7 +193,7 @@ fn wait_for_repair(lab: &Lab) -> Option<Step> {
                 within,
                 ..Timing::default()
             },
-            follows_action: false,
+            clock: Default::default(),
             claim,
         });
         Step::manual(StepKind::When { condition, steps }, "")

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use file::model::EmulationGap;
-use play::report::{RunReport, Verdict};
+use play::report::{RunReport, StepType, Verdict};
 
 use crate::output;
 
@@ -50,12 +50,12 @@ fn warn_of_steps(report: &RunReport) {
             ));
         }
     }
-    // A step that passed with a warning is an action that the cluster accepted, and that failed
+    // An action that passed with a warning is one that the cluster accepted, and that failed
     // later while the scenario did not wait for it.
     let mut passed = report
         .steps
         .iter()
-        .filter(|it| it.verdict == Verdict::Passed);
+        .filter(|it| it.verdict == Verdict::Passed && it.step == StepType::Do);
     if report.verdict == Verdict::Failed && passed.any(|it| it.warning.is_some()) {
         output::error_text(
             "help: later steps did not wait for that; from `lab: 3` on they wait for every action \

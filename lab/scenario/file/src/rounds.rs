@@ -9,10 +9,10 @@ use std::time::Duration;
 use base::{GroupState, NodeState};
 
 use crate::model::{
-    Action, Backends, Claim, CrashStates, DrillCommand, DrillStep, Ending, Expectation, Fault,
-    FaultKind, Group, GroupClaim, Lab, Leftover, LunFault, LunRef, Mode, NodeClaim, NodeFault,
-    Operation, Partition, ResourceFault, ResourceKind, Round, Selector, Sides, Step, StepKind,
-    Timing,
+    Action, Backends, Claim, CrashStates, DrillCommand, DrillStep, Ending, Expectation,
+    ExpectationClock, Fault, FaultKind, Group, GroupClaim, Lab, Leftover, LunFault, LunRef,
+    NodeClaim, NodeFault, Operation, Partition, ResourceFault, ResourceKind, Round, Selector,
+    Sides, Step, StepKind, Timing,
 };
 use crate::position::Position;
 use crate::span_text;
@@ -177,7 +177,8 @@ impl<'a> Rounds<'a> {
         let mut parts = Vec::from_iter(round.pop_if(|it| matches!(it.kind, StepKind::Do(..))));
         for mut part in self.recovery(roles) {
             if let StepKind::Expect(all) = &mut part.kind {
-                all.iter_mut().for_each(|it| it.follows_action = true);
+                all.iter_mut()
+                    .for_each(|it| it.clock = ExpectationClock::OF_STEP);
             }
             parts.push(part);
         }
@@ -415,9 +416,9 @@ impl<'a> Rounds<'a> {
                 always: false,
                 held_for,
                 // A recovery ends the round's faults, so a drill need not wait beyond it.
-                mode: Mode::SettledIf(Leftover::InRecovery),
+                mode: self.lab.expectation_rules.mode_if(Leftover::InRecovery),
             },
-            follows_action: false,
+            clock: Default::default(),
             claim,
         };
         self.step(text, StepKind::Expect(vec![expectation]))

@@ -23,10 +23,41 @@ pub struct Expectation {
     pub text: String,
     /// The time limits within which it must hold.
     pub timing: Timing,
-    /// Whether a fault, an action or a wait (`run`) precedes the expectation in the same step.
-    pub follows_action: bool,
+    /// When its times begin to count.
+    pub clock: ExpectationClock,
     /// The statement to check.
     pub claim: Claim,
+}
+
+/// The clock of an expectation's `within`, `for`, `always` and `once`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ExpectationClock {
+    /// When it starts.
+    pub start: ClockStart,
+    /// The file's version counts from [`ClockStart::Check`] instead. An expectation that passes
+    /// only for that reason gets a warning.
+    pub is_advisory: bool,
+}
+
+impl ExpectationClock {
+    /// The clock that starts with the expectation's step, in every version.
+    pub(crate) const OF_STEP: Self = Self {
+        start: ClockStart::Step,
+        is_advisory: false,
+    };
+}
+
+/// The moment at which the clock of an expectation starts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum ClockStart {
+    /// When the scenario reaches the expectation.
+    #[default]
+    Check,
+    /// When its step begins, before the step's fault, action or `run`.
+    Step,
+    /// When the latest fault or action began, or the latest `run` or `when` ended. The expectation
+    /// is watched together with those between that step and itself.
+    Latest,
 }
 
 /// The timing of an expectation. If no field is set, it is checked once, immediately.
@@ -43,6 +74,15 @@ pub struct Timing {
     pub mode: Mode,
 }
 
+impl Timing {
+    /// Returns whether the claim must hold from the first moment on: it has `for` or `always`, and
+    /// no time to come true.
+    #[must_use]
+    pub fn is_throughout(self) -> bool {
+        self.mode != Mode::Once && self.within.is_none() && (self.always || self.held_for.is_some())
+    }
+}
+
 /// How long a claim has to hold, and its deadline if it has no `within`. The cluster has settled
 /// when it has finished reacting to all faults and actions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -56,8 +96,23 @@ pub enum Mode {
     #[default]
     Immediate,
     /// Like `Settled` if the claim may be left over from before a fault, or else like `Immediate`.
-    /// This is the meaning of `within` before `lab: 5`.
+    /// This is the meaning of `within` in `lab: 4`.
     SettledIf(Leftover),
+    /// Like `SettledIf`, but the next step begins before the cluster has settled. This is the
+    /// meaning of `within` before `lab: 4`.
+    ConfirmedIf(Leftover),
+}
+
+impl Mode {
+    /// Returns when a claim that holds counts only once the cluster has settled, if that depends
+    /// on its first checks.
+    #[must_use]
+    pub fn leftover(self) -> Option<Leftover> {
+        match self {
+            Self::SettledIf(when) | Self::ConfirmedIf(when) => Some(when),
+            _ => None,
+        }
+    }
 }
 
 /// When a claim that holds may be left over from before the latest fault or repair.

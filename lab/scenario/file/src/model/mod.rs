@@ -31,11 +31,13 @@ mod ticket;
 mod times;
 mod workload;
 
+pub use crate::resolve::mode::ExpectationRules;
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use admin::PendingUpdate;
 pub use claim::{
-    Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, Leftover, Mode, NodeChange,
-    NodeClaim, ResourceClaim, Timing, VolumeKeyword, WitnessState,
+    Bounds, Claim, ClockStart, ClusterState, EXEC_TIMEOUT, Expectation, ExpectationClock,
+    GroupClaim, Leftover, Mode, NodeChange, NodeClaim, ResourceClaim, Timing, VolumeKeyword,
+    WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -142,12 +144,8 @@ pub struct Lab {
     pub waits_for_steps: bool,
     /// From `lab: 3`: no step begins after one has failed.
     pub stops_at_failure: bool,
-    /// From `lab: 4`: an expectation's deadline (`within`) counts from the start of its step, not
-    /// from the end of the step's action.
-    pub within_includes_action: bool,
-    /// From `lab: 4`: a step waits until the cluster has finished reacting to earlier faults, if an
-    /// expectation with `within` could otherwise pass too early.
-    pub waits_to_settle: bool,
+    /// The rules by which its expectations were resolved, for those that are added later.
+    pub expectation_rules: ExpectationRules,
     /// From `lab: 4`: a power loss really loses data that a program has not synced. Also, a
     /// workload with `verify` is inconclusive unless its server failed at least once; this holds
     /// even if the server uses no mounted disk.

@@ -1,9 +1,9 @@
 //! Moves a limit on a client's outages to the end of the step whose outages it covers.
 
-use crate::model::{Backends, Claim, Expectation, Step, StepKind};
+use crate::model::{Backends, Claim, Expectation, ExpectationClock, Step, StepKind};
 
 /// Returns whether an expectation limits the outages of a client, other than for the whole run.
-pub(super) fn is_limit(expectation: &Expectation) -> bool {
+fn is_limit(expectation: &Expectation) -> bool {
     matches!(expectation.claim, Claim::Workload { .. }) && !expectation.timing.always
 }
 
@@ -28,7 +28,9 @@ pub(super) fn move_to_end(parts: &mut Vec<Step>) {
     if let StepKind::Parallel(branches) = &mut last.kind {
         limits.extend(take(branches));
     }
-    limits.iter_mut().for_each(|it| it.follows_action = true);
+    limits
+        .iter_mut()
+        .for_each(|it| it.clock = ExpectationClock::OF_STEP);
     if let Some(first) = limits.first() {
         parts.push(Step {
             name: None,

@@ -79,7 +79,7 @@ pub(crate) fn resolve(
         position: decoder.position(spec.span),
         text: one_line(decoder.source.slice(spec.span)),
         timing,
-        follows_action: false,
+        clock: Default::default(),
         claim,
     })
 }

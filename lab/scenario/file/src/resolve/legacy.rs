@@ -152,5 +152,5 @@ fn warn(expectation: &Expectation, message: &str, decoder: &mut Decoder<'_>) {
     let warning = Diagnostic::warning(Rule::VacuousExpectation, span, message);
     decoder
         .sink
-        .report(warning.hint("write `lab: 5`, in which it waits for the effect"));
+        .report(warning.hint("write `lab: 6`, in which it waits for the effect"));
 }

@@ -27,7 +27,7 @@ mod links;
 mod machine_kinds;
 mod machines;
 mod means;
-mod mode;
+pub(crate) mod mode;
 mod mount;
 mod names;
 mod only_in;
@@ -145,8 +145,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         skipped: skipped(file),
         waits_for_steps: defaults.waits_for_steps,
         stops_at_failure: defaults.stops_at_failure,
-        within_includes_action: defaults.within_includes_action,
-        waits_to_settle: defaults.waits_to_settle,
+        expectation_rules: defaults.expectations,
         checks_durability: defaults.checks_durability,
         checks_when_settled: defaults.checks_when_settled,
         awaits_timed_faults: defaults.checks_when_settled,

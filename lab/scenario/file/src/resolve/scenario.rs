@@ -1,6 +1,7 @@
 //! Resolves the steps of a scenario.
 
 use super::action::action;
+use super::mode::Beside;
 use super::selector::Selecting;
 use super::{
     Scope, ask, backends, client_limits, ending, expectation, fault, length, patterns, settings,
@@ -53,7 +54,11 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     let conditions = conditions(spec, selecting, decoder);
     let mut parts = faults(spec, selecting, decoder);
     parts.extend(actions(spec, selecting, decoder));
-    let acts = !parts.is_empty();
+    let beside = match (parts.is_empty(), &spec.run) {
+        (false, _) => Beside::Action,
+        (true, Some(_)) => Beside::Wait,
+        (true, None) => Beside::Nothing,
+    };
     super::means::apply(spec, &mut parts, selecting, decoder);
     ending::check_attempt(spec, decoder);
     if let Some(run) = &spec.run {
@@ -65,9 +70,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
             .flat_map(|one| expectation::resolve_each(one, selecting, decoder))
             .collect();
         for claim in &mut claims {
-            // Beside a mere `run`, a client's limit is about the faults of earlier steps.
-            let stands_alone = selecting.lab.checks_when_settled && client_limits::is_limit(claim);
-            claim.follows_action = acts || (spec.run.is_some() && !stands_alone);
+            claim.clock = selecting.lab.expectation_rules.clock(claim, beside);
         }
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }

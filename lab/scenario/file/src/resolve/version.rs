@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use base::Generation;
 
+use super::mode::ExpectationRules;
 use crate::diagnostic::Diagnostic;
 use crate::model::{AssumedTimes, Keep, Lab, Skipped, Start, WorkingDirectory};
 use crate::rule::Rule;
@@ -30,8 +31,7 @@ pub(super) struct Defaults {
     pub(super) stops_at_failure: bool,
     pub(super) needs_measurements: bool,
     pub(super) has_documented_defaults: bool,
-    pub(super) within_includes_action: bool,
-    pub(super) waits_to_settle: bool,
+    pub(super) expectations: ExpectationRules,
     pub(super) waits_for_lost_owner: bool,
     pub(super) waits_for_sql_server: bool,
     pub(super) tolerates_leases: bool,
@@ -56,8 +56,7 @@ const VERSION_1: Defaults = Defaults {
     stops_at_failure: false,
     needs_measurements: false,
     has_documented_defaults: true,
-    within_includes_action: false,
-    waits_to_settle: false,
+    expectations: ExpectationRules::Confirmed,
     waits_for_lost_owner: true,
     waits_for_sql_server: false,
     tolerates_leases: false,
@@ -89,8 +88,7 @@ const VERSION_3: Defaults = Defaults {
 };
 
 const VERSION_4: Defaults = Defaults {
-    within_includes_action: true,
-    waits_to_settle: true,
+    expectations: ExpectationRules::Waiting,
     waits_for_lost_owner: false,
     waits_for_sql_server: true,
     tolerates_leases: true,
@@ -99,6 +97,7 @@ const VERSION_4: Defaults = Defaults {
 };
 
 const VERSION_5: Defaults = Defaults {
+    expectations: ExpectationRules::Settled,
     checks_when_settled: true,
     has_whole_client_path: true,
     needs_clearing: true,
@@ -108,7 +107,10 @@ const VERSION_5: Defaults = Defaults {
     ..VERSION_4
 };
 
-const VERSION_6: Defaults = Defaults { ..VERSION_5 };
+const VERSION_6: Defaults = Defaults {
+    expectations: ExpectationRules::OneClock,
+    ..VERSION_5
+};
 
 impl Defaults {
     /// Returns the default `SameSubnetThreshold` that this schema version imposes on the Windows

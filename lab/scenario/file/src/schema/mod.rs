@@ -110,7 +110,7 @@ fn with_parts(mut whole: Json) -> Json {
     let registers = json!({ "type": "object", "required": ["resource-types"] });
     json!({
         "$schema": dialect,
-        "title": "looksalive lab file, schema versions 1 to 5",
+        "title": "looksalive lab file, schema versions 1 to 6",
         "if": {
             "required": ["lab"],
             "not": { "required": ["include"] },

@@ -87,7 +87,7 @@ fn what_cannot_be_included_is_refused_where_it_is_named() {
             "name: x\ninclude: ./parts/../itself.lab.yaml\n",
         ),
         ("parts/list.yaml", "- 1\n"),
-        ("parts/newer.yaml", "name: x\nlab: 6\n"),
+        ("parts/newer.yaml", "name: x\nlab: 7\n"),
         ("parts/two.yaml", "a: 1\n---\nb: 1\n"),
     ]);
     for (name, rule, at, place) in [

@@ -95,7 +95,7 @@ fn version_1_gets_one_line_about_the_defaults_that_differ_on_its_backend() {
     let line = |what: &str| {
         [format!(
             "x:1:6: with `lab: 1`, SameSubnetThreshold is 10, not 20{what}; \
-             write `lab: 5` for the current defaults"
+             write `lab: 6` for the current defaults"
         )]
     };
     assert_eq!(old.advice(BackendKind::Sim), line(""));

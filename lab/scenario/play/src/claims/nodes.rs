@@ -118,5 +118,9 @@ fn check_standing(name: &str, standing: NodeStanding, is: NodeStanding) -> Truth
         return Ok(());
     }
     let (is, not) = (standing.label().to_lowercase(), is.label().to_lowercase());
-    refuted(format!("{name} is {is}, not {not}"))
+    // A node that is down has the normal standing too.
+    refuted(match standing == NodeStanding::default() {
+        true => format!("{name} is not {not}"),
+        false => format!("{name} is {is}, not {not}"),
+    })
 }

@@ -73,7 +73,7 @@ impl Player<'_> {
         // The `always` expectations apply only to the scenario, so drop them.
         self.always.clear();
         self.client_limits.clear();
-        self.step_limits.clear();
+        self.early.clear();
         self.confirm_before_step();
         let open = |row: &&mut crate::report::Step| {
             row.verdict == Verdict::Inconclusive && row.detail.is_none()

@@ -16,7 +16,7 @@ pub(super) struct Asked<'s> {
     /// The student's answer and, for a task, whether it was achieved.
     given: (Option<String>, bool),
     /// The steps that run before the answer is graded.
-    inner: Box<Task<'s>>,
+    pub(super) inner: Box<Task<'s>>,
     /// If the question is whether an expectation holds: checks that expectation once the steps are
     /// over.
     answer: Option<Box<Watch>>,
@@ -60,7 +60,7 @@ impl<'s> Asked<'s> {
                 position: self.question.position,
                 text: String::new(),
                 timing: Timing::default(),
-                follows_action: false,
+                clock: Default::default(),
                 claim: claim.clone(),
             };
             Box::new(Watch::new(now, player.now()))

@@ -1,11 +1,11 @@
 //! Checks one expectation or condition of a scenario, and writes the verdict into its report row.
 
 use base::Timestamp;
-use file::model::Expectation;
+use file::model::{Claim, ClockStart, Expectation, Mode, Timing};
 use file::span_text;
 
 use super::Player;
-use super::step_limit::StepLimit;
+use super::early::{Early, Progress};
 use super::watch::Watch;
 use crate::claims::Truth;
 use crate::report::{StepType, Verdict};
@@ -18,9 +18,10 @@ pub(super) struct Check {
     pub(super) row: usize,
     /// Whether it is a `when` condition, whose failure is inconclusive and skips the guarded steps.
     is_condition: bool,
-    /// Only in files with a schema version before `lab: 4`: the time limit that the expectation
-    /// would have from that version on. Missing it causes a warning.
-    newer_limit: Option<Box<StepLimit>>,
+    /// The advisory clock of an older file. Missing it causes a warning.
+    advisory: Option<Box<Early>>,
+    /// Tells, after a failure, when the clock started; empty if it started with the check.
+    clock_note: String,
 }
 
 impl Check {
@@ -34,7 +35,7 @@ impl Check {
     ) -> Option<Self> {
         let row = player.begin(expectation.position, name, step_type, &expectation.text);
         let is_condition = step_type == StepType::When;
-        let mut limit = player.take_step_limit(expectation);
+        let early = player.take_early(expectation);
         if let Err(why) = player.can_evaluate(&expectation.claim) {
             let verdict = match is_condition {
                 true => Verdict::Inconclusive,
@@ -43,43 +44,58 @@ impl Check {
             player.decide(row, verdict, Some(why.to_string()));
             return None;
         }
-        if !is_condition
-            && player.begin_client_limit(row, expectation, limit.as_ref().map(|it| it.began))
-        {
+        if !is_condition && player.begin_client_limit(row, expectation, early.as_ref()) {
             return None;
         }
-        if limit.as_ref().is_some_and(|it| it.was_seen) {
-            player.decide(row, Verdict::Passed, None);
-            player.note_check(true);
-            return None;
-        }
-        limit.take_if(|_| expectation.timing.within.is_none());
-        let mut watch = Watch::new(expectation.clone(), player.now());
-
-        let includes_action = player.target.lab().within_includes_action || watch.is_recovery();
-        if let Some(limit) = limit.take_if(|_| includes_action) {
-            if let Some(found) = limit.missed {
-                let within = span_text(limit.limit.since(limit.began));
-                let took = player.now().since(limit.began).as_secs_f64();
-                let why = if watch.is_recovery() {
-                    format!("{found}; the recovery took longer than `within: {within}`")
-                } else {
-                    format!(
-                        "{found}; `within: {within}` counts from the start of the step, whose \
-                         fault, action and `run` took {took:.1} s"
-                    )
-                };
-                player.decide(row, found.verdict(), Some(why));
-                return None;
-            }
-            watch.count_from(limit.began);
-        }
-        Some(Self {
-            watch,
+        let check = Self {
+            watch: Watch::new(expectation.clone(), player.now()),
             row,
             is_condition,
-            newer_limit: limit.map(Box::new),
-        })
+            advisory: None,
+            clock_note: String::new(),
+        };
+        match early {
+            Some(early) => check.take_over(early, player),
+            None => Some(check),
+        }
+    }
+
+    /// Goes on from what was found before the scenario reached the expectation; `None` if that
+    /// decides it.
+    fn take_over(mut self, early: Early, player: &mut Player<'_>) -> Option<Self> {
+        let Expectation { clock, timing, .. } = *self.watch.expectation();
+        let was_seen = matches!(early.progress, Progress::Seen);
+        if clock.is_advisory && !(was_seen && clock.start == ClockStart::Step) {
+            self.advisory = (!was_seen).then(|| Box::new(early));
+            return Some(self);
+        }
+        self.clock_note = clock_note(&early, timing, player).unwrap_or_default();
+        if let Some(since) = early.is_next_since {
+            player.rows[self.row].at = since.into();
+        }
+        match early.progress {
+            Progress::Counting | Progress::Recorded => {
+                self.watch = self.watch.counted_from(early.began)
+            }
+            Progress::Watching => self.watch = early.watch.with_timing(timing),
+            Progress::Seen => {
+                player.decide(self.row, Verdict::Passed, None);
+                player.note_check(true);
+                return None;
+            }
+            Progress::Missed(found) => {
+                self.decide(player, Err(found));
+                return None;
+            }
+            Progress::Decided(at, found) => {
+                self.watch = early.watch;
+                self.decide(player, found);
+                let row = &mut player.rows[self.row];
+                (row.at, row.until) = (self.watch.began().into(), at.into());
+                return None;
+            }
+        }
+        Some(self)
     }
 
     pub(super) fn deadline(&self) -> Option<Timestamp> {
@@ -88,9 +104,10 @@ impl Check {
 
     /// Checks the expectation; returns whether its step can continue.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
+        let mode = self.watch.expectation().timing.mode;
         let found = match self.watch.poll(&mut player.facts()) {
             Some(found) => found,
-            None if self.watch.only_awaits_settling() && !player.target.lab().waits_to_settle => {
+            None if self.watch.only_awaits_settling() && matches!(mode, Mode::ConfirmedIf(_)) => {
                 player.confirm_later(self.row, self.watch.hand_over());
                 Ok(())
             }
@@ -126,28 +143,85 @@ impl Check {
                     player.note_check(self.watch.has_seen_effect());
                     player.await_answer(self.row, self.watch.expectation());
                 }
-                if let Some(row) = player.rows.get_mut(self.row) {
-                    row.warning = self.warning();
-                }
+                player.rows[self.row].warning = self.clock_warning(player);
             }
             Err(found) if self.is_condition => {
                 let why = format!("the step is left out: {found}");
                 player.decide(self.row, Verdict::Inconclusive, Some(why));
             }
-            Err(found) => player.decide(self.row, found.verdict(), Some(found.to_string())),
+            Err(found) => {
+                let why = format!("{found}{}", self.clock_note);
+                player.decide(self.row, found.verdict(), Some(why));
+            }
         }
     }
 
-    /// Returns the warning for an expectation that has passed, but would fail from `lab: 4` on.
-    fn warning(&self) -> Option<String> {
-        let (limit, held_at) = (self.newer_limit.as_ref()?, self.watch.holds_since()?);
-        let came_late = held_at > limit.limit.max(self.watch.began());
-        (limit.missed.is_some() || came_late).then(|| {
-            let took = held_at.since(limit.began).as_secs_f64();
-            format!(
+    /// Returns the warning for an expectation that has passed, but has missed its advisory clock.
+    fn clock_warning(&self, player: &Player<'_>) -> Option<String> {
+        let (early, held_at) = (self.advisory.as_ref()?, self.watch.holds_since()?);
+        let Expectation { clock, timing, .. } = *self.watch.expectation();
+        let came_late = timing.within.is_some() && held_at > early.limit()?.max(self.watch.began());
+        let took = held_at.since(early.began).as_secs_f64();
+        Some(match (&early.progress, clock.start) {
+            (Progress::Counting, _) if !came_late => return None,
+            // A command is not run early.
+            _ if timing.is_throughout() && matches!(self.watch.claim(), Claim::Exec { .. }) => {
+                return None;
+            }
+            (Progress::Missed(found), _) if timing.is_throughout() => format!(
+                "it was not true before its check began ({found}); from `lab: 6` it also covers \
+                 the action beside it and the wait of the expectations before it"
+            ),
+            (_, ClockStart::Step) => format!(
                 "it held {took:.1} s after the start of its step; `within` leaves out the step's \
                  fault, action and `run` here, and includes them from `lab: 4`"
-            )
+            ),
+            _ => format!(
+                "it was found true {took:.1} s after {}; `within` leaves out the time of earlier \
+                 steps here, and counts from there from `lab: 6`",
+                clock_start(early, player)
+            ),
         })
+    }
+}
+
+/// Explains a clock that has started before the scenario reached its expectation.
+fn clock_note(early: &Early, timing: Timing, player: &Player<'_>) -> Option<String> {
+    let took = player.now().since(early.began).as_secs_f64();
+    let is_missed = matches!(early.progress, Progress::Missed(_));
+    let key = if timing.always { "always" } else { "for" };
+    let is_early = timing.is_throughout() && early.limit()? < player.now();
+    let restart = "to count from here, add `run: 0s` to this step";
+    Some(
+        match (
+            early.watch.expectation().clock.start,
+            timing.within.map(span_text),
+        ) {
+            (_, Some(within)) if is_missed && early.watch.is_recovery() => {
+                format!("; the recovery took longer than `within: {within}`")
+            }
+            (ClockStart::Step, Some(within)) if is_missed => format!(
+                "; `within: {within}` counts from the start of the step, whose fault, action and \
+             `run` took {took:.1} s"
+            ),
+            (ClockStart::Latest, Some(within)) if took > 0.0 => format!(
+                "; `within: {within}` counts from {}; {restart}",
+                clock_start(early, player)
+            ),
+            _ if !is_early || !matches!(early.progress, Progress::Decided(..)) => return None,
+            (ClockStart::Step, _) => format!(
+                "; `{key}` covers the fault, action and `run` of its step; to begin after them, make \
+             it the next step"
+            ),
+            _ => format!("; `{key}` begins together with the expectations before it; {restart}"),
+        },
+    )
+}
+
+/// Names the moment at which a clock has started.
+fn clock_start(early: &Early, player: &Player<'_>) -> String {
+    match early.started_by.and_then(|it| player.rows.get(it)) {
+        Some(row) => format!("the `{}` in {}", row.step.label(), row.place()),
+        None => "the start of the expectations before it".to_owned(),
     }
 }

@@ -7,9 +7,10 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Expectation, Mode};
+use file::model::{Claim, ClockStart, Expectation, Lab, Mode};
 
 use super::Player;
+use super::early::Early;
 use super::evidence::CLIENT_POLL;
 use super::facts::{Facts, check_pause};
 use crate::claims::Found;
@@ -69,14 +70,20 @@ impl ClientLimit {
     }
 }
 
+/// Returns whether an expectation is checked as such a limit.
+pub(super) fn is_client_limit(expectation: &Expectation, lab: &Lab) -> bool {
+    matches!(expectation.claim, Claim::Workload { .. })
+        && lab.checks_when_settled
+        && expectation.timing.mode != Mode::Once
+}
+
 impl Player<'_> {
     /// Begins to check an expectation if it is such a limit, and returns whether it is.
-    /// `step_began` is given if its step has a fault or an action.
     pub(super) fn begin_client_limit(
         &mut self,
         row: usize,
         expectation: &Expectation,
-        step_began: Option<Timestamp>,
+        early: Option<&Early>,
     ) -> bool {
         let (now, timing) = (self.now(), expectation.timing);
         let Claim::Workload {
@@ -87,7 +94,7 @@ impl Player<'_> {
         else {
             return false;
         };
-        let applies = self.target.lab().checks_when_settled && timing.mode != Mode::Once;
+        let applies = is_client_limit(expectation, self.target.lab());
         let Some(client) = self
             .clients
             .iter()
@@ -95,8 +102,12 @@ impl Player<'_> {
         else {
             return false;
         };
+        let is_in_step = expectation.clock.start == ClockStart::Step;
+        let early = early.filter(|_| is_in_step || !expectation.clock.is_advisory);
+        let step_began = early.filter(|_| is_in_step).map(|it| it.began);
+        let began = early.and_then(|it| it.is_next_since).unwrap_or(now);
         let (scope, from) = match step_began {
-            _ if timing.always => (Scope::Run, step_began.unwrap_or(now)),
+            _ if timing.always => (Scope::Run, step_began.unwrap_or(began)),
             Some(began) => (Scope::Step, began),
             None if self.disruptions.is_empty() => (Scope::Run, Timestamp::ZERO),
             None => (Scope::SoFar, Timestamp::ZERO),
@@ -108,8 +119,8 @@ impl Player<'_> {
             period: from..Timestamp::NEVER,
             least: *pause_min,
             most: *pause_max,
-            not_before: now + timing.held_for.unwrap_or_default(),
-            deadline: step_began.unwrap_or(now) + timing.within.unwrap_or_default(),
+            not_before: began + timing.held_for.unwrap_or_default(),
+            deadline: early.map_or(now, |it| it.began) + timing.within.unwrap_or_default(),
             settled_at: None,
             next_check: (scope != Scope::Run).then_some(now),
         });

@@ -49,7 +49,7 @@ impl Player<'_> {
 
     /// Lets the cluster react to the last steps, for as long as a verdict depends on that.
     fn await_reaction(&mut self) {
-        self.step_limits.clear();
+        self.early.clear();
         self.look_ahead();
         if let Some(downtime) = &mut self.downtime
             && let Some(world) = self.target.world()

@@ -93,6 +93,9 @@ impl Player<'_> {
             let why = "no drawn fault hit anything; raise `for`, or lower `every` or `keep`";
             self.decide(row, Verdict::Inconclusive, Some(why.to_owned()));
         }
+        if is_over {
+            self.restart_clock(self.rows.len().checked_sub(1));
+        }
         is_over
     }
 }

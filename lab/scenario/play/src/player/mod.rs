@@ -24,6 +24,7 @@ mod confirmation;
 mod crash_states;
 mod downtime;
 mod drill;
+mod early;
 mod ending;
 mod evidence;
 mod exec;
@@ -35,9 +36,9 @@ mod grading;
 mod lesson;
 mod limits;
 
+mod sequence;
 mod shutdown;
 mod status;
-mod step_limit;
 mod summary;
 mod task;
 mod watch;
@@ -66,7 +67,6 @@ use facts::Facts;
 pub(crate) use failover::count as failover_count;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use status::messages as status_messages;
-use step_limit::StepLimit;
 pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
@@ -181,8 +181,9 @@ struct Player<'p> {
     /// The expectations that passed before the cluster had finished reacting to faults, and so are
     /// still being watched.
     unconfirmed: Vec<Unconfirmed>,
-    /// The time limits (`within`) of the expectations whose steps have begun.
-    step_limits: Vec<StepLimit>,
+    /// The expectations whose clock has started, and which the scenario has not reached.
+    early: Vec<early::Early>,
+    clock: early::ClockEvent,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
     /// The earliest end of the run, so that its timeline shows a failure that `look_ahead` has
@@ -219,7 +220,8 @@ impl<'p> Player<'p> {
             unchecked_fault: None,
             defers_checks: false,
             unconfirmed: Vec::new(),
-            step_limits: Vec::new(),
+            early: Vec::new(),
+            clock: early::ClockEvent::default(),
             downtime: None,
             shown_until: Timestamp::ZERO,
             awaited: Vec::new(),
@@ -257,15 +259,14 @@ impl<'p> Player<'p> {
             session.note_start();
         }
         if lab.start == Start::Settled {
-            task = Task::Serial {
-                left: [Task::Starting(start::Starting::default()), task].into(),
-            };
+            let starting = Task::Starting(start::Starting::default());
+            task = Task::Serial([starting, task].into_iter().collect());
         }
         let mut manual = ManualActs::new(acts);
         loop {
             self.run_clients();
             self.collect_evidence();
-            self.watch_step_limits();
+            self.check_early_deadlines();
             let rests = manual.poll(self);
             if self.taken_over {
                 task = Task::Done;
@@ -281,7 +282,7 @@ impl<'p> Player<'p> {
             let deadline = [
                 task.deadline(),
                 self.watch_deadline(),
-                self.step_limit_deadline(),
+                self.early_deadline(),
                 self.client_limit_deadline(),
                 self.evidence_deadline(),
                 by_hand,
@@ -405,6 +406,7 @@ impl<'p> Player<'p> {
     /// downtime.
     fn watch_all(&mut self) {
         self.run_clients();
+        self.watch_early();
         self.watch_always();
         self.watch_unconfirmed();
         self.watch_unawaited();

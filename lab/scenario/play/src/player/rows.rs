@@ -25,6 +25,9 @@ impl Player<'_> {
         if step == StepType::Fault {
             self.note_disruption(place);
         }
+        if matches!(step, StepType::Fault | StepType::Do) {
+            self.restart_clock(Some(place));
+        }
         place
     }
 

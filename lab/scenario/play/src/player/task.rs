@@ -1,6 +1,5 @@
 //! Steps as state machines: each is polled after every change and at its deadline.
 
-use std::collections::VecDeque;
 use std::ops::Range;
 
 use base::Timestamp;
@@ -15,6 +14,7 @@ use super::crash_states::CrashTest;
 use super::drill::{self, Awaiting};
 use super::drill_command::CommandStep;
 use super::exec::Run;
+use super::sequence::Sequence;
 use super::shutdown::Shutdown;
 use super::start::Starting;
 use crate::report::{StepType, Verdict};
@@ -26,8 +26,8 @@ pub(super) enum Task<'s> {
     Starting(Starting),
     /// Not begun.
     Waiting(&'s Step),
-    /// Steps that run in sequence; `left` has the remaining ones in order.
-    Serial { left: VecDeque<Self> },
+    /// Steps that run in sequence.
+    Serial(Sequence<'s>),
     /// Steps that run concurrently.
     Parallel(Vec<Self>),
     /// Time passes.
@@ -69,15 +69,13 @@ pub(super) enum Task<'s> {
 
 impl<'s> Task<'s> {
     pub(super) fn serial(steps: &'s [Step]) -> Self {
-        Self::Serial {
-            left: steps.iter().map(Task::Waiting).collect(),
-        }
+        Self::Serial(steps.iter().map(Task::Waiting).collect())
     }
 
     /// Begins the parts of one step, such as its fault and its expectations. The expectations'
     /// `within` may count from this moment.
     pub(super) fn parts(steps: &'s [Step], player: &mut Player<'_>) -> Self {
-        player.begin_step_limits(steps);
+        player.start_step_clocks(steps);
         Self::serial(steps)
     }
 
@@ -108,16 +106,12 @@ impl<'s> Task<'s> {
                 }
                 true
             }
-            Self::Serial { left } => {
-                while left.front_mut().is_some_and(|first| first.poll(player)) {
-                    left.pop_front();
-                }
-                left.is_empty()
-            }
+            Self::Serial(sequence) => sequence.poll(player),
             Self::Parallel(tasks) => poll_parallel(tasks, player),
             Self::Until { at, .. } if player.now() < *at => false,
             Self::Until { row, .. } => {
                 player.decide(*row, Verdict::Passed, None);
+                player.restart_clock(Some(*row));
                 true
             }
             Self::Answers(answers) => answers.poll(player),
@@ -145,8 +139,10 @@ impl<'s> Task<'s> {
             }
             Self::Command { run, row } => run.poll_action(player, *row),
             Self::Guarded { check, steps } => {
-                let is_decided = check.poll(player);
-                return is_decided.then(|| match player.has_passed(check.row) {
+                check
+                    .poll(player)
+                    .then(|| player.restart_clock(Some(check.row)))?;
+                return Some(match player.has_passed(check.row) {
                     true => Self::parts(steps, player),
                     false => Self::Done,
                 });
@@ -169,7 +165,7 @@ impl<'s> Task<'s> {
             | Self::Waiting(_)
             | Self::Command { .. }
             | Self::Done => None,
-            Self::Serial { left } => left.front().and_then(Task::deadline),
+            Self::Serial(sequence) => sequence.deadline(),
             Self::Parallel(tasks) => tasks.iter().filter_map(Task::deadline).min(),
             Self::Until { at, .. } => Some(*at),
             Self::Drawing {
@@ -268,9 +264,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
         StepKind::Parallel(steps) => Task::Parallel(steps.iter().map(Task::Waiting).collect()),
         StepKind::Repeat { times, steps } => {
             let rounds = (0..*times).map(|_| Task::serial(steps));
-            Task::Serial {
-                left: rounds.collect(),
-            }
+            Task::Serial(rounds.collect())
         }
         StepKind::When { condition, steps } => {
             let check = Check::begin(condition, name, StepType::When, player);
@@ -307,7 +301,10 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             player.inject(row, fault);
             Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
         }
-        StepKind::Drill(part) => drill::begin(step, part, player),
+        StepKind::Drill(part) => {
+            player.restart_clock(player.rows.len().checked_sub(1));
+            drill::begin(step, part, player)
+        }
         StepKind::Do(action, ending) => act(step, action, *ending, player),
         StepKind::Expect(expectations) => {
             let first = player.rows.len();

@@ -110,7 +110,7 @@ impl Watch {
         let Timing { within, mode, .. } = expectation.timing;
         let evidence = match mode {
             Mode::Settled => Evidence::Provisional(None),
-            Mode::SettledIf(_) => Evidence::Unchecked,
+            Mode::SettledIf(_) | Mode::ConfirmedIf(_) => Evidence::Unchecked,
             Mode::Once | Mode::Immediate => Evidence::Immediate,
         };
         let is_open = within.is_none() && matches!(mode, Mode::Settled | Mode::Once);
@@ -135,10 +135,17 @@ impl Watch {
     }
 
     /// Counts `within` from an earlier time.
-    pub(super) fn count_from(&mut self, start: Timestamp) {
-        if let Deadline::CountedFrom(at) = &mut self.deadline {
-            *at = start;
+    pub(super) fn counted_from(mut self, start: Timestamp) -> Self {
+        if self.expectation.timing.within.is_some() {
+            self.deadline = Deadline::CountedFrom(start);
         }
+        self
+    }
+
+    /// Goes on with other times.
+    pub(super) fn with_timing(mut self, timing: Timing) -> Self {
+        self.expectation.timing = timing;
+        self
     }
 
     /// Returns a copy of this watch that takes over its running command.
@@ -172,7 +179,7 @@ impl Watch {
 
     /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
     pub(super) fn is_recovery(&self) -> bool {
-        self.expectation.timing.mode == Mode::SettledIf(Leftover::InRecovery)
+        self.expectation.timing.mode.leftover() == Some(Leftover::InRecovery)
     }
 
     pub(super) fn needs_clients(&self) -> bool {
@@ -357,7 +364,7 @@ impl Watch {
             self.history = History::CameTrue;
         }
         let is_first_check = self.evidence == Evidence::Unchecked;
-        if let Mode::SettledIf(when) = self.expectation.timing.mode
+        if let Some(when) = self.expectation.timing.mode.leftover()
             && !self.holds()
             && (is_first_check || self.evidence == Evidence::Own)
         {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use file::Severity;
-use file::model::Lab;
+use file::model::{ExpectationRules, Lab};
 use play::report::{RunReport, Step, StepType, Verdict};
 use play::{Backend, Stop};
 
@@ -141,7 +141,7 @@ fn watch(lab: &Lab) -> Watched {
     let stays = match report.verdict {
         Verdict::Inconclusive => Duration::ZERO,
         // An older file can fail by what happens after its run, and a newer one too early.
-        Verdict::Failed if lab.within_includes_action && !lab.checks_when_settled => {
+        Verdict::Failed if lab.expectation_rules == ExpectationRules::Waiting => {
             Duration::from_secs(1)
         }
         _ => AFTER_RUN_MAX,
@@ -170,7 +170,10 @@ fn cut_short(lab: &Lab, report: &RunReport) -> Vec<Objection> {
         it.step == StepType::Expect && (lab.checks_when_settled || it.text.contains("within:"))
     };
     let mut rest = report.steps.iter().skip_while(|it| !waits(it));
-    let Some(next) = rest.find(disturbs).filter(|_| lab.within_includes_action) else {
+    let Some(next) = rest
+        .find(disturbs)
+        .filter(|_| lab.expectation_rules >= ExpectationRules::Waiting)
+    else {
         return Vec::new();
     };
     let mut short = lab.clone();

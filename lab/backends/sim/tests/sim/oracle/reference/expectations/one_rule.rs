@@ -35,7 +35,7 @@ impl Expected<'_> {
         if timing.within.is_none() && (timing.always || timing.held_for.is_some()) {
             return self.without_within();
         }
-        let start = if self.expectation.follows_action {
+        let start = if self.expectation.clock.start == file::model::ClockStart::Step {
             record.items[self.item].0
         } else {
             self.item
