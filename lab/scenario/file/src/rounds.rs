@@ -413,10 +413,10 @@ impl<'a> Rounds<'a> {
             text: text.clone(),
             timing: Timing {
                 within: Some(self.within),
-                always: false,
                 held_for,
                 // A recovery ends the round's faults, so a drill need not wait beyond it.
                 mode: self.lab.expectation_rules.mode_if(Leftover::InRecovery),
+                ..Timing::default()
             },
             clock: Default::default(),
             claim,

@@ -72,6 +72,20 @@ pub struct Timing {
     pub held_for: Option<Duration>,
     /// How the claim relates to the time at which the cluster has settled.
     pub mode: Mode,
+    /// What it means if heavy packet loss keeps the cluster from settling.
+    pub heavy_loss: HeavyLoss,
+}
+
+/// The effect on an expectation of packet loss that may remove a node at any time.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum HeavyLoss {
+    /// None, as for an expectation that says how long to watch.
+    #[default]
+    Ignored,
+    /// A pass that rests on a settled cluster gets a warning.
+    Warns,
+    /// A result that rests on a settled cluster is inconclusive.
+    Inconclusive,
 }
 
 impl Timing {
@@ -311,6 +325,19 @@ impl Claim {
         match self {
             Self::Group(it) => it.is.is_some_and(|it| it != GroupState::Online),
             Self::Resource { is, .. } => is.is_some_and(|it| !it.holds_in(ResourceState::Online)),
+            _ => false,
+        }
+    }
+
+    /// Returns whether it says that a role, resource or guest works, on whichever node.
+    #[must_use]
+    pub fn is_served_anywhere(&self) -> bool {
+        match self {
+            Self::Group(it) => {
+                it.is == Some(GroupState::Online) && it.node.is_none() && it.site.is_none()
+            }
+            Self::Resource { is, .. } => *is == Some(ResourceClaim::State(ResourceState::Online)),
+            Self::Guest { is, .. } => *is == Some(GuestState::Running),
             _ => false,
         }
     }

@@ -36,8 +36,8 @@ pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOpti
 pub use admin::PendingUpdate;
 pub use claim::{
     Bounds, Claim, ClockStart, ClusterState, EXEC_TIMEOUT, Expectation, ExpectationClock,
-    GroupClaim, Leftover, Mode, NodeChange, NodeClaim, ResourceClaim, Timing, VolumeKeyword,
-    WitnessState,
+    GroupClaim, HeavyLoss, Leftover, Mode, NodeChange, NodeClaim, ResourceClaim, Timing,
+    VolumeKeyword, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,

@@ -57,7 +57,7 @@ pub(crate) fn resolve(
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Expectation> {
-    let mut timing = super::mode::timing(spec, decoder);
+    let mut timing = super::mode::timing(spec, selecting.lab, decoder);
     if spec.broken && spec.claim.entries.is_empty() {
         return None;
     }

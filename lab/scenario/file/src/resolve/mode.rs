@@ -4,7 +4,7 @@ use base::{GroupState, NodeStanding};
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Claim, ClockStart, Expectation, ExpectationClock, Lab, Leftover, Mode, NodeClaim,
+    Claim, ClockStart, Expectation, ExpectationClock, HeavyLoss, Lab, Leftover, Mode, NodeClaim,
     ResourceClaim, Timing,
 };
 use crate::rule::Rule;
@@ -71,7 +71,7 @@ impl ExpectationRules {
 }
 
 /// Resolves the times of an expectation. Its mode depends on its claim; see [`of`].
-pub(super) fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timing {
+pub(super) fn timing(spec: &ExpectationSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Timing {
     let always = spec.always.as_ref().is_some_and(|always| always.value);
     if let (true, Some(other)) = (always, spec.within.as_ref().or(spec.r#for.as_ref())) {
         let message =
@@ -94,6 +94,11 @@ pub(super) fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timin
     }
     Timing {
         mode: Mode::default(),
+        heavy_loss: match (lab.expectation_rules, &spec.r#for) {
+            (ExpectationRules::OneClock, None) => HeavyLoss::Inconclusive,
+            (ExpectationRules::Settled, None) => HeavyLoss::Warns,
+            _ => HeavyLoss::Ignored,
+        },
         within: spec.within.as_ref().map(|within| within.value),
         always,
         held_for: spec.r#for.as_ref().map(|held| held.value),

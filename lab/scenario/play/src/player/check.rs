@@ -126,7 +126,10 @@ impl Check {
         match last.flatten() {
             Some(found) => self.decide(player, found),
             None if self.watch.is_running() || is_client_done == Some(false) => return false,
-            None if self.watch.holds() => self.decide(player, Ok(())),
+            None if self.watch.holds() => {
+                self.decide(player, Ok(()));
+                player.check_span_under_loss(self.row, self.watch.expectation().timing);
+            }
             None => {
                 let why = "the scenario ended before it had to hold".to_owned();
                 player.decide(self.row, Verdict::Inconclusive, Some(why));
@@ -136,6 +139,16 @@ impl Check {
     }
 
     fn decide(&self, player: &mut Player<'_>, found: Truth) {
+        let timing = self.watch.expectation().timing;
+        if timing.held_for.is_some() {
+            player.waited_until = player.now();
+        }
+        if let Some(caveat) = self.watch.caveat {
+            player.add_caveat(self.row, caveat, timing);
+            if caveat.is_decisive(timing) {
+                return;
+            }
+        }
         match found {
             Ok(()) => {
                 player.decide(self.row, Verdict::Passed, None);
@@ -143,7 +156,9 @@ impl Check {
                     player.note_check(self.watch.has_seen_effect());
                     player.await_answer(self.row, self.watch.expectation());
                 }
-                player.rows[self.row].warning = self.clock_warning(player);
+                if let Some(warning) = self.clock_warning(player) {
+                    player.rows[self.row].warning = Some(warning);
+                }
             }
             Err(found) if self.is_condition => {
                 let why = format!("the step is left out: {found}");

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, ClockStart, Expectation, Lab, Mode};
+use file::model::{Claim, ClockStart, Expectation, Lab, Mode, Timing};
 
 use super::Player;
 use super::early::Early;
@@ -31,6 +31,7 @@ pub(super) struct ClientLimit {
     pub(super) row: usize,
     client: usize,
     scope: Scope,
+    timing: Timing,
     period: Range<Timestamp>,
     least: Duration,
     most: Option<Duration>,
@@ -116,6 +117,7 @@ impl Player<'_> {
             row,
             client,
             scope,
+            timing,
             period: from..Timestamp::NEVER,
             least: *pause_min,
             most: *pause_max,
@@ -148,6 +150,9 @@ impl Player<'_> {
                     self.warn_of_earlier_outage(limit);
                 }
                 Err(why) => self.decide(limit.row, Verdict::Failed, Some(why)),
+            }
+            if !goes_on && self.has_passed(limit.row) && limit.most.is_some() {
+                self.check_span_under_loss(limit.row, limit.timing);
             }
             limit.next_check = None;
             goes_on

@@ -4,6 +4,7 @@ use admin::{ExpectationResult, Outcome, Response};
 use base::Timestamp;
 use file::model::{Claim, Expectation};
 
+use super::caveat::NEVER_SETTLES;
 use super::facts::Facts;
 use super::summary::is_wanted;
 use super::watch::Watch;
@@ -47,10 +48,18 @@ impl Expecting {
             clients,
         };
         for (result, watch) in &mut self.all {
-            if let Some(found) = watch.as_mut().and_then(|it| it.poll(&mut facts)) {
-                result.verdict = found.as_ref().map_or(Outcome::Failed, |()| Outcome::Passed);
-                (result.detail, result.took_ms, *watch) =
-                    (found.err().map(|it| it.to_string()), took.0, None);
+            if let Some(open) = watch
+                && let Some(found) = open.poll(&mut facts)
+            {
+                let is_undecided = open
+                    .caveat
+                    .is_some_and(|it| it.is_decisive(open.expectation().timing));
+                (result.verdict, result.detail) = match found {
+                    _ if is_undecided => (Outcome::Inconclusive, Some(NEVER_SETTLES.to_owned())),
+                    Ok(()) => (Outcome::Passed, None),
+                    Err(why) => (Outcome::Failed, Some(why.to_string())),
+                };
+                (result.took_ms, *watch) = (took.0, None);
             }
         }
         let is_over = self.all.iter().all(|(_, watch)| watch.is_none());

@@ -14,6 +14,7 @@ mod rows;
 mod ticket;
 
 mod answers;
+mod caveat;
 mod check;
 
 mod client_limit;
@@ -184,6 +185,8 @@ struct Player<'p> {
     /// The expectations whose clock has started, and which the scenario has not reached.
     early: Vec<early::Early>,
     clock: early::ClockEvent,
+    /// The end of the latest `run`, or of an expectation with `for`.
+    waited_until: Timestamp,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
     /// The earliest end of the run, so that its timeline shows a failure that `look_ahead` has
@@ -222,6 +225,7 @@ impl<'p> Player<'p> {
             unconfirmed: Vec::new(),
             early: Vec::new(),
             clock: early::ClockEvent::default(),
+            waited_until: Timestamp::ZERO,
             downtime: None,
             shown_until: Timestamp::ZERO,
             awaited: Vec::new(),

@@ -112,6 +112,7 @@ impl<'s> Task<'s> {
             Self::Until { row, .. } => {
                 player.decide(*row, Verdict::Passed, None);
                 player.restart_clock(Some(*row));
+                player.waited_until = player.now();
                 true
             }
             Self::Answers(answers) => answers.poll(player),

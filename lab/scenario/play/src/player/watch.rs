@@ -2,11 +2,14 @@
 //! expectation's claim is the condition that must hold. The cluster has settled when it has
 //! finished reacting to all faults.
 
+mod states;
+
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
 use file::model::{Claim, ClusterState, Expectation, Leftover, Mode, Timing};
 
+use super::caveat::Caveat;
 use super::evidence::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
 use super::facts::Facts;
@@ -16,66 +19,12 @@ use crate::Target;
 use crate::claims::{self, Found, Mismatch, Truth};
 use crate::settling::Rest;
 use crate::workload::Record;
+use states::{Deadline, Evidence, History, NextCheck, State};
 
 /// How long after `within` the success of a command still counts.
 const LAST_RUN: Duration = Duration::from_secs(1);
 /// The interval at which an unknown claim is checked while nothing changes.
 const REGROUP_POLL: Duration = Duration::from_secs(1);
-
-/// What the latest check has found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
-    /// The command of an `exec` without `within` does not run before the cluster has settled.
-    Postponed,
-    /// The claim is not known to hold.
-    Waiting,
-    /// The claim was false in the last poll that began before its deadline.
-    Overdue,
-    /// The claim has held since this time.
-    Holding(Timestamp),
-}
-
-/// What all checks so far have found. It only moves forward.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum History {
-    NeverFalse,
-    WasFalse,
-    /// The claim has held after it was false.
-    CameTrue,
-}
-
-/// The time by which a claim must begin to hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Deadline {
-    /// The end of `within`, which starts at this time.
-    CountedFrom(Timestamp),
-    /// The recovery of the cluster, which is tested again at this time.
-    Recovery(Timestamp),
-}
-
-/// What the next check waits for, if nothing changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NextCheck {
-    /// The time at which the expectation is decided.
-    Decision,
-    /// The claim is unknown, and is checked again at this time.
-    Retry(Timestamp),
-    /// A write of the claim's workload, which may be in an outage that has not ended.
-    Write,
-}
-
-/// Whether it counts that a claim holds, given that the cluster may still be reacting to a fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Evidence {
-    /// The claim has not been checked yet.
-    Unchecked,
-    /// The claim has been checked, and its result is not a leftover from before a fault.
-    Own,
-    /// The claim counts once the cluster has settled; settling is checked again at this time.
-    Provisional(Option<Timestamp>),
-    /// The claim counts as soon as it holds.
-    Immediate,
-}
 
 /// An expectation that is being checked.
 #[derive(Debug)]
@@ -89,6 +38,7 @@ pub(super) struct Watch {
     evidence: Evidence,
     /// When a provisional claim stopped holding.
     lost_at: Option<Timestamp>,
+    pub(super) caveat: Option<Caveat>,
     /// The command of an `exec`.
     probe: Option<Probe>,
     /// For a claim about many groups: the group that failed the last check, at which the next check
@@ -129,6 +79,7 @@ impl Watch {
             next_check: NextCheck::Decision,
             evidence,
             lost_at: None,
+            caveat: None,
             probe,
             blocker: GroupId(0),
         }
@@ -240,6 +191,10 @@ impl Watch {
     /// Checks the expectation now; returns its result once that is known.
     pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
         let result = self.collect(facts);
+        if let Some(found) = &result {
+            let loss = Caveat::of_loss(self.expectation.timing, found.is_ok(), facts.target);
+            self.caveat = loss.or(self.caveat.filter(|_| found.is_ok()));
+        }
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe)
             && self.state != State::Postponed
@@ -255,6 +210,14 @@ impl Watch {
         if matches!(self.deadline, Deadline::Recovery(at) if at <= now) {
             let next = facts.unsettled_until(Rest::Recovered).unwrap_or(now);
             self.deadline = Deadline::Recovery(next);
+            let is_down = self.history > History::NeverFalse && !self.holds();
+            if is_down
+                && next > now
+                && self.claim().is_served_anywhere()
+                && facts.unsettled_until(Rest::Settled).is_none()
+            {
+                self.caveat = Some(Caveat::AwaitedReturn);
+            }
             if self.state == State::Postponed && next <= now {
                 self.state = State::Waiting;
             }

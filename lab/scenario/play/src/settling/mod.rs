@@ -8,6 +8,7 @@
 mod decisions;
 mod detection;
 mod formation;
+pub(crate) mod loss;
 mod returns;
 
 use std::time::Duration;

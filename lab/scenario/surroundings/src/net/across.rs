@@ -4,7 +4,7 @@
 use base::{NetworkId, NodeId, NodeSet};
 
 use super::lines::Line;
-use super::{Arrival, Impairment, Load, Networks, Router, Station, Stations, Way};
+use super::{Arrival, Impairment, Load, Networks, Router, Rule, Station, Stations, Way};
 
 impl Networks {
     /// Returns the stations (machines, arrays and servers) whose traffic with `station` crosses
@@ -22,6 +22,17 @@ impl Networks {
             (false, false) => Stations(0),
         };
         Stations(all.0 & !Stations::one(station).0)
+    }
+
+    /// Returns whether any fault, link or router loses or damages packets at random.
+    #[must_use]
+    pub fn may_lose_packets(&self) -> bool {
+        let impaired = self.rules().iter().filter_map(|(_, rule)| match rule {
+            Rule::Impair { impairment, .. } => Some(*impairment),
+            _ => None,
+        });
+        let mut all = impaired.chain(self.routers.iter().map(|it| it.link));
+        all.any(|it| it.loss > 0 || it.corrupt > 0 || it.burst.is_some())
     }
 
     /// Returns the impairments that a request and its reply meet together. The server's address is

@@ -421,7 +421,8 @@ macro_rules! named {
 /// Without `..` and `_`, so that a new kind of claim or a new field does not compile.
 #[rustfmt::skip]
 fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
-    let Timing { within, always, held_for, mode } = expectation.timing;
+    // `heavy_loss` has no key, and cannot make an expectation false.
+    let Timing { within, always, held_for, mode, heavy_loss: _ } = expectation.timing;
     let claim = match &expectation.claim {
         Claim::Cluster { is, at } => named!("cluster": is, at),
         Claim::Group(GroupClaim { groups, is, node, site, owners, failovers }) =>
