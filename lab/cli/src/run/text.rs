@@ -176,6 +176,7 @@ fn workload(seen: &WorkloadSeen) -> String {
             .and_then(|it| it.assumed)
             .map(|it| it.duration().as_secs_f64());
         text.extend(assumed.map(|it| format!(", of which {it:.3} assumed by `times`")));
+        text.extend(longest.and_then(|it| Some(format!(": {}", it.cause.as_ref()?))));
         text.push('\n');
     } else {
         text.push_str(", never answered\n");

@@ -156,7 +156,7 @@ pub struct Failover {
 }
 
 /// A period in which a client got no answer.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Outage {
     /// The time of the first unanswered probe.
     pub at: Millis,
@@ -165,6 +165,9 @@ pub struct Outage {
     /// The part of `took` that rests on assumed start times; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assumed: Option<Millis>,
+    /// The reason for the largest part of it; absent unless the client is modelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
 }
 
 /// The results of a background client.

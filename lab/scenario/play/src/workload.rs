@@ -37,7 +37,7 @@ use files::Writer;
 use findings::Findings;
 pub(crate) use lost::Disruption;
 use lost::Suspects;
-use path::Path;
+use path::{Obstacle, Path};
 use plan::Plan;
 use prober::Prober;
 pub use resolver::CachedName;
@@ -121,6 +121,8 @@ pub(crate) struct Record {
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
+    /// Each change of the reason for which its requests got no answer.
+    obstacles: Vec<(Timestamp, Obstacle)>,
     last: Timestamp,
     /// The scenario is over, and the client has yet to begin its final write and read.
     is_finishing: bool,
@@ -179,6 +181,7 @@ impl Record {
             tried_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
+            obstacles: Vec::new(),
             last: Timestamp::ZERO,
             is_finishing: false,
             writes: None,
@@ -207,6 +210,9 @@ impl Record {
             },
             Worker::Outside | Worker::Unable => return,
         };
+        if let Some((at, _)) = looks.iter().find(|(_, is_answered)| !is_answered) {
+            self.note_obstacle(*at, backend);
+        }
         looks.into_iter().for_each(|look| self.see(look));
         // An outage goes on between two attempts, however long one of them takes.
         self.last = self.last.max(backend.now());

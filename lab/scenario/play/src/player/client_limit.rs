@@ -3,6 +3,8 @@
 //! A limit covers the outages of its step. Standing alone it covers those so far, and before any
 //! fault or with `always` those up to the end of the run. An outage counts to its end.
 
+mod aftermath;
+
 use std::ops::Range;
 use std::time::Duration;
 
@@ -25,8 +27,8 @@ enum Scope {
     Run,
 }
 
-/// A limit that is not finally decided.
-#[derive(Debug)]
+/// A limit on a client's outages.
+#[derive(Clone, Debug)]
 pub(super) struct ClientLimit {
     pub(super) row: usize,
     client: usize,
@@ -155,6 +157,10 @@ impl Player<'_> {
                 self.check_span_under_loss(limit.row, limit.timing);
             }
             limit.next_check = None;
+            if !goes_on {
+                limit.period.end = limit.period.end.min(self.now());
+                self.decided_limits.push(limit.clone());
+            }
             goes_on
         });
         self.client_limits = limits;

@@ -82,15 +82,21 @@ impl Player<'_> {
                 waits.then(|| player.now() + CLOSING_POLL)
             });
         }
+        self.measure_failed_limits();
         self.end_client_limits();
         self.watch_while(|player| {
             player.awaits_client_limits(&(0..usize::MAX));
             player.client_limit_deadline()
         });
+        self.measure_failed_limits();
+        self.warn_of_uncovered_outages();
     }
 
     /// Lets time pass with all background checks, while `next_check` returns when to ask it again.
-    fn watch_while(&mut self, mut next_check: impl FnMut(&mut Self) -> Option<Timestamp>) {
+    pub(super) fn watch_while(
+        &mut self,
+        mut next_check: impl FnMut(&mut Self) -> Option<Timestamp>,
+    ) {
         while let Some(next) = next_check(self) {
             if !self.goes_on() {
                 return self.abandon_checks();

@@ -175,6 +175,7 @@ struct Player<'p> {
     rows: Vec<Step>,
     always: Vec<Check>,
     client_limits: Vec<client_limit::ClientLimit>,
+    decided_limits: Vec<client_limit::ClientLimit>,
     /// The row of the latest fault, until a check has seen what came of it.
     unchecked_fault: Option<usize>,
     /// Set while the faults and actions of parallel steps begin, before their expectations.
@@ -220,6 +221,7 @@ impl<'p> Player<'p> {
             rows: Vec::new(),
             always: Vec::new(),
             client_limits: Vec::new(),
+            decided_limits: Vec::new(),
             unchecked_fault: None,
             defers_checks: false,
             unconfirmed: Vec::new(),

@@ -1,12 +1,13 @@
 //! What a client has seen: its answers and its outages.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
 use file::model::Workload;
 
-use super::{Look, Record, Worker};
+use super::{Look, Obstacle, Record, Worker};
 use crate::assumed::assumed_part;
 use crate::backend::Backend;
 use crate::report::{Millis, Outage, WorkloadSeen};
@@ -27,6 +28,38 @@ impl Record {
         if answers {
             self.answered_at = at;
         }
+    }
+
+    /// Records why a modelled client has had no answer at a time.
+    pub(super) fn note_obstacle(&mut self, at: Timestamp, backend: &dyn Backend) {
+        let obstacle = match &self.worker {
+            Worker::Probing(it) => it.path.obstacle(backend),
+            Worker::Writing(it) => it.path.obstacle(backend),
+            Worker::Sql(it) => it.path.obstacle(backend),
+            _ => return,
+        };
+        if self.obstacles.last().is_none_or(|it| it.1 != obstacle) {
+            self.obstacles.push((at, obstacle));
+        }
+    }
+
+    /// Returns the reason for the largest part of an outage, if the client is modelled.
+    pub(crate) fn cause_of(&self, outage: Range<Timestamp>) -> Option<Obstacle> {
+        let (mut parts, mut end) = (BTreeMap::<_, Duration>::new(), outage.end);
+        let before = &self.obstacles[..self.obstacles.partition_point(|it| it.0 < end)];
+        for &(at, obstacle) in before.iter().rev() {
+            *parts.entry(obstacle).or_default() += end.since(at.max(outage.start));
+            end = at;
+            if at <= outage.start {
+                break;
+            }
+        }
+        Some(parts.into_iter().max_by_key(|it| it.1)?.0)
+    }
+
+    /// Returns whether its latest unanswered request waited for a timer of its own.
+    pub(crate) fn awaits_own_timer(&self) -> bool {
+        self.obstacles.last().is_some_and(|it| it.1.expires())
     }
 
     /// Returns whether the client's latest attempt was answered, and the answer came after `time`.
@@ -100,7 +133,7 @@ impl Record {
         Some(outage.end.since(outage.start))
     }
 
-    fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
+    pub(crate) fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
         let over = self.outages.iter().map(|(at, took)| *at..*at + *took);
         over.chain(self.silent_since.map(|since| since..self.last))
     }
@@ -149,6 +182,7 @@ impl Record {
                     at: at.into(),
                     took: took.into(),
                     assumed: None,
+                    cause: self.cause_of(at..at + took).map(|it| it.to_string()),
                 })
                 .collect(),
         }

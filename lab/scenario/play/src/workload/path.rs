@@ -3,6 +3,8 @@
 //!
 //! Before `lab: 5` a request meets no loss or delay, and a probe ends at the address.
 
+mod obstacle;
+
 use std::time::Duration;
 
 use base::restype::{ResourceKind, Runner};
@@ -17,6 +19,7 @@ use super::resolver::Resolver;
 use super::route::{ByName, CONNECT_TIMEOUT, Route, Server, address_of, server_at};
 use crate::backend::Backend;
 use crate::serving;
+pub(crate) use obstacle::Obstacle;
 
 /// The first and the longest retransmission timeout; it doubles with each loss. Our assumptions.
 const RETRANSMIT_MIN: Duration = Duration::from_millis(300);
