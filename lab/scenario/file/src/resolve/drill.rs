@@ -135,8 +135,8 @@ impl<'a> Drill<'a> {
             )
         } else if !lab.has_whole_machines && (self.servers.len() > 1 || spec.nodes.is_some()) {
             (
-                "a drill of `nodes` or of several roles needs `lab: 5`",
-                "set `lab: 5`; before that, a node's own disk loses nothing",
+                "a drill of `nodes` or of several roles needs `lab: 5` or later",
+                "set `lab: 6`; before `lab: 5`, a node's own disk loses nothing",
             )
         } else if spec.group.is_some() && !self.servers.iter().all(serves) {
             (

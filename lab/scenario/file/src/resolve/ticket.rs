@@ -16,9 +16,11 @@ pub(super) fn add(file: &LabFile, lab: &mut Lab, scope: &Scope, decoder: &mut De
         )
     });
     if !lab.checks_when_settled {
-        decoder
-            .sink
-            .error(Rule::BadValue, spec.span, "a ticket needs `lab: 5`");
+        decoder.sink.error(
+            Rule::BadValue,
+            spec.span,
+            "a ticket needs `lab: 5` or later",
+        );
     }
     if !decoder.sink.has_errors()
         && !flatten(&test)

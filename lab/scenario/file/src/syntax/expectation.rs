@@ -20,6 +20,7 @@ record! {
     /// and before `lab: 5` now.
     ExpectationSpec {
         /// It is true after this time at most, and from then on until the cluster has settled.
+        /// From `lab: 6` the time counts from the latest fault, action or wait.
         optional within: At<Duration>,
         /// For a passing state: it is enough that it is true at some time up to its deadline.
         optional once: At<bool>,

@@ -77,7 +77,10 @@ impl Check {
             Progress::Counting | Progress::Recorded => {
                 self.watch = self.watch.counted_from(early.began)
             }
-            Progress::Watching => self.watch = early.watch.with_timing(timing),
+            Progress::Watching if clock.start == ClockStart::Step => {
+                self.watch = early.watch.after_action(timing, player.now())
+            }
+            Progress::Watching => self.watch = early.watch,
             Progress::Seen => {
                 player.decide(self.row, Verdict::Passed, None);
                 player.note_check(true);

@@ -147,7 +147,7 @@ impl Player<'_> {
         let (began, clock, mut watched) = (self.now(), expectation.clock, expectation.clone());
         let covers_action =
             clock.start == ClockStart::Step && !clock.is_advisory && watched.timing.is_throughout();
-        // `for` does not end before the action does.
+        // The time of `for` begins to run when the action has ended.
         watched.timing.always |= covers_action;
         self.early.push(Early {
             id: id_of(expectation),

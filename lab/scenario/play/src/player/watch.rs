@@ -93,9 +93,12 @@ impl Watch {
         self
     }
 
-    /// Goes on with other times.
-    pub(super) fn with_timing(mut self, timing: Timing) -> Self {
+    /// Goes on with these times after an action; `for` counts from `now`.
+    pub(super) fn after_action(mut self, timing: Timing, now: Timestamp) -> Self {
         self.expectation.timing = timing;
+        if self.holds() {
+            self.state = State::Holding(now);
+        }
         self
     }
 
