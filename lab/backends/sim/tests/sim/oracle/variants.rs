@@ -1,5 +1,6 @@
-//! Two properties of the verdicts of `lab: 5`: idle time changes none unless a timer of the cluster
-//! explains it, and a stricter expectation never turns a failure into a pass.
+//! Properties of the verdicts from `lab: 5` on: idle time changes none unless a timer of the
+//! cluster explains it, and a stricter expectation never turns a failure into a pass. From `lab: 6`
+//! neither does an added one.
 
 use play::report::Verdict;
 
@@ -24,7 +25,10 @@ const STRICTER: [(&str, &str); 10] = [
 
 /// Plays the variants of a lab that has ended as `class`, and returns the first that disagrees.
 pub(super) fn inconsistency(text: &str, class: Class, seed: u64) -> Option<Outcome> {
-    if !text.starts_with("lab: 5") || !matches!(class, Class::Passed | Class::Failed) {
+    let has_one_clock = text.starts_with("lab: 6");
+    if !(has_one_clock || text.starts_with("lab: 5"))
+        || !matches!(class, Class::Passed | Class::Failed)
+    {
         return None;
     }
     let found = |kind: &str, variant: &str| {
@@ -40,6 +44,16 @@ pub(super) fn inconsistency(text: &str, class: Class, seed: u64) -> Option<Outco
     {
         return Some(found("a stricter expectation passes", &variant));
     }
+    if class == Class::Failed && has_one_clock {
+        for (line, variant) in with_true_expectation(text, seed) {
+            if verdict(&variant).expect("the variant is valid") == Verdict::Passed {
+                return Some(found(
+                    "an added expectation makes it pass",
+                    &format!("in line {line}"),
+                ));
+            }
+        }
+    }
     let expected = if class == Class::Passed {
         Verdict::Passed
     } else {
@@ -54,6 +68,28 @@ pub(super) fn inconsistency(text: &str, class: Class, seed: u64) -> Option<Outco
     let is_wrong =
         verdict(&earlier) != Some(expected) && trial::compare(&earlier).class >= Class::FalseAlarm;
     is_wrong.then(|| found("idle time before it", &earlier))
+}
+
+/// Returns the lab with a claim that is always true, and the line of that: once before any step,
+/// and once among the last expectations. Only there may it wait for the cluster to settle, because
+/// elsewhere that would delay a fault or a `run`.
+fn with_true_expectation(text: &str, seed: u64) -> Vec<(usize, String)> {
+    let lines = Vec::from_iter(text.lines());
+    let first = lines.iter().position(|it| *it == "scenario:").unwrap() + 1;
+    let any = first + usize::try_from(seed).unwrap() % (lines.len() - first);
+    let last = lines
+        .iter()
+        .rposition(|it| !it.starts_with("  - { expect:"))
+        .unwrap()
+        + 1;
+    let places = [(any, "once: true"), (last, "within: 1m")].into_iter();
+    let insert = |(place, timing)| {
+        let step = format!("  - expect: {{ role: app, failovers: {{ at-most: 9999 }}, {timing} }}");
+        let mut all = lines.clone();
+        all.insert(place, &step);
+        (place + 1, all.join("\n"))
+    };
+    places.filter(|it| it.0 < lines.len()).map(insert).collect()
 }
 
 /// Returns the lab with more asked of its last step, if that ends in an expectation.

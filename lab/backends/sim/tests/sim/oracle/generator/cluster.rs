@@ -35,8 +35,9 @@ const WORKLOADS: Table = &[
 
 /// Draws a lab file without its scenario.
 pub(super) fn draw(words: &mut Words) -> String {
-    let version = words.weighted(&[(26, 5), (9, 4), (3, 3), (1, 2), (1, 1)]);
-    words.mark("lab5", version == 5);
+    let version = words.weighted(&[(18, 6), (8, 5), (9, 4), (3, 3), (1, 2), (1, 1)]);
+    words.mark("lab5", version >= 5);
+    words.mark("lab6", version >= 6);
     let has_limit = version >= 3 && words.chance(10);
     words.mark("limit", has_limit);
     let machines = machines(words);

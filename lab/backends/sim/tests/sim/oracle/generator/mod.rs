@@ -68,11 +68,7 @@ pub(crate) fn lab(seed: u64) -> String {
 fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
     let run = words.chance(if words.has("limit") { 70 } else { 30 });
     let run = run.then(|| words.fill("run: <200ms|3s|15s|45s|2m>"));
-    let expectation = expects.then(|| {
-        let table = words.weighted(&[(3, SERVICE_CLAIMS), (2, CLAIMS)]);
-        let (claim, timing) = (words.draw(table), words.draw(TIMINGS));
-        format!("expect: {{ {claim}{timing} }}")
-    });
+    let expectation = expects.then(|| draw_expectation(words));
     if let (None, Some(expectation), Some(step)) = (&run, &expectation, steps.last_mut())
         && words.has("lab5")
         && !step.contains("run:")
@@ -92,4 +88,13 @@ fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
             None => steps.push(key),
         }
     }
+    if expects && words.has("lab6") && words.chance(25) {
+        steps.push(draw_expectation(words));
+    }
+}
+
+fn draw_expectation(words: &mut Words) -> String {
+    let table = words.weighted(&[(3, SERVICE_CLAIMS), (2, CLAIMS)]);
+    let (claim, timing) = (words.draw(table), words.draw(TIMINGS));
+    format!("expect: {{ {claim}{timing} }}")
 }

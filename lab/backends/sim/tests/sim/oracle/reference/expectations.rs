@@ -1,5 +1,6 @@
 //! Holds an expectation to the record: its moment, `for`, `always` and `within`.
 
+mod clock;
 mod one_rule;
 
 use std::time::Duration;
@@ -108,7 +109,8 @@ impl<'a> Expected<'a> {
 
     fn without_within(&self) -> Option<Objection> {
         let (record, timing) = (self.record, self.expectation.timing);
-        let (first, begin) = (record.first_sample(self.item), record.begins[self.item]);
+        let start = self.covered_from();
+        let (first, begin) = (record.first_sample(start), record.begins[start]);
         if let Some(cause) = self.reading.denial(self.answers[first]) {
             return Some(self.object(Rule::NotSo, Some(cause), begin));
         }
@@ -116,7 +118,10 @@ impl<'a> Expected<'a> {
         let last_item = record.begins.len() - 1;
         let (scenario_end, until) = match timing.always {
             true => (record.begins[last_item], Duration::MAX),
-            false => (Duration::MAX, begin + timing.held_for?),
+            false => (
+                Duration::MAX,
+                record.begins[self.watched_from()] + timing.held_for?,
+            ),
         };
         let is_lost = |it: &&Period| {
             it.denies(begin, until, self.reading)

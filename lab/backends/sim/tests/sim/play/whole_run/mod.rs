@@ -1,6 +1,7 @@
 //! A verdict rests on what clients got, for as long as the cluster reacts to a fault.
 
 mod effects;
+mod one_clock;
 mod one_rule;
 mod polled;
 mod serving;

@@ -2,7 +2,7 @@
 
 use play::report::Verdict::{self, Failed, Inconclusive, Passed};
 
-const CLIENT: &str = "\nworkload: [{ name: c, kind: connect, from: cli, target: fs }]";
+pub(super) const CLIENT: &str = "\nworkload: [{ name: c, kind: connect, from: cli, target: fs }]";
 
 #[track_caller]
 fn ends(right: Verdict, steps: &str) {

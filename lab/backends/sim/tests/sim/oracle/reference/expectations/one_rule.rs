@@ -1,4 +1,4 @@
-//! The expectations of `lab: 5`.
+//! The expectations from `lab: 5` on.
 //!
 //! The oracle does not compute when a cluster has settled. It watches on long after an expectation
 //! has ended, and requires that only a fault's end or a returning node changes the answer then.
@@ -18,7 +18,7 @@ impl Expected<'_> {
     /// Returns why an expectation that was decided at `ended` must not pass.
     pub(super) fn by_one_rule(&self, ended: Duration) -> Option<Objection> {
         let (record, timing) = (self.record, self.expectation.timing);
-        let is_once = self.expectation.text.contains("once:");
+        let is_once = self.is_once();
         let is_event = matches!(
             self.expectation.claim,
             Claim::Event { .. } | Claim::Log { .. }
@@ -35,14 +35,10 @@ impl Expected<'_> {
         if timing.within.is_none() && (timing.always || timing.held_for.is_some()) {
             return self.without_within();
         }
-        let start = if self.expectation.clock.start == file::model::ClockStart::Step {
-            record.items[self.item].0
-        } else {
-            self.item
-        };
+        let start = self.counted_from();
         let deadline = timing.within.map(|it| record.begins[start] + it);
         let first = record.first_sample(if is_once && self.reading == Reading::Strict {
-            self.item
+            self.watched_from()
         } else {
             start
         });
@@ -99,7 +95,7 @@ impl Expected<'_> {
         let (samples, text) = (&self.record.samples, &self.record.lab.text);
         let then = &samples[samples
             .partition_point(|it| it.at + ROUNDING < ended)
-            .max(self.record.first_sample(self.item))
+            .max(self.record.first_sample(self.watched_from()))
             .min(period.first)];
         // Lost packets may cost a node at any time, and these states end by timers of their own.
         let has_timer = [
@@ -123,7 +119,7 @@ impl Expected<'_> {
         let in_step = record.items[step..self.item]
             .iter()
             .any(|it| it.1.disturbs());
-        let first = record.first_sample(if in_step { step } else { self.item });
+        let first = record.first_sample(if in_step { step } else { self.watched_from() });
         let has_fault = record.items[..self.item]
             .iter()
             .any(|it| matches!(it.1, Item::Fault));
