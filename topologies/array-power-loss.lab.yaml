@@ -2,7 +2,7 @@
 #
 # An array without power takes every disk away at once, and the reservations that protect them.
 # The cluster must live through it, and fence the disks again before it uses them.
-lab: 5
+lab: 6
 name: array-power-loss
 about:
   title: The array loses its power; the cluster keeps quorum and takes its disks back

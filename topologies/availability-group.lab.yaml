@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: availability-group
 about:
   title: A SQL Server availability group fails over by itself, as planned, and by force
@@ -59,7 +59,7 @@ scenario:
       - run: 25s
       - fault: { node: n1, do: power-off, for: 2m }
       - expect: { log: is not failover ready, node: n2, within: 90s }
-      - expect: { replica: orders/ag, node: [n2, n3], role: resolving, for: 10s }
+      - expect: { replica: orders/ag, node: [n2, n3], role: resolving, within: 90s, for: 10s }
   - name: a forced failover suspends the other replicas
     steps:
       - { do: failover, role: orders, to: n3, allow-data-loss: true }

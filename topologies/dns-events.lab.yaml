@@ -2,7 +2,7 @@
 #
 # What the event log says when a DNS server rejects all updates, or only some. The name is online
 # all the same. docs/network-names.md says which of the numbers are inferred.
-lab: 5
+lab: 6
 name: dns-events
 about:
   title: Events about DNS servers that reject updates

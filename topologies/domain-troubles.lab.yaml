@@ -2,7 +2,7 @@
 #
 # A virtual server lives in the domain: its computer object, its NetBIOS names, its records. Each
 # trouble of the domain has its own symptom: some fail the name, some only warn, some are repaired.
-lab: 5
+lab: 6
 name: domain-troubles
 about:
   title: What a network name does when its domain is in trouble

@@ -3,7 +3,7 @@
 # A clustered file server that real clients use. On backend `local`, as root, each machine is a
 # network namespace: smbclient on `cli` reaches FS1 at its address and finds the files that stand on
 # the clustered disk, whichever node owns it. Takes about half a minute of real time.
-lab: 5
+lab: 6
 name: file-server
 about:
   title: A file server whose share and files survive their node (half a minute on the wall clock, root)

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: five-node-dynamic-quorum
 about:
   title: With dynamic quorum votes follow the members, so nodes lost one by one end with a last one

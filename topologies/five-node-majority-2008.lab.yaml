@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: five-node-majority-2008
 about:
   title: Without dynamic quorum the third of five nodes that is lost takes the cluster with it

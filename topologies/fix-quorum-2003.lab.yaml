@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: fix-quorum-2003
 about:
   title: The quorum disk of a cluster of 2003 is gone, and its administrator names another one

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: force-quorum
 about:
   title: Two of five nodes are all that is left, and an administrator forces quorum

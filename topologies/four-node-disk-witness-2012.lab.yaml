@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: four-node-disk-witness-2012
 about:
   title: Four nodes of 2012 and a disk survive the loss of two, and the disk keeps its vote throughout

@@ -3,7 +3,7 @@
 # Four nodes in two rooms and a witness share in a third place. When the rooms lose sight of each
 # other each side has two votes; the side that locks the witness file has three of five and goes on.
 # A share witness keeps no copy of the cluster database, it only casts a vote.
-lab: 5
+lab: 6
 name: four-node-file-share-witness
 about:
   title: A share witness decides an even split of four nodes

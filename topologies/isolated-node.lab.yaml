@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: isolated-node
 about:
   title: A node that loses its networks keeps its virtual machines for a while

@@ -2,7 +2,7 @@
 #
 # What the event log says when a node cannot join: its connection is not secured in time, it does
 # not know the cluster's secret, or the cluster does not know its name.
-lab: 5
+lab: 6
 name: join-events
 about:
   title: Events about nodes that cannot join

@@ -3,7 +3,7 @@
 # What the event log says when a network name cannot keep its computer object or its DNS records in
 # order. None of these stops a name that is online. docs/network-names.md says which of the numbers
 # are inferred.
-lab: 5
+lab: 6
 name: name-events
 about:
   title: Events about computer objects and DNS records

@@ -2,7 +2,7 @@
 #
 # A virtual server registers its name in dynamic DNS. A name server that refuses or is silent costs
 # a warning: the name stays online, and clients find it where they found it before.
-lab: 5
+lab: 6
 name: name-not-registered
 about:
   title: A name server that refuses updates leaves the virtual server online, with a warning

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # What the event log says when disks, checkpoints, the cluster service or the database of a node fail.
-lab: 5
+lab: 6
 name: node-events
 about:
   title: Events about disks, the cluster service and its database

@@ -2,7 +2,7 @@
 #
 # Preferred owners say where a role should run, possible owners where it may run. Failback sends it
 # home when its best preferred owner is up again; without it a role stays where it failed over to.
-lab: 5
+lab: 6
 name: owners-and-failback
 about:
   title: Groups follow their owner lists and one of them goes home

@@ -2,7 +2,7 @@
 #
 # A network rarely breaks into two clean halves. What the cluster makes of other breaks depends on
 # one question: is there a majority whose members all reach each other?
-lab: 5
+lab: 6
 name: partition-shapes
 about:
   title: One node alone, two halves with a node in between, and a slow line with damaged packets

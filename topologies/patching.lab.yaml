@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: patching
 about: Two SQL Server nodes with a share witness are drained, restarted and resumed in turn.
 networks:

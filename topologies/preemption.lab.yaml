@@ -3,7 +3,7 @@
 # Nodes with little memory. A role of a high priority that finds no room makes one of a low
 # priority leave, and never the other way round: where the low one finds no room it waits until
 # there is some. A move to a paused node waits until the node is resumed.
-lab: 5
+lab: 6
 name: preemption
 about:
   title: Priorities decide who keeps its memory, and moves wait for their target

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: quarantine
 about:
   title: A node that leaves three times within an hour is kept out until somebody lets it in

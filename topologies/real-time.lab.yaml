@@ -3,7 +3,7 @@
 # Three nodes with everything short, for backends on the wall clock: heartbeats find a lost node
 # within half a second, checks find a dead program within one. `looksalive up` makes it in less than
 # a second, a failover takes two to three, and the scenario about ten of real time.
-lab: 5
+lab: 6
 name: real-time
 about:
   title: Three nodes that fail over while you watch (ten seconds on the wall clock)

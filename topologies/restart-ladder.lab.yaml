@@ -3,7 +3,7 @@
 # What happens to a resource that keeps failing: it is restarted where it is, as often as its policy
 # allows within the window; one failure more and the role fails over to another node. The role
 # counts its failovers as well, and stays failed when it has used them up.
-lab: 5
+lab: 6
 name: restart-ladder
 about:
   title: A resource fails its way up from restart to failover

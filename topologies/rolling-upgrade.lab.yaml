@@ -3,7 +3,7 @@
 # A cluster of 2016 becomes one of 2019, node by node, while its role goes on. The cluster behaves
 # like the older release until an administrator raises its functional level; after that there is no
 # way back for a node of the older one.
-lab: 5
+lab: 6
 name: rolling-upgrade
 about:
   title: Rolling upgrade from Windows Server 2016 to 2019

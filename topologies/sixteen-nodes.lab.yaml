@@ -3,7 +3,7 @@
 # Sixteen nodes on two networks and eight roles that are spread over them. The number of nodes is
 # even, so a disk witness breaks ties. Half of the nodes are lost at once, which is the most that
 # eight votes and a witness survive.
-lab: 5
+lab: 6
 name: sixteen-nodes
 about:
   title: Sixteen nodes lose half of their number at once

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: storage-spaces-direct
 about:
   title: Storage Spaces Direct repairs before the next node may be paused, and has its own quorum

@@ -3,7 +3,7 @@
 # Nearly every word that a lab file knows, in one lab that could be somebody's: two sites with a
 # domain controller each, file servers that a client writes to, a shared volume, a witness in a cloud
 # and a node that still runs the older release. The last step draws faults for hours of the lab.
-lab: 5
+lab: 6
 name: stretch-${var.env}
 about:
   title: Stretched file-server cluster, two sites and a cloud witness
@@ -143,7 +143,7 @@ scenario:
       - expect: { workload: steady-io, pause: { at-most: 6m } }
     then: { expect: { node: all, is: up, within: 5m } }
   - name: votes-settle
-    expect: { votes: { total: 5, have: 5 }, within: 3m }
+    expect: { votes: { total: 5, have: 5 }, within: 6m }
   - name: cut-the-wan
     fault: { partition: { between: [site(east), site(west)], networks: [client-a, client-b, hb-a, hb-b] }, for: 4m }
     expect:

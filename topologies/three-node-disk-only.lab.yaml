@@ -3,7 +3,7 @@
 # No majority, disk only: nodes have no say, whoever owns the quorum disk runs the cluster. Two of
 # three nodes may die at once, but the disk may not: it is a single point of failure, which is why
 # Microsoft no longer recommends this model.
-lab: 5
+lab: 6
 name: three-node-disk-only
 about:
   title: Disk-only quorum survives all nodes but one, and not the disk

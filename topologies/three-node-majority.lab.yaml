@@ -3,7 +3,7 @@
 # Three nodes, three votes, no witness: any two of them are a majority. Two losses at once are too
 # many; two losses one after the other are not, because dynamic quorum (2012 and later) takes the
 # vote of a lost node away as soon as the survivors have proved that they are the majority.
-lab: 5
+lab: 6
 name: three-node-majority
 about:
   title: Node majority keeps running after one node and after a second one later

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: three-node-shared-volume
 about:
   title: A cluster shared volume that every node writes, directly or through its coordinator

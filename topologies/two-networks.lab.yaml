@@ -3,7 +3,7 @@
 # Heartbeats run on every network that the cluster may use. While one of them carries them nobody is
 # lost, so a cut cable between the nodes moves nothing. The addresses of roles live on the network
 # for clients; the other one is for the cluster alone.
-lab: 5
+lab: 6
 name: two-networks
 about:
   title: One of two networks is cut and nothing moves

@@ -3,7 +3,7 @@
 # A server cluster of Windows Server 2003 with a quorum disk. Whoever owns the disk is the cluster.
 # When the nodes lose each other, the owner defends its SPC-2 reservation by renewing it every three
 # seconds; the other one resets the disk, waits seven seconds, and stops if the owner was there.
-lab: 5
+lab: 6
 name: two-node-2003-shared-disk
 about:
   title: The quorum disk of 2003, challenged by reset and defended by reserve

@@ -3,7 +3,7 @@
 # The smallest cluster that survives the loss of a node: two nodes have one vote each, so neither
 # has a majority alone. The witness disk is the third vote. Whoever reserves it after the split
 # goes on, the other one stops.
-lab: 5
+lab: 6
 name: two-node-disk-witness
 about:
   title: Two nodes and a disk witness lose the owner and fail over

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: two-site-stretch
 about:
   title: Two sites behind a router lose each other, and the witness at a third place decides

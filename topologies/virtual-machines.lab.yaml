@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: virtual-machines
 about:
   title: Virtual machines migrate, are drained by free memory, and freeze without their volume

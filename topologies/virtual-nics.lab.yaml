@@ -3,7 +3,7 @@
 # Machines with adapters of their own. On backend `local`, as root, each is a network namespace with
 # TAP devices and the cluster's virtual adapter; addresses of roles can be pinged from the client:
 # `looksalive exec cli -- ping 10.70.1.101`. The scenario takes about ten seconds of real time.
-lab: 5
+lab: 6
 name: virtual-nics
 about:
   title: An address moves while a client watches it (ten seconds on the wall clock, root)

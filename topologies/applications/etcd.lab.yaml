@@ -2,7 +2,7 @@
 #
 # Three etcd members, each with its data on its own disk, keep every acknowledged key. With
 # `--var options=--unsafe-no-fsync` they do not. Needs root, and this computer's etcd and etcdctl.
-lab: 5
+lab: 6
 name: etcd
 about: Three etcd members lose no acknowledged key, even if all lose power at once
 

@@ -2,7 +2,7 @@
 #
 # PostgreSQL keeps every committed row through a drill. With
 # `--var options=--synchronous_commit=off` it does not, and the lab names the rows that were lost.
-lab: 5
+lab: 6
 name: postgres
 about: PostgreSQL on a clustered disk loses no committed row when it fails over
 

@@ -2,7 +2,7 @@
 #
 # Redis keeps every acknowledged write through a drill if it syncs each one.
 # With `--var appendfsync=no` it does not, and the lab names the writes that were lost.
-lab: 5
+lab: 6
 name: redis
 about: Redis on a clustered disk loses no acknowledged write when it fails over
 

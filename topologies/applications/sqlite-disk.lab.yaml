@@ -3,7 +3,7 @@
 # SQLite with a rollback journal keeps every committed row through a drill with `synchronous=extra`.
 # With `--var synchronous=full`, its default, it does not sync the deletion of the journal, and a
 # power loss rolls the last commit back: https://sqlite.org/pragma.html#pragma_synchronous
-lab: 5
+lab: 6
 name: sqlite-disk
 about: SQLite on a clustered disk loses no committed row if it syncs its directory too
 

@@ -2,7 +2,7 @@
 #
 # Two servers on two nodes write to one SQLite database on a cluster shared volume, while its
 # coordinator fails in four ways. With `--var synchronous=off` acknowledged rows are lost.
-lab: 5
+lab: 6
 name: sqlite
 about: Two nodes share an SQLite database on a cluster shared volume, and lose no acknowledged row
 

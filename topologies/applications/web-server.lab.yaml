@@ -2,7 +2,7 @@
 #
 # A web server in containers, with its page on a clustered disk. Watch http://localhost:8080 while
 # it fails over. It runs this computer's python3, so no image is pulled.
-lab: 5
+lab: 6
 name: web-server
 about: A web server on a clustered disk fails over while a browser watches localhost:8080
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: what-is-a-cluster
 about:
   title: "1. What is a cluster?"

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: heartbeats
 about:
   title: "4. Heartbeats: late is not dead"

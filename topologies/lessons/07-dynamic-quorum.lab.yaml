@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: dynamic-quorum
 about:
   title: "7. Dynamic quorum: one after the other"

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: split-brain-and-forced-quorum
 about:
   title: "10. Split brain, and forced quorum"

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: availability-groups
 about:
   title: "11. SQL Server availability groups"

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 5
+lab: 6
 name: patching-hyper-v
 about:
   title: "12. Patching a Hyper-V cluster"

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: availability-group
 about: An availability group survives the loss of a site, and loses no commit
 sites: { east: {}, west: {} }

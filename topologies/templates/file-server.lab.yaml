@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: file-server
 about: A share survives the loss of its node, and loses no write
 networks:

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: hyper-v-patching
 about: Each host is drained and restarted, and no guest notices
 networks:

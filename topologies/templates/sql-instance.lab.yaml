@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: sql-instance
 about: A SQL Server failover cluster instance is moved, and survives a crash
 networks:

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-1
 about: The file server did not fail over
 include: [file-server.yaml]

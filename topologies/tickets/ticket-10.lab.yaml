@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-10
 about: The transaction log grows since the disaster test
 include: [sql.yaml]

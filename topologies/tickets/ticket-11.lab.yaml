@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-11
 about: A host cannot be drained for patching
 networks: { lan: { subnet: 10.0.0.0/24 } }

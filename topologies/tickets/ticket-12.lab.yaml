@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-12
 about: Everything is down after the flood
 include: [file-server.yaml]

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-2
 about: The file server stays down after a small failure
 include: [file-server.yaml]

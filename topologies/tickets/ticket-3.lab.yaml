@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-3
 about: Sessions break every night
 include: [file-server.yaml]

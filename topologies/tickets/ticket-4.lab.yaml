@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-4
 about: An alarm since the storage clean-up
 include: [file-server.yaml]

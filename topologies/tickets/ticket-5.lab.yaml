@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-5
 about: One of three nodes took everything down
 include: [file-server.yaml]

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-6
 about: A node does not come back
 include: [file-server.yaml]

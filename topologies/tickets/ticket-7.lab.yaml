@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-7
 about: The file server does not start after maintenance
 include: [file-server.yaml]

@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-8
 about: The shop is down long after each failover
 include: [sql.yaml]

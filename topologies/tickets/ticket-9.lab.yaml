@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: ticket-9
 about: The file server stopped with the old archive
 include: [file-server.yaml]

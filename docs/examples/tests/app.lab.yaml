@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: app
 vars:
   command: { default: sleep 3600 }

@@ -1,4 +1,4 @@
-lab: 5                                # the version of the file format
+lab: 6                                # the version of the file format
 name: common-keys
 networks: { lan: { subnet: 10.0.0.0/24 } }
 nodes:

@@ -15,7 +15,7 @@ import { explainSample, openLogsForm } from "./why.mjs";
 const createCluster = submitted(({ name, address }) => {
   closeDialog();
   openManager(name, JSON.stringify({
-    lab: 5,
+    lab: 6,
     name: "classroom",
     networks: { lan: { subnet: address.replace(/\d+$/, "0/24") } },
     nodes: { "SVR[1-4]": { networks: ["lan"] } },

@@ -15,7 +15,7 @@ pub use roles::RoleType;
 
 /// The lab file that the page's "start empty" button begins with.
 pub const EMPTY: &str = "\
-lab: 5
+lab: 6
 name: my-cluster
 networks:
   lan: { subnet: 10.0.1.0/24 }
