@@ -55,6 +55,9 @@ pub enum Outcome {
     TaskAborted,
     /// The path was lost before a response arrived. The command may or may not have run.
     PathLost,
+    /// The command waited in the initiator while the unit was out of reach, and the unit is back.
+    /// The command may have run before that pause, but was not sent after it.
+    PathRestored,
 }
 
 /// Formats the result as the last clause of an error message.
@@ -64,6 +67,7 @@ impl std::fmt::Display for Outcome {
             Self::Good(_) => f.write_str("done"),
             Self::ReservationConflict => f.write_str("someone else has reserved it"),
             Self::CheckCondition(sense) => sense.additional.fmt(f),
+            Self::PathRestored => f.write_str("its path was interrupted"),
             Self::Busy => f.write_str("it is busy"),
             Self::TaskSetFull => f.write_str("its queue is full"),
             Self::TaskAborted => f.write_str("the command was aborted"),

@@ -53,6 +53,9 @@ pub enum DiskCondition {
     /// The disk's reads and writes wait in a driver, without a timeout. A disk can have another
     /// condition as well.
     Stuck,
+    /// All commands to the disk wait until this condition ends. The disk is `Unreachable` or
+    /// `Silent` as well.
+    Held,
 }
 
 /// A node's response to a [`Request`].
@@ -81,6 +84,7 @@ wire::codec!(enum DiskCondition {
     2 = Broken,
     3 = Through(address),
     4 = Stuck,
+    5 = Held,
 });
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 

@@ -5,15 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use base::{DiskId, IoId, NodeId};
+use bottom::clusdisk::node_of;
 use initiator::{Path, Settings, Timeouts};
 use node::Event;
 use parking_lot::Mutex;
 use scsi::iscsi::login::Identity;
-use scsi::pr::Out;
+use scsi::pr::{InAction, Out, Reservation};
 use scsi::{Command, Lun, Outcome, Sense, SenseKey, asc};
+use shares::Execute;
 use tokio::sync::{mpsc, watch};
 
 use crate::clock::Clock;
@@ -26,6 +29,8 @@ use crate::options::{DiskPath, initiator_port};
 const NO_PATH_AFTER: Duration = Duration::from_secs(1);
 /// How long an initiator waits for an outcome; the simulator's value, for which there is no source.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
+/// How often the reservation is read after a hold; a new session begins with unit attentions.
+const READS_MAX: usize = 8;
 
 /// All clustered disks that the node knows.
 #[derive(Debug)]
@@ -50,6 +55,7 @@ impl Disks {
             conditions: BTreeMap::new(),
             portals: BTreeMap::new(),
             stuck: watch::Sender::default(),
+            held: watch::Sender::default(),
         };
         let ways = Ways(Arc::new(Mutex::new(known)));
         ways.0.lock().connect();
@@ -66,15 +72,17 @@ impl Disks {
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
         let mut known = self.ways.0.lock();
         known.conditions.clear();
-        let mut stuck = BTreeSet::new();
+        let (mut stuck, mut held) = (BTreeSet::new(), BTreeSet::new());
         for (disk, condition) in conditions {
             match condition {
                 DiskCondition::Through(address) => known.use_portal(disk, address.into()),
                 DiskCondition::Stuck => drop(stuck.insert(disk)),
+                DiskCondition::Held => drop(held.insert(disk)),
                 _ => drop(known.conditions.insert(disk, condition)),
             }
         }
         known.connect();
+        known.held.send_replace(held);
         known.stuck.send_replace(stuck);
     }
 
@@ -105,12 +113,85 @@ struct Known {
     portals: BTreeMap<DiskId, watch::Sender<IpAddr>>,
     /// The disks whose reads and writes are blocked by a fault.
     stuck: watch::Sender<BTreeSet<DiskId>>,
+    /// The disks whose commands wait for them to return.
+    held: watch::Sender<BTreeSet<DiskId>>,
 }
 
 impl Ways {
-    /// Executes a command, or a LUN reset if `command` is `None`. If the disk changes portals
-    /// meanwhile, the command is sent again through the new portal, as MPIO does.
+    /// Executes a command, or a LUN reset if `command` is `None`. A command that meets a hold
+    /// waits for its end and is not sent again: see [`Outcome::PathRestored`].
     pub(crate) fn execute(
+        &self,
+        disk: DiskId,
+        command: Option<Command>,
+    ) -> impl Future<Output = Outcome> + Send + 'static {
+        let (ways, mut held) = (self.clone(), self.0.lock().held.subscribe());
+        let was_held = held.borrow().contains(&disk);
+        let sent = self.send(disk, command);
+        async move {
+            if !was_held {
+                tokio::select! {
+                    biased;
+                    _ = held.wait_for(|it| it.contains(&disk)) => {}
+                    outcome = sent => return outcome,
+                }
+            }
+            ways.await_return(disk).await
+        }
+    }
+
+    /// Waits for the end of a hold, and for the new session if the disk is back.
+    async fn await_return(&self, disk: DiskId) -> Outcome {
+        let mut held = self.0.lock().held.subscribe();
+        // The sender lives as long as `self`.
+        let _is_over = held.wait_for(|it| !it.contains(&disk)).await.is_ok();
+        let route = self.0.lock().route(disk);
+        match (route.condition, route.path) {
+            (None | Some(DiskCondition::Broken), Some((path, _))) => {
+                // Without a session the next command fails, or meets the next hold.
+                path.connected(route.clock.real(ANSWER_DEADLINE)).await;
+                Outcome::PathRestored
+            }
+            _ => Outcome::PathLost,
+        }
+    }
+
+    /// Returns a function that executes the commands of a volume that has no lease. After a hold
+    /// they go on only if this node still has the reservation; otherwise all of them fail.
+    pub(crate) fn for_owner(&self, disk: DiskId) -> Execute {
+        let (ways, is_lost) = (self.clone(), Arc::new(AtomicBool::new(false)));
+        Arc::new(move |command| {
+            let (ways, is_lost) = (ways.clone(), is_lost.clone());
+            Box::pin(async move {
+                while !is_lost.load(Ordering::Relaxed) {
+                    match ways.execute(disk, Some(command.clone())).await {
+                        Outcome::PathRestored if ways.is_holder(disk).await => {}
+                        Outcome::PathRestored => is_lost.store(true, Ordering::Relaxed),
+                        outcome => return outcome,
+                    }
+                }
+                Outcome::ReservationConflict
+            })
+        })
+    }
+
+    async fn is_holder(&self, disk: DiskId) -> bool {
+        for _ in 0..READS_MAX {
+            let read = Command::PersistentReserveIn(InAction::ReadReservation);
+            let outcome = self.execute(disk, Some(read)).await;
+            if outcome != Outcome::PathRestored && !outcome.is_unit_attention() {
+                let key = outcome
+                    .good()
+                    .and_then(|it| Reservation::parse(it).ok()?.holder());
+                return key.and_then(node_of) == Some(self.0.lock().node);
+            }
+        }
+        false
+    }
+
+    /// Sends a command. If the disk changes portals meanwhile, the command is sent again through
+    /// the new portal, as MPIO does.
+    fn send(
         &self,
         disk: DiskId,
         command: Option<Command>,
@@ -156,7 +237,7 @@ impl Route {
                 SenseKey::HardwareError,
                 asc::INTERNAL_TARGET_FAILURE,
             )),
-            (Some(DiskCondition::Unreachable), _) | (_, None) => {
+            (Some(DiskCondition::Unreachable | DiskCondition::Held), _) | (_, None) => {
                 lost_after(self.clock.real(NO_PATH_AFTER)).await
             }
             (None | Some(DiskCondition::Through(_) | DiskCondition::Stuck), Some((path, lun))) => {

@@ -19,7 +19,7 @@ use std::thread;
 
 use base::{DiskId, code};
 use rhs::server::{FromServer, Offered, ToServer};
-use shares::{Contents, Everybody, Execute, Lun, Mount, ShareError, ShareSpec, Shares};
+use shares::{Contents, Everybody, Lun, Mount, ShareError, ShareSpec, Shares};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{Mutex, Semaphore};
@@ -316,11 +316,7 @@ impl Service {
     }
 
     async fn mount(&self, disk: DiskId) -> Result<Mount, String> {
-        let ways = self.ways.clone();
-        let execute: Execute = Arc::new(move |command| {
-            let outcome = ways.execute(disk, Some(command));
-            Box::pin(outcome)
-        });
+        let execute = self.ways.for_owner(disk);
         let lun = Lun::over(execute).await.map_err(|it| it.to_string())?;
         let mount = Mount::open(Box::new(lun)).await;
         mount.map_err(|it| it.to_string())

@@ -137,7 +137,7 @@ async fn ask(execute: &Execute, command: Command) -> io::Result<Vec<u8>> {
                     "another node has the disk: it refuses because of a reservation",
                 ));
             }
-            Outcome::PathLost => {
+            Outcome::PathLost | Outcome::PathRestored => {
                 return Err(io::Error::new(
                     ErrorKind::TimedOut,
                     "the path to the disk is gone",

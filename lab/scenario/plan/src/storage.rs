@@ -29,6 +29,8 @@ pub struct Array {
     /// The external iSCSI target that replaces the lab's own. The path of its CHAP secret is
     /// absolute if the lab was read from a file.
     pub external: Option<model::External>,
+    /// How long nodes hold the I/O of its disks; absent: I/O fails at once.
+    pub io_hold: Option<model::IoHold>,
 }
 
 /// A logical unit that every member sees.
@@ -102,6 +104,7 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
             addresses: array.portals.iter().map(|it| it.address).collect(),
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
+            io_hold: array.io_hold.filter(|it| it.applies),
             cache_loss: array.cache_loss,
             external: array.external.clone().map(|it| located(it, lab)),
         })

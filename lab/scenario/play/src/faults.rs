@@ -20,7 +20,7 @@ use top::restype::Runner;
 
 use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, log_failure};
 use crate::log::WorldEvent;
-use crate::machines;
+use crate::{io_hold, machines};
 
 /// The state needed to heal the active faults.
 #[derive(Clone, Debug, Default)]
@@ -143,6 +143,7 @@ pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
 /// Ends the sessions with arrays and with the witness share that have lost their path. Call it
 /// after a change of power, processes, networks or disk paths.
 pub fn update_paths(lab: &mut dyn Backend) {
+    io_hold::update(lab);
     apply(lab, FaultCommand::UpdatePaths);
     let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
     state.shares.refresh(now, awake, &state.networks);

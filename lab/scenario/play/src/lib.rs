@@ -15,6 +15,7 @@ mod database_text;
 pub mod description;
 mod fault_domains;
 pub mod faults;
+pub mod io_hold;
 pub mod log;
 mod machine_state;
 pub mod machines;

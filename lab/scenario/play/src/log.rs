@@ -1,8 +1,10 @@
 //! The log of a run: the nodes' notices (structured log events) and the lab's own events.
 
-use base::{EntryResult, HaltReason, NodeId, Notice, Timestamp};
+use base::{DiskId, EntryResult, HaltReason, NodeId, Notice, Timestamp};
 use surroundings::{Fault, FaultId};
 use top::api::AdminCommand;
+
+use crate::io_hold::HoldEvent;
 
 /// An event that the lab itself logs, as opposed to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +31,8 @@ pub enum WorldEvent {
     Fault(FaultId, Fault),
     /// A fault was healed.
     Healed(FaultId),
+    /// A node began or ceased to hold the I/O of a disk.
+    IoHold(NodeId, DiskId, HoldEvent),
     /// An administrator sent a command to a node.
     Asked(NodeId, AdminCommand),
     /// A step of the scenario, or another remark of the lab, as free text.

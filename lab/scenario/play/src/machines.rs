@@ -45,6 +45,8 @@ pub enum Due {
     /// Wake up for a timer of the lab's models of SQL Server, Hyper-V and Storage Spaces Direct;
     /// see [`crate::update_products`]. It does not matter for which machine this is scheduled.
     Products,
+    /// End the holds of I/O that have expired, on all machines.
+    IoHold,
 }
 
 /// Returns a node's machine if it satisfies `wanted`.
@@ -369,6 +371,7 @@ pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
             let result = recover_from_hang(lab, node);
             log_failure(lab, result);
         }
+        Due::IoHold => update_paths(lab),
         Due::NotHealthy => start_without(lab, node),
         Due::Start { .. } | Due::ForceOff { .. } | Due::HungTooLong { .. } | Due::Products => {}
     }

@@ -137,6 +137,14 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         _ if products.guest(resource).is_some_and(is_paused) => {
             format!("the guest of {} is Paused-Critical", name())
         }
+        _ if let Some(disk) = held_disk(world, node, resource) => {
+            format!(
+                "the I/O of {} on {} waits for {} to return",
+                name(),
+                on(),
+                names.of_disk(disk)
+            )
+        }
         _ if let Some(disk) = lost_disk(world, node, resource) => {
             format!("{} has lost {} on {}", name(), names.of_disk(disk), on())
         }
@@ -175,7 +183,9 @@ pub(crate) fn has_failed(world: &dyn Backend, node: NodeId, resource: ResourceId
     }
     let settings = world.plan.model.resources.get(&resource);
     match settings.map(|it| &it.parameters) {
-        Some(ResourceParameters::PhysicalDisk { disk, .. }) => !world.serves(node, *disk),
+        Some(ResourceParameters::PhysicalDisk { disk, .. }) => {
+            !world.serves(node, *disk) && !world.io_holds.has(node, *disk)
+        }
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => !world
             .share()
             .is_some_and(|share| share.reaches(node, &world.networks)),
@@ -192,6 +202,23 @@ fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
     stuck.peek().is_some()
         && (stuck.any(|it| it == resource)
             || data_disks(&world.plan, resource).any(|it| world.is_stuck(node, it)))
+}
+
+/// Returns a disk whose held I/O a resource waits for: its own, or one with its data. Redirected
+/// I/O of a shared volume waits if the coordinator's does.
+fn held_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<DiskId> {
+    if world.io_holds.is_empty() {
+        return None;
+    }
+    let own = disk_of(&world.plan, resource);
+    data_disks(&world.plan, resource).chain(own).find(|disk| {
+        let volume = |on| world.snapshot(on)?.volumes.get(disk);
+        let is_direct = volume(node).is_none_or(|it| it.state == VolumeState::Direct);
+        let coordinates =
+            |on: &NodeId| !is_direct && volume(*on).is_some_and(|it| it.is_coordinator);
+        let through = world.live().iter().find(coordinates).unwrap_or(node);
+        world.io_holds.has(through, *disk)
+    })
 }
 
 /// Returns a disk that holds a resource's data and does not answer, if any. A shared volume only

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet};
+use file::model::{HoldTimer, IoHold};
 use plan::Plan;
 
 use crate::FaultId;
@@ -138,6 +139,21 @@ impl DiskPaths {
             Rule::BadBlocks(of, first, last) if of == disk => Some(first.into()..=last.into()),
             _ => None,
         })
+    }
+
+    /// Returns the timer of a hold that runs for a node and a disk; `None` if the disk answers.
+    #[must_use]
+    pub fn timer(
+        &self,
+        hold: IoHold,
+        node: NodeId,
+        disk: DiskId,
+        networks: &Networks,
+    ) -> Option<HoldTimer> {
+        match self.reaches(node, disk, networks) {
+            true => self.has(Rule::Silent(disk)).then_some(hold.without_answer),
+            false => Some(hold.without_path),
+        }
     }
 
     /// Returns the latency that faults add to a disk.

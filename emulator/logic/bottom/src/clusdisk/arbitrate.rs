@@ -14,6 +14,13 @@ use super::reserve::Renewal;
 use super::{Report, is_own};
 
 impl Disk {
+    /// Begins an arbitration.
+    pub(super) fn register(&mut self) {
+        self.phase = Phase::Arbitrating;
+        let register = Out::register_and_ignore(Some(self.key)).persistent();
+        self.send(Purpose::Register, Command::PersistentReserveOut(register));
+    }
+
     pub(super) fn arbitrated(&mut self, now: Timestamp, purpose: Purpose, end: &Outcome) {
         let Some(data) = end.good() else {
             if purpose == Purpose::Register && end.is_invalid_operation() {

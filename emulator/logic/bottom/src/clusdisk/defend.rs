@@ -7,7 +7,7 @@ use scsi::pr::{InAction, Keys, Out, Reservation};
 use scsi::{Command, Outcome};
 
 use super::Report;
-use super::disk::{Disk, KIND, Phase, Purpose, read};
+use super::disk::{Disk, KIND, Purpose, read};
 use super::reserve::Spc2;
 
 /// The delay before a failed check is retried. The check, its retry and giving up the disk together
@@ -66,13 +66,13 @@ impl Disk {
             // The disk is not reserved, and replies so slowly that another node may reserve it long
             // before we can.
             None if self.proof_due <= now => self.lose(),
+            // Another node may have had the disk during the pause.
+            None if self.renewal.was_held => self.lose(),
             // The target has lost the reservation. The first node to reserve gets the disk, so try
             // at once.
             None => {
-                self.phase = Phase::Arbitrating;
                 self.retaking = true;
-                let register = Out::register_and_ignore(Some(self.key)).persistent();
-                self.send(Purpose::Register, Command::PersistentReserveOut(register));
+                self.register();
             }
         }
     }

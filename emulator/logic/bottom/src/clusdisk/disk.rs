@@ -47,8 +47,8 @@ pub(super) enum Phase {
 
 #[derive(Clone, Debug)]
 pub(super) struct Flight {
-    purpose: Purpose,
-    request: DiskRequest,
+    pub(super) purpose: Purpose,
+    pub(super) request: DiskRequest,
     attentions: u32,
 }
 
@@ -92,7 +92,7 @@ pub(super) struct Disk {
     pub(super) flight: Option<Flight>,
     /// A read or write that ended while a check of the reservation was due. Its result is handled
     /// after the check, so that a slow disk cannot delay the check.
-    deferred: Option<(Flight, Outcome)>,
+    pub(super) deferred: Option<(Flight, Outcome)>,
     pub(super) waiting: VecDeque<Request>,
     /// Reads and writes that were queued when the release was requested. Each is refused after the
     /// release, because its sender expects exactly one reply.
@@ -246,11 +246,7 @@ impl Disk {
                 // A repeated arbitration verifies that the reservation is still ours.
                 self.send(Purpose::Verify, read(InAction::ReadReservation));
             }
-            Request::Arbitrate { .. } => {
-                self.phase = Phase::Arbitrating;
-                let register = Out::register_and_ignore(Some(self.key)).persistent();
-                self.send(Purpose::Register, Command::PersistentReserveOut(register));
-            }
+            Request::Arbitrate { .. } => self.register(),
             Request::Release => {
                 self.phase = Phase::Releasing;
                 if !self.leave_cleanly() {
@@ -279,12 +275,16 @@ impl Disk {
     }
 
     pub(super) fn submit(&mut self, purpose: Purpose, request: DiskRequest) {
-        self.requests.push(request.clone());
-        self.flight = Some(Flight {
+        self.resend(Flight {
             purpose,
             request,
             attentions: 0,
         });
+    }
+
+    pub(super) fn resend(&mut self, flight: Flight) {
+        self.requests.push(flight.request.clone());
+        self.flight = Some(flight);
     }
 
     /// Handles the result of the command in flight.
@@ -292,7 +292,8 @@ impl Disk {
         let Some(flight) = self.flight.take() else {
             return;
         };
-        if flight.purpose.is_work() && self.phase == Phase::Held {
+        let was_held = outcome == Outcome::PathRestored;
+        if !was_held && flight.purpose.is_work() && self.phase == Phase::Held {
             if !matches!(outcome, Outcome::Good(_)) {
                 // The disk may have been preempted or be unreachable, so check the reservation now.
                 self.defend_at = now;
@@ -305,16 +306,22 @@ impl Disk {
                 return self.expire(now);
             }
         }
-        self.ended(now, flight, outcome);
+        match was_held {
+            true => self.resume(now, flight),
+            false => self.ended(now, flight, outcome),
+        }
         if self.flight.is_none()
             && let Some((flight, outcome)) = self.deferred.take_if(|_| self.doubted.is_none())
         {
-            self.ended(now, flight, outcome);
+            match outcome {
+                Outcome::PathRestored => self.resume_checked(now, flight),
+                _ => self.ended(now, flight, outcome),
+            }
         }
         self.pump();
     }
 
-    fn ended(&mut self, now: Timestamp, mut flight: Flight, outcome: Outcome) {
+    pub(super) fn ended(&mut self, now: Timestamp, mut flight: Flight, outcome: Outcome) {
         if outcome.is_unit_attention() && flight.attentions < ATTENTIONS_MAX {
             self.generation = None;
             self.renewal.disturbed = true;
@@ -334,9 +341,7 @@ impl Disk {
                 return self.shared_done(now, purpose, &outcome);
             }
             flight.attentions += 1;
-            self.requests.push(flight.request.clone());
-            self.flight = Some(flight);
-            return;
+            return self.resend(flight);
         }
         match flight.purpose {
             Purpose::Capacity

@@ -21,6 +21,7 @@ mod messages;
 mod mount;
 mod request;
 mod reserve;
+mod resume;
 mod shared;
 #[cfg(test)]
 mod tests;

@@ -75,3 +75,9 @@ pub(super) enum DiskRequest {
     /// A logical unit reset.
     Reset,
 }
+
+impl DiskRequest {
+    pub(super) fn is_write(&self) -> bool {
+        matches!(self, Self::Command(Command::Write { .. }))
+    }
+}

@@ -47,6 +47,8 @@ pub(super) struct Renewal {
     pub(super) proven: Timestamp,
     /// The unit has reported a reset or a power-on since that check.
     pub(super) disturbed: bool,
+    /// The initiator has held the disk's I/O since that check.
+    pub(super) was_held: bool,
 }
 
 impl Renewal {
@@ -56,11 +58,12 @@ impl Renewal {
             sent: now,
             proven: now,
             disturbed: false,
+            was_held: false,
         }
     }
 
     pub(super) fn answered(&mut self) {
-        (self.proven, self.disturbed) = (self.sent, false);
+        *self = Self::first(self.sent);
     }
 }
 

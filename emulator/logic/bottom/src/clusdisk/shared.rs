@@ -70,6 +70,15 @@ impl Disk {
         self.sharing.as_ref().is_some_and(|it| !it.with.is_empty())
     }
 
+    /// Returns whether this node was registered beside the owner at its last check.
+    pub(super) fn is_attached(&self) -> bool {
+        matches!(self.phase, Phase::Attached { .. })
+            && self
+                .sharing
+                .as_ref()
+                .is_some_and(|it| it.told == Some(true))
+    }
+
     pub(super) fn share(&mut self, with: NodeSet) {
         let sharing = self.sharing.get_or_insert_default();
         if sharing.with != with {

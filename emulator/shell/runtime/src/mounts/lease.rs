@@ -59,6 +59,8 @@ impl Lease {
             self.wait_for(|it| it.is_some_and(|until| Instant::now() < until))
                 .await;
             match ways.execute(disk, Some(command.clone())).await {
+                // The lease has run out if another node had the time to take the disk.
+                Outcome::PathRestored => {}
                 Outcome::PathLost => sleep(RETRY_AFTER).await,
                 Outcome::ReservationConflict => {
                     self.revoke();

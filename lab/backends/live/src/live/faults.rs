@@ -122,6 +122,7 @@ impl Live {
             let all = [
                 self.condition(node, disk.id),
                 self.portal_in_use(node, disk),
+                Some(DiskCondition::Held).filter(|_| self.state.io_holds.has(node, disk.id)),
                 Some(DiskCondition::Stuck).filter(|_| self.state.is_stuck(node, disk.id)),
             ];
             all.map(|it| Some((disk.id, it?)))

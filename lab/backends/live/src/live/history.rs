@@ -11,6 +11,7 @@ use base::{DiskId, NodeId, NodeSet, Notice, ResourceId, Timestamp};
 use node::NodeSnapshot;
 use play::LabState;
 use play::checkers::{Change, Ended, Scene};
+use play::io_hold::HoldEvent;
 use surroundings::outside::Outside;
 use top::rcm::ResourceParameters;
 
@@ -40,6 +41,8 @@ pub(super) enum Event {
     /// A resource that no resource host serves on a node has processes there (`true`), or has none
     /// left (`false`).
     Processes(Instance, bool),
+    /// A node begins or ceases to hold the I/O of a disk.
+    IoHold(NodeId, DiskId, HoldEvent),
     /// An iSCSI target has logged a change of a disk's reservation holder.
     Reserved {
         disk: DiskId,
@@ -134,6 +137,9 @@ impl History {
                     false => self.with_processes.remove(&instance),
                 };
                 self.update_running(instance);
+            }
+            Event::IoHold(node, disk, event) => {
+                self.check(&Change::IoHold { node, disk, event }, lab)
             }
             Event::Reserved { disk, holder } => self.check(&Change::Holder { disk, holder }, lab),
         }

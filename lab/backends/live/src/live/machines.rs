@@ -126,6 +126,7 @@ impl Live {
                 Event::Paused { node, hung }
             }
             WorldEvent::Thawed(node) => Event::Resumed(node),
+            WorldEvent::IoHold(node, disk, event) => Event::IoHold(node, disk, event),
             _ => return None,
         })
     }

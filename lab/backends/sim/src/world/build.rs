@@ -154,6 +154,7 @@ impl World {
             setup: node::SetupDatabase::parse(checkpoint),
             shared_files: shared_files(&plan, &storage),
             stuck_io: Vec::new(),
+            held_io: Vec::new(),
             files: Files {
                 places: written_files(&plan, &storage),
                 ..Files::default()

@@ -39,6 +39,7 @@ impl World {
                 let (paths, networks) = (&self.state.disk_paths, &self.state.networks);
                 self.storage.drop_sessions(paths, networks);
                 self.release_stuck_io();
+                self.release_held_io();
             }
             FaultCommand::WriteDisk(disk, offset, bytes) => self.storage.write(disk, offset, bytes),
             FaultCommand::Preempt(by, disk) => {

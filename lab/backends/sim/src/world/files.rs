@@ -8,6 +8,7 @@ use surroundings::files::{FileAnswer, FileIo};
 use surroundings::storage::Rule;
 use top::rcm::{EntryPoint, HostCommand};
 
+use super::held_io::HeldIo;
 use super::{Happening, World};
 use crate::files::{Memory, NUMBER, Page, WRITTEN_BACK_AFTER};
 use crate::storage::served_after;
@@ -88,7 +89,7 @@ impl World {
 
     /// Writes a page to a disk and returns the latency; `None` if it fails, for example because the
     /// node does not hold the reservation.
-    fn write_page(
+    pub(super) fn write_page(
         &mut self,
         node: NodeId,
         disk: DiskId,
@@ -115,7 +116,12 @@ impl World {
         let Some(mut memory) = self.files.memory.remove(&(node, share)) else {
             return;
         };
-        if memory.is_dirty {
+        if memory.is_dirty && self.state.io_holds.has(node, written.disk) {
+            let page = memory.page.clone();
+            self.held_io
+                .push((node, written.disk, HeldIo::Page { share, page }));
+            memory.is_dirty = false;
+        } else if memory.is_dirty {
             let done = self.write_page(node, written.disk, &memory.page, false);
             memory.is_dirty = false;
             if done.is_none() {

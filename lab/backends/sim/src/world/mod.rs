@@ -10,6 +10,7 @@ mod build;
 mod clocks;
 mod faults;
 mod files;
+mod held_io;
 mod hosting;
 mod machines;
 mod observe;
@@ -137,6 +138,8 @@ pub struct World {
     shared_files: BTreeMap<base::DiskId, (volume::SharedFile, u32)>,
     /// The reads and writes that are stuck in a driver.
     stuck_io: Vec<Happening>,
+    /// The requests that wait for a disk to return, oldest first.
+    held_io: Vec<(NodeId, base::DiskId, held_io::HeldIo)>,
     files: Files,
     hosts_rng: Rng,
     /// The node that holds each disk's reservation, as last observed. The next field,

@@ -11,6 +11,7 @@ use surroundings::net::Load;
 use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};
 use surroundings::volumes::is_shared;
 
+use super::held_io::HeldIo;
 use super::{ForNode, Happening, World};
 use crate::storage::{NO_PATH_AFTER, PATH_DELAY};
 
@@ -99,12 +100,8 @@ impl World {
         if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
             self.touched.insert(node);
         }
-        if !self
-            .state
-            .disk_paths
-            .reaches(node, disk, &self.state.networks)
-        {
-            return self.scsi_lost(node, io);
+        if !self.has_path(node, disk) {
+            return self.scsi_without_path(node, disk, io);
         }
         let incarnation = self.state.machines[node.index()].incarnation;
         let is_stuck = matches!(command, Some(Command::Read { .. } | Command::Write { .. }))
@@ -138,7 +135,18 @@ impl World {
         }
     }
 
-    fn scsi_lost(&mut self, node: NodeId, io: IoId) {
+    fn has_path(&self, node: NodeId, disk: DiskId) -> bool {
+        self.disk_paths.reaches(node, disk, &self.networks) && !self.io_holds.has(node, disk)
+    }
+
+    /// Holds or fails a command that cannot be sent.
+    fn scsi_without_path(&mut self, node: NodeId, disk: DiskId, io: IoId) {
+        if self.io_holds.has(node, disk) {
+            let incarnation = self.state.machines[node.index()].incarnation;
+            return self
+                .held_io
+                .push((node, disk, HeldIo::Command { incarnation, io }));
+        }
         let outcome = Outcome::PathLost;
         let event = Event::Scsi { io, outcome };
         self.send_to_node(node, NO_PATH_AFTER, ForNode::Event(event));
@@ -159,13 +167,9 @@ impl World {
         if !powered {
             return;
         }
-        if !self
-            .state
-            .disk_paths
-            .reaches(node, disk, &self.state.networks)
-        {
+        if !self.has_path(node, disk) {
             if current == incarnation {
-                self.scsi_lost(node, io);
+                self.scsi_without_path(node, disk, io);
             }
             return;
         }

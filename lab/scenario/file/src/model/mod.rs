@@ -14,6 +14,7 @@ mod directory;
 mod drill;
 mod fault;
 mod gaps;
+mod io_hold;
 mod machines;
 mod nics;
 mod products;
@@ -54,6 +55,7 @@ pub use fault::{
     Ways,
 };
 pub use gaps::EmulationGap;
+pub use io_hold::{HoldTimer, IoHold};
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,
 };

@@ -33,6 +33,8 @@ pub struct Array {
     pub external: Option<External>,
     /// Set if it is a pool of Storage Spaces Direct.
     pub pool: Option<super::Pool>,
+    /// How long nodes hold the I/O of its disks; absent: I/O fails at once.
+    pub io_hold: Option<super::IoHold>,
 }
 
 /// An iSCSI target outside the lab.

@@ -21,6 +21,7 @@ mod fault;
 mod for_each;
 mod group;
 mod impairment;
+mod io_hold;
 mod legacy;
 mod length;
 mod links;
@@ -166,6 +167,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     cluster::resolve(file, &mut lab, &mut scope, decoder);
     undeclared(file, &mut lab, &mut scope, decoder);
     pools::check(file, &lab, decoder);
+    io_hold::resolve(file, &mut lab, decoder);
     software::check_ports(&lab, decoder);
     products::check_volumes(file, &lab, decoder);
     replicas::check(file, &lab, decoder);

@@ -68,6 +68,7 @@ fn array(
             .map_or(ReservationSupport::Scsi3, |support| support.value),
         portals: portals(spec, lab, scope, decoder),
         pool: super::pools::resolve(spec, decoder),
+        io_hold: None,
     }
 }
 

@@ -26,6 +26,7 @@ pub(super) struct Defaults {
     pub(super) skipped: Skipped,
     pub(super) working_directory: WorkingDirectory,
     pub(super) chap: bool,
+    pub(super) holds_io: bool,
     pub(super) capture: Keep,
     pub(super) waits_for_steps: bool,
     pub(super) stops_at_failure: bool,
@@ -51,6 +52,7 @@ const VERSION_1: Defaults = Defaults {
     skipped: Skipped::Pass,
     working_directory: WorkingDirectory::Inherit,
     chap: false,
+    holds_io: false,
     capture: Keep::Never,
     waits_for_steps: false,
     stops_at_failure: false,
@@ -109,6 +111,7 @@ const VERSION_5: Defaults = Defaults {
 
 const VERSION_6: Defaults = Defaults {
     expectations: ExpectationRules::OneClock,
+    holds_io: true,
     ..VERSION_5
 };
 

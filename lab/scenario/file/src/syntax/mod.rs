@@ -60,7 +60,7 @@ pub(crate) use number::{Count, ErrorNumber, Natural, VariableType, whole as whol
 pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
 pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
-pub(crate) use quantity::{ByteSize, Period};
+pub(crate) use quantity::{ByteSize, Period, Seconds};
 pub use quantity::{parse_duration, span_text};
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
 pub(crate) use request::OperationSpec;

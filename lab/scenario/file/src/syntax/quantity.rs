@@ -3,7 +3,7 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use super::decode::Problem;
+use super::decode::{Plain, Problem, Scalar};
 use super::macros::text_form;
 use crate::model::Probability;
 use crate::rule::Rule;
@@ -261,6 +261,28 @@ text_form!(
     }
 );
 
+/// A timer that Windows shows in seconds, so that its unit may be left out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Seconds(pub(crate) Duration);
+
+impl Plain for Seconds {
+    fn what() -> String {
+        "a number of seconds, or a duration such as 90s".to_owned()
+    }
+    fn schema_id() -> std::borrow::Cow<'static, str> {
+        "Seconds".into()
+    }
+    fn schema() -> serde_json::Value {
+        serde_json::json!({ "anyOf": [{ "type": "integer", "minimum": 0 }, Duration::schema()] })
+    }
+    fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
+        match super::whole_number(scalar.text) {
+            Some(seconds) => Ok(Self(Duration::from_secs(seconds))),
+            None => read_duration_or_zero(scalar.text).map(Self),
+        }
+    }
+}
+
 /// The delay until a retry: a duration, or `None` for `never`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retry(pub(crate) Option<Duration>);
@@ -291,7 +313,6 @@ pub fn span_text(span: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::syntax::{Plain, Scalar};
 
     fn read<T: Plain>(text: &str) -> Result<T, Rule> {
         T::read(&Scalar {

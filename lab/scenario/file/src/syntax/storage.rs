@@ -11,7 +11,7 @@ use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{Name, ObjectName, Text};
-use super::quantity::ByteSize;
+use super::quantity::{ByteSize, Seconds};
 use super::{At, Named, OneOrMany};
 use crate::model::{
     BlockSize, CacheLoss, LunFormat, Overwrite, PoolFaultDomain, ReservationSupport,
@@ -49,6 +49,21 @@ record! {
         /// Whether initiators must log in with the lab's CHAP secret, which `inspect` shows, on
         /// `local` and `docker`; default true.
         optional chap: At<bool>,
+        /// Whether a node's I/O waits while a disk is out of reach; default true, before `lab: 6`
+        /// only with `mpio` or a timer.
+        optional hold_io: At<bool>,
+        /// Whether the nodes use MPIO; default true with several portals or a timer of MPIO.
+        optional mpio: At<bool>,
+        /// With MPIO: how long I/O waits after the last path has failed; default 20 s.
+        optional pdo_remove_period as "PDORemovePeriod": At<Seconds>,
+        /// With MPIO: how long iSCSI takes to fail a path, which adds to PDORemovePeriod; left
+        /// out: nothing is added.
+        optional link_down_time as "LinkDownTime": At<Seconds>,
+        /// Without MPIO: how long I/O waits for a lost connection; default 60 s.
+        optional max_request_hold_time as "MaxRequestHoldTime": At<Seconds>,
+        /// How long I/O waits for a disk that answers nothing; default 60 s. In the registry:
+        /// TimeOutValue.
+        optional disk_timeout_value as "DiskTimeoutValue": At<Seconds>,
         /// Its write cache.
         optional cache: CacheSpec,
         /// An iSCSI target of your own that stands in for the lab's on `local` and `docker`.

@@ -22,6 +22,7 @@ use super::{Asked, Unable};
 use crate::MachineState;
 use crate::checkers::{Change, Checkers, Scene, is_active};
 use crate::faults::{ActiveFaults, disk_of};
+use crate::io_hold::IoHolds;
 use crate::log::Log;
 
 /// The boot of a machine that is a process or container, and so could start at once.
@@ -57,6 +58,8 @@ pub struct LabState {
     pub networks: Networks,
     /// The paths to shared disks and their faults.
     pub disk_paths: DiskPaths,
+    /// The disks whose I/O nodes hold.
+    pub io_holds: IoHolds,
     /// The servers of file share and cloud witnesses.
     pub shares: Shares,
     /// The addresses, names and applications that resources serve.
@@ -101,6 +104,7 @@ impl LabState {
             snapshots: vec![None; plan.members.len()],
             networks,
             disk_paths: DiskPaths::of(&plan),
+            io_holds: IoHolds::default(),
             shares: Shares::of(&plan),
             outside: Outside::with(names).beside(&plan),
             scripts: Scripts::default(),

@@ -11,6 +11,7 @@ use base::{NodeId, NodeSet, ResourceId};
 use super::deadlines::Deadlines;
 use super::grace::Grace;
 use super::{Change, Exempt, Reason, Scene};
+use crate::serving::data_disks;
 
 /// A resource, address or name that is active on several nodes at once.
 #[derive(Clone, Debug)]
@@ -97,7 +98,16 @@ impl Exclusive {
             return Some((Reason::ForcedQuorum, None));
         }
         let lost = self.lost_owners(scene, shared);
-        let late = shared.by_lease.iter().copied().chain(lost);
+        let held = shared
+            .nodes
+            .iter()
+            .filter(|it| self.is_displaced(scene, shared, *it));
+        let late = shared
+            .by_lease
+            .iter()
+            .copied()
+            .chain(lost)
+            .chain(held.map(|it| (it, Reason::IoHeld)));
         let mut first = None;
         for (node, reason) in late {
             if left.contains(node) {
@@ -129,6 +139,18 @@ impl Exclusive {
         latest_first
             .map(|(_, node)| (node, Reason::LostOwner))
             .collect()
+    }
+
+    /// Returns whether held I/O hides from a node that it has lost the witness, or a disk of the
+    /// resource.
+    fn is_displaced(&self, scene: &Scene<'_>, shared: &Shared, node: NodeId) -> bool {
+        let displaced = &self.grace.displaced;
+        let mut disks = shared
+            .resource
+            .iter()
+            .flat_map(|it| data_disks(scene.plan, *it));
+        displaced.lacks_witness(scene.now, node)
+            || disks.any(|it| displaced.lacks_disk(scene.now, node, it))
     }
 
     fn are_all_apart(&self, scene: &Scene<'_>, nodes: NodeSet) -> bool {

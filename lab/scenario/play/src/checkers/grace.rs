@@ -10,6 +10,7 @@ use base::{NodeId, Timestamp};
 use node::NodeSnapshot;
 use plan::Plan;
 
+use super::displaced::Displaced;
 use super::pauses::Pauses;
 use super::{Change, Reason, Scene, is_active};
 
@@ -17,6 +18,7 @@ use super::{Change, Reason, Scene, is_active};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Grace {
     pauses: Pauses,
+    pub(super) displaced: Displaced,
     /// The sides of a forced quorum that each node has recently been on.
     sides: BTreeMap<NodeId, Vec<Side>>,
 }
@@ -64,6 +66,7 @@ impl Grace {
     /// Updates the paused nodes and the side of each node.
     pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
         self.pauses.see(scene, change);
+        self.displaced.see(scene, change);
         match change {
             Change::Ended { node, .. } => self.note_authority(scene, *node, None),
             Change::NodeSnapshot(snapshot) => {

@@ -9,6 +9,7 @@ mod bounds;
 mod causal_order;
 mod degraded_pause;
 mod dependency_order;
+mod displaced;
 mod durability;
 mod epochs;
 mod failed_migration;
@@ -129,6 +130,15 @@ pub enum Change<'a> {
         disk: DiskId,
         /// The new holder; none if the disk is free.
         holder: Option<NodeId>,
+    },
+    /// A node began or ceased to hold the I/O of a disk.
+    IoHold {
+        /// The node.
+        node: NodeId,
+        /// Which disk.
+        disk: DiskId,
+        /// The change.
+        event: crate::io_hold::HoldEvent,
     },
     /// A node's write to the file system of a cluster shared volume succeeded.
     FileSystemWritten {

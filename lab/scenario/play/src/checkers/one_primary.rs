@@ -118,7 +118,12 @@ impl OnePrimary {
             let reason = if self.grace.are_apart(scene, *one, *other) {
                 Some(Reason::ForcedQuorum)
             } else {
-                nodes.iter().find_map(|node| self.grace.paused(scene, node))
+                let is_held = |node| self.grace.displaced.lacks_witness(scene.now, node);
+                let held = nodes.iter().any(is_held).then_some(Reason::IoHeld);
+                nodes
+                    .iter()
+                    .find_map(|node| self.grace.paused(scene, node))
+                    .or(held)
             };
             if let Some(reason) = reason {
                 self.exempt.push(Exempt::new(what(), reason));

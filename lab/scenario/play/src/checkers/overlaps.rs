@@ -19,6 +19,9 @@ pub enum Reason {
     /// One of the nodes has resumed after a pause or hang and cannot have detected yet that it was
     /// replaced.
     Resuming,
+    /// A node's check of its reservation is held with its other I/O, so it cannot have detected
+    /// that another node has taken the disk.
+    IoHeld,
     /// An administrator has forced quorum in one partition.
     ForcedQuorum,
     /// A finding: the survivors did not wait for a lost owner, which had not stopped yet.
@@ -50,6 +53,7 @@ impl Reason {
             Self::Paused => "paused",
             Self::ServiceHung => "service-hung",
             Self::Resuming => "resuming",
+            Self::IoHeld => "io-held",
             Self::ForcedQuorum => "forced-quorum",
             Self::LostOwner => "lost-owner",
             Self::Lease => "lease",

@@ -1,6 +1,7 @@
 //! A node that reports holding a disk is the holder according to the SCSI target (DISK-1, DISK-2).
 //! After a preemption, the former holder may go on reporting the disk until its next reservation
-//! check, which comes every few seconds. For a paused node, that allowance starts when it resumes.
+//! check, which comes every few seconds. For a paused node, and for one whose I/O is held, that
+//! allowance starts when it resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,12 +10,14 @@ use base::{DiskId, NodeId, Timestamp};
 use plan::Plan;
 use surroundings::storage::ANSWER_DEADLINE;
 
+use super::displaced::Displaced;
 use super::{Change, Checker, Exempt, Reason, Scene};
 
 /// Checks the invariant `reservation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reservation {
     exempt: Vec<Exempt>,
+    displaced: Displaced,
     holders: BTreeMap<DiskId, NodeId>,
     wrong_since: BTreeMap<(NodeId, DiskId), Timestamp>,
 }
@@ -41,6 +44,7 @@ impl Checker for Reservation {
                 None => self.holders.remove(disk),
             };
         }
+        self.displaced.see(scene, change);
         self.compare(scene, change);
         Ok(())
     }
@@ -60,6 +64,9 @@ impl Reservation {
         for belief in beliefs.filter(|(node, disk)| self.holders.get(disk) != Some(node)) {
             if scene.frozen.contains(belief.0) {
                 self.exempt.push(exempt(scene, belief));
+            } else if self.displaced.is_held(belief.0, belief.1) {
+                self.exempt
+                    .push(Exempt::new(describe(scene, belief), Reason::IoHeld));
             } else {
                 let since = before.get(&belief).copied().unwrap_or(scene.now);
                 self.wrong_since.insert(belief, since);

@@ -59,7 +59,10 @@ impl StopDeadline {
         let Some((_, resource)) = first.filter(|it| it.0 == lost) else {
             return Ok(());
         };
-        let is_paused = |node| self.grace.paused(scene, node).is_some();
+        let is_paused = |node| {
+            self.grace.paused(scene, node).is_some()
+                || self.grace.displaced.lacks_witness(scene.now, node)
+        };
         // Only an active member relies on its deadline. An inactive recorder starts no resources,
         // and records a new deadline in its next membership view.
         let relies_on_it = scene.snapshot(recorder).is_some_and(is_active);

@@ -14,6 +14,7 @@ use top::rcm::model::ResourceSettings;
 
 use super::{QUIET, SETTLING_MAX};
 use crate::backend::Backend;
+use crate::io_hold::HoldEvent;
 use crate::log::{Entry, What, WorldEvent};
 use crate::machines::hang_policy;
 use crate::observation::really_on;
@@ -28,6 +29,8 @@ enum Sign {
     Failed(ResourceId, Option<NodeId>),
     /// The watchdog has stopped this machine, or no I/O on the machine is stuck any more.
     BugCheck(NodeId),
+    /// The node reaches the disk again, or its cluster service does not run.
+    Reaches(NodeId, DiskId),
     /// There is no such evidence, so the fault counts as undetected for its whole detection time.
     None,
 }
@@ -106,6 +109,14 @@ impl Detection {
             }
             What::World(WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _)) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
+            }
+            What::World(WorldEvent::IoHold(node, disk, event)) => {
+                let sign = Sign::Reaches(*node, *disk);
+                match event {
+                    HoldEvent::Began(timer) => add(None, (sign, timer.time + disk_time(world))),
+                    HoldEvent::Resumed | HoldEvent::Dropped => self.detect(|it| it == sign),
+                    HoldEvent::Expired => {}
+                }
             }
             What::World(WorldEvent::BugCheck(node, _)) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
@@ -191,6 +202,7 @@ impl Sign {
             Self::Failed(resource, on) => !live
                 .any(|it| on.is_none_or(|on| on == it) && is_reported_online(world, it, resource)),
             Self::BugCheck(node) => world.scripts.stuck_on(node).next().is_none(),
+            Self::Reaches(node, disk) => world.serves(node, disk) || world.snapshot(node).is_none(),
             Self::None => false,
         }
     }

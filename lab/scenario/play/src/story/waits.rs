@@ -70,6 +70,7 @@ enum Slot {
     Watchdog,
     Admission,
     Challenge,
+    IoHold,
     Coordinator,
     Placement,
     Isolation,

@@ -6,6 +6,7 @@ mod property;
 
 use plan::Names;
 
+use crate::io_hold::HoldEvent;
 use crate::log::{Entry, What, WorldEvent};
 use crate::report::Event;
 
@@ -92,6 +93,25 @@ pub fn world_text(event: &WorldEvent, names: &Names) -> String {
         WorldEvent::Thawed(node) => format!("{} goes on", names.of_node(*node)),
         WorldEvent::Fault(id, fault) => format!("fault {}: {}", id.0, fault_text(fault, names)),
         WorldEvent::Healed(id) => format!("fault {} heals", id.0),
+        WorldEvent::IoHold(node, disk, event) => {
+            let what = match event {
+                HoldEvent::Began(timer) => {
+                    format!(
+                        "waits for up to {} ({})",
+                        file::span_text(timer.time),
+                        timer.name
+                    )
+                }
+                HoldEvent::Resumed => "goes on".to_owned(),
+                HoldEvent::Expired => "has waited too long, and fails".to_owned(),
+                HoldEvent::Dropped => "is dropped".to_owned(),
+            };
+            format!(
+                "I/O of {} to {} {what}",
+                names.of_node(*node),
+                names.of_disk(*disk)
+            )
+        }
         WorldEvent::Asked(node, command) => {
             let at = names.of_node(*node);
             format!(

@@ -16,6 +16,7 @@ use top::api::AdminCommand;
 use super::Ending::{Early, Expired};
 use super::{Ending, Key, Reason, Slot, Timers, reasons};
 use crate::faults::disk_of;
+use crate::io_hold::HoldEvent;
 use crate::log::WorldEvent;
 use crate::story::nodes::Nodes;
 use crate::story::subjects::Subject;
@@ -81,6 +82,9 @@ pub(super) fn of_world(
         {
             timers.begin(of_service(node, Slot::Watchdog), reasons::HANG);
         }
+        WorldEvent::IoHold(node, disk, event) if nodes.runs(node) => {
+            of_hold(timers, node, disk, event)
+        }
         WorldEvent::Asked(at, AdminCommand::AddNode { node, .. }) => {
             let due = evicted_at.map(|it| it + plan.model.cluster.add_evict_delay);
             if due > Some(timers.now) {
@@ -89,6 +93,19 @@ pub(super) fn of_world(
             }
         }
         _ => {}
+    }
+}
+
+fn of_hold(timers: &mut Timers, node: NodeId, disk: DiskId, event: HoldEvent) {
+    let key = (Some(node), Slot::IoHold, Subject::Disk(disk));
+    match event {
+        HoldEvent::Began(timer) => timers.begin(key, reasons::IO_HOLD.by(timer.name)),
+        HoldEvent::Resumed | HoldEvent::Dropped => drop(timers.end(key, Early)),
+        HoldEvent::Expired => {
+            timers.end(key, Expired);
+            // Only now can a check find the fault.
+            timers.last_fault = Some(timers.now);
+        }
     }
 }
 

@@ -64,6 +64,7 @@ reasons! {
     CHALLENGE: "the owner of ", " to defend its reservation",
         Property "2 × disk-arbitration.every";
     RESERVATION: "a check of the reservation of ", "", Property "disk-arbitration.every + timeout";
+    IO_HOLD: "", " to return, with I/O on hold", Property "PDORemovePeriod";
     COORDINATOR: "a coordinator of ", "", Other "I/O is paused for a minute at most";
     PREFERRED: "the preferred owner of ", "", Property "ClusterGroupWaitDelay";
     ISOLATED: "the isolated host of ", "", Property "ResiliencyDefaultPeriod";

@@ -1,0 +1,93 @@
+//! Tracks the nodes that cannot have detected the loss of a disk, because another node took it
+//! while their I/O was held. A hold in which the disk stays theirs exempts nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base::{DiskId, NodeId, NodeSet, Timestamp};
+use middle::settings::{Settings, Witness};
+
+use super::{Change, Scene};
+use crate::io_hold::HoldEvent;
+
+/// The holds of I/O, and the disks that have changed hands during one.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Displaced {
+    held: BTreeSet<(NodeId, DiskId)>,
+    losses: BTreeMap<(NodeId, DiskId), Loss>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Loss {
+    /// The members that count on the disk's vote; none unless it is the witness.
+    voters: NodeSet,
+    /// The time by which the node must have reacted.
+    until: Timestamp,
+}
+
+impl Displaced {
+    pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
+        match *change {
+            Change::IoHold {
+                node,
+                disk,
+                event: HoldEvent::Began(_),
+            } => {
+                self.held.insert((node, disk));
+            }
+            Change::IoHold { node, disk, .. } => {
+                self.held.remove(&(node, disk));
+                self.limit(scene, |it| it == (node, disk));
+            }
+            Change::Holder {
+                disk,
+                holder: Some(holder),
+            } => {
+                for key in self.held.iter().filter(|it| it.1 == disk && it.0 != holder) {
+                    self.losses.extend(loss(scene, *key).map(|it| (*key, it)));
+                }
+            }
+            Change::Ended { node, .. } => self.limit(scene, |it| it.0 == node),
+            _ => {}
+        }
+    }
+
+    pub(super) fn is_held(&self, node: NodeId, disk: DiskId) -> bool {
+        self.held.contains(&(node, disk))
+    }
+
+    /// Returns whether a node may still run what depends on a disk that it has lost.
+    pub(super) fn lacks_disk(&self, now: Timestamp, node: NodeId, disk: DiskId) -> bool {
+        self.losses
+            .get(&(node, disk))
+            .is_some_and(|it| now <= it.until)
+    }
+
+    /// Returns whether a node may still count the vote of a witness disk that its view has lost.
+    pub(super) fn lacks_witness(&self, now: Timestamp, node: NodeId) -> bool {
+        self.losses
+            .values()
+            .any(|it| it.voters.contains(node) && now <= it.until)
+    }
+
+    /// Starts the time to react: a check, a challenge by each voter, and the stop.
+    fn limit(&mut self, scene: &Scene<'_>, is_over: impl Fn((NodeId, DiskId)) -> bool) {
+        let settings = &scene.plan.settings;
+        for (_, loss) in self.losses.iter_mut().filter(|it| is_over(*it.0)) {
+            let time = settings.disk_arbitration_interval
+                + settings.disk_challenge_wait * loss.voters.len()
+                + settings.regroup.halt;
+            loss.until = loss.until.min(scene.now + time + scene.lateness);
+        }
+    }
+}
+
+/// Returns a node's loss of a disk; `None` if it does not believe that it holds the disk.
+fn loss(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> Option<Loss> {
+    let snapshot = scene.snapshot(node).filter(|it| it.disks.contains(&disk))?;
+    let is_witness = Settings::read(&snapshot.hive).witness == Witness::Disk(disk);
+    let view = snapshot.view.filter(|_| is_witness);
+    Some(Loss {
+        voters: view.map_or(NodeSet::EMPTY, |it| it.1),
+        until: Timestamp::NEVER,
+    })
+}
