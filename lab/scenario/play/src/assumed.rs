@@ -1,6 +1,6 @@
 //! Finds the part of an outage that rests on the lab's assumed start times, not on the cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use plan::Plan;
 use crate::log::{Entry, Log, What, WorldEvent};
 
 /// Returns how much of an outage of a role was spent in the boot of the node that took the role,
-/// and in the start of the role's services, databases and guests.
+/// in the start of the role's resources, databases and guests, and in saving and restoring guests.
 #[must_use]
 pub fn assumed_part(log: &Log, plan: &Plan, role: GroupId, outage: Range<Timestamp>) -> Duration {
     let entries = log.entries();
@@ -27,8 +27,15 @@ pub(crate) fn among<'e>(
 ) -> Duration {
     let (times, mut periods) = (plan.times, Vec::new());
     let mut boots: BTreeMap<NodeId, Timestamp> = BTreeMap::new();
+    let mut starting = BTreeSet::new();
     let own = |id| plan.model.resources.get(id).filter(|it| it.group == role);
     for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
+        if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
+            match to {
+                ResourceState::OnlinePending => starting.insert(*resource),
+                _ => starting.remove(resource),
+            };
+        }
         let took = match &entry.what {
             What::World(WorldEvent::PowerOn(node)) => {
                 boots.insert(*node, entry.at);
@@ -50,7 +57,15 @@ pub(crate) fn among<'e>(
                 times.online(it.kind())
             }
             What::Notice(_, Notice::OfProduct { resource, event }) if own(resource).is_some() => {
-                warm_up(*event, plan)
+                let memory = plan.memory.get(resource).copied();
+                match event {
+                    ProductEvent::GuestSaved => times.save(memory),
+                    // A guest also resumes after a pause, but then its resource is not starting.
+                    ProductEvent::GuestResumed if starting.contains(resource) => {
+                        times.restore(memory)
+                    }
+                    _ => warm_up(*event, plan),
+                }
             }
             _ => continue,
         };

@@ -11,6 +11,7 @@ use base::ResourceState::{Failed, Online};
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, VolumeState};
 use file::model::GuestState;
 use plan::Plan;
+use surroundings::products::Guest;
 use top::rcm::model::ResourceSettings;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
@@ -124,7 +125,7 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
     let names = &world.plan.names;
     let (name, on) = (|| names.of_resource(resource), || names.of_node(node));
     let products = world.outside.products();
-    let is_paused = |it: &surroundings::products::Guest| it.state() == GuestState::PausedCritical;
+    let is_paused = |it: &Guest| it.state() == GuestState::PausedCritical;
     let why = match world.machine(node) {
         Some(machine) if !machine.powered => format!("{} has no power", on()),
         Some(machine) if !machine.is_awake() => {
@@ -136,6 +137,9 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         }
         _ if products.guest(resource).is_some_and(is_paused) => {
             format!("the guest of {} is Paused-Critical", name())
+        }
+        _ if products.guest(resource).is_some_and(Guest::is_saving) => {
+            format!("the guest of {} is being saved (times.guest-save)", name())
         }
         _ if let Some(disk) = held_disk(world, node, resource) => {
             format!(

@@ -6,8 +6,10 @@
 
 mod checks;
 mod naming;
+mod online;
 mod plug_in;
 mod registry;
+mod saving;
 mod stall;
 #[cfg(test)]
 mod tests;
@@ -43,6 +45,8 @@ pub(crate) enum Later {
         attempt: u64,
         call: Option<CallId>,
     },
+    /// Go on saving or restoring a guest.
+    Transfer(saving::Transfer),
     /// Register a network name again, unless the name has gone offline meanwhile.
     Register { resource: ResourceId, attempt: u64 },
 }
@@ -283,6 +287,11 @@ impl Hosts {
         if let (EntryPoint::Offline, Some(code)) = (&entry, script.refusal) {
             return returned(millis(1), failure(code));
         }
+        if entry == EntryPoint::Offline
+            && let Some(steps) = self.begin_save(id, call, resource, slowness, around)
+        {
+            return steps;
+        }
         match entry {
             EntryPoint::Open(spec) => {
                 self.open(id, resource, spec);
@@ -343,46 +352,6 @@ impl Hosts {
         }
     }
 
-    /// Begins an Online call. A slow one returns Pending at once and reports its result later.
-    fn online(
-        &mut self,
-        id: HostId,
-        call: CallId,
-        resource: ResourceId,
-        spec: ResourceSpec,
-        slowness: Duration,
-        around: &mut Surroundings<'_>,
-    ) -> Steps {
-        self.attempts += 1;
-        let attempt = self.attempts;
-        let Some(instance) = self.instance(id, resource) else {
-            return returned(call, resource, millis(1), failure(code::RESOURCE_NOT_FOUND));
-        };
-        instance.spec = spec;
-        instance.broken = false;
-        instance.lost.clear();
-        instance.attempt = attempt;
-        let kind = instance.spec.parameters.kind();
-        let (low, high) = kind.descriptor().online_ms;
-        let duration = millis(around.rng.between(low, high)) + slowness + around.times.online(kind);
-        let pending = duration >= PENDING_FROM;
-        let finish = Later::Finish {
-            resource,
-            attempt,
-            call: (!pending).then_some(call),
-        };
-        let mut steps = vec![(duration, finish)];
-        if pending {
-            let report = HostReport::Returned {
-                call,
-                resource,
-                result: EntryResult::Pending,
-            };
-            steps.insert(0, (millis(1), Later::Report(report)));
-        }
-        steps
-    }
-
     /// Runs Offline if `graceful` is set, or else Terminate.
     fn take_down(
         &mut self,
@@ -427,7 +396,11 @@ impl Hosts {
     fn end(&self, host: Host, outside: &mut Outside) {
         for (resource, instance) in host.instances {
             let goes_on = instance.spec.parameters.kind().is_machine();
-            if instance.runs && !goes_on {
+            if goes_on {
+                outside
+                    .products_mut()
+                    .set_saving(self.node, resource, false);
+            } else if instance.runs {
                 outside.release(self.node, resource, &instance.spec.parameters);
             }
         }
@@ -469,10 +442,6 @@ fn controlled(call: CallId, resource: ResourceId, output: Vec<u8>, slowness: Dur
     };
     vec![(CONTROL_TIME + slowness, Later::Report(report))]
 }
-
-/// The threshold for slow starts: Online then returns ERROR_IO_PENDING and reports later, as
-/// Windows Server advises for anything above 300 ms (reference section 1.4).
-const PENDING_FROM: Duration = Duration::from_millis(300);
 
 fn failure(code: u32) -> EntryResult {
     EntryResult::Failure { code }

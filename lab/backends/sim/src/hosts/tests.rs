@@ -99,6 +99,7 @@ impl Bench {
             match steps.remove(0).1 {
                 Later::Report(report) => reports.push(report),
                 Later::Register { .. } => {}
+                Later::Transfer(it) => steps.extend(hosts.transfer(HOST, it, &mut around)),
                 Later::Finish {
                     resource,
                     attempt,

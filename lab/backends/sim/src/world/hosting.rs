@@ -54,6 +54,12 @@ impl World {
                 });
                 self.plan_steps(node, host, steps);
             }
+            Later::Transfer(transfer) => {
+                let steps = self.with_hosts(node, |server, around| {
+                    server.hosts.transfer(host, transfer, around)
+                });
+                self.plan_steps(node, host, steps);
+            }
             Later::Register { resource, attempt } => {
                 let steps = self.with_hosts(node, |server, around| {
                     server.hosts.register(host, resource, attempt, around)

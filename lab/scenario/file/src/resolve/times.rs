@@ -43,6 +43,10 @@ pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes
         sql_server_start: time(&spec.sql_server_start, default.sql_server_start),
         database_recovery: time(&spec.database_recovery, default.database_recovery),
         guest_boot: time(&spec.guest_boot, default.guest_boot),
+        guest_save: time(&spec.guest_save, default.guest_save),
+        guest_restore: time(&spec.guest_restore, default.guest_restore),
+        address_start: time(&spec.address_start, default.address_start),
+        name_start: time(&spec.name_start, default.name_start),
     }
 }
 

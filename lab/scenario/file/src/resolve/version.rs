@@ -105,13 +105,18 @@ const VERSION_5: Defaults = Defaults {
     needs_clearing: true,
     has_whole_machines: true,
     start: Start::Settled,
-    times: AssumedTimes::TYPICAL,
+    times: AssumedTimes {
+        guest_save: Duration::ZERO,
+        guest_restore: Duration::ZERO,
+        ..AssumedTimes::TYPICAL
+    },
     ..VERSION_4
 };
 
 const VERSION_6: Defaults = Defaults {
     expectations: ExpectationRules::OneClock,
     holds_io: true,
+    times: AssumedTimes::TYPICAL,
     ..VERSION_5
 };
 

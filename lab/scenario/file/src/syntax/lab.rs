@@ -110,7 +110,7 @@ keywords! {
 }
 
 record! {
-    /// Start times on backend `sim`. The defaults are assumptions, and those of `lab: 5`.
+    /// Start times on backend `sim`. The defaults are assumptions, and those of `lab: 6`.
     TimesSpec {
         /// From power-on to the start of the cluster service; default 90 s.
         optional boot: At<Duration>,
@@ -122,6 +122,14 @@ record! {
         optional database_recovery: At<Duration>,
         /// From the start of a virtual machine until its guest answers; default 30 s.
         optional guest_boot: At<Duration>,
+        /// Saving a guest, as in a quick migration, for each GiB of its memory; default 1 s.
+        optional guest_save: At<Duration>,
+        /// Restoring a saved guest, for each GiB of its memory; default 1 s.
+        optional guest_restore: At<Duration>,
+        /// The start of an IP address; default 400 ms.
+        optional address_start: At<Duration>,
+        /// The start of a network name; default 300 ms.
+        optional name_start: At<Duration>,
     }
     later {}
 }

@@ -42,6 +42,12 @@ impl Outside {
         self
     }
 
+    /// Returns the bytes of memory that a resource needs, if the lab gives them.
+    #[must_use]
+    pub fn memory_of(&self, resource: ResourceId) -> Option<u64> {
+        self.memory.needs.get(&resource).copied()
+    }
+
     /// Returns whether a node lacks the memory for a resource. Virtual machines that are migrating
     /// to the node count as using memory there.
     #[must_use]

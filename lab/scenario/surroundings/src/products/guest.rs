@@ -51,6 +51,8 @@ pub struct Guest {
     handover: Option<Handover>,
     /// Whether a graceful Offline was announced.
     stops_gracefully: bool,
+    /// Whether it stands still while its memory is written.
+    pub(super) is_saving: bool,
     /// Since when the guest has been unable to write to its volume, or has been paused for that
     /// reason.
     waits_since: Option<Timestamp>,
@@ -88,6 +90,18 @@ impl Guest {
     #[must_use]
     pub fn refusals(&self, host: NodeId) -> u32 {
         self.refusals.get(&host).copied().unwrap_or_default()
+    }
+
+    /// Returns whether it stands still while its memory is written.
+    #[must_use]
+    pub fn is_saving(&self) -> bool {
+        self.is_saving
+    }
+
+    /// Returns whether a graceful Offline on this node saves it.
+    #[must_use]
+    pub fn is_saved_by_offline(&self, node: NodeId) -> bool {
+        self.phase == Phase::Running(node) && self.handover.is_none()
     }
 
     pub(super) fn has_failed(&self) -> bool {
@@ -133,7 +147,7 @@ impl Guest {
 
     pub(super) fn set_running(&mut self, node: NodeId, runs: bool) {
         let gracefully = std::mem::take(&mut self.stops_gracefully);
-        self.waits_since = None;
+        (self.waits_since, self.is_saving) = (None, false);
         match runs {
             true => self.start(node),
             false => self.stop(node, gracefully),

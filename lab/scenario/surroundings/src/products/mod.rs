@@ -222,6 +222,14 @@ impl Products {
         }
     }
 
+    /// Records that a node has begun to save a guest that it runs, or has given that up.
+    pub fn set_saving(&mut self, node: NodeId, resource: ResourceId, is_saving: bool) {
+        let guest = self.guests.change(resource);
+        if let Some(guest) = guest.filter(|it| it.host().is_none_or(|host| host == node)) {
+            guest.is_saving = is_saving;
+        }
+    }
+
     /// Records the id that the backend gave to a request from [`Effects::calls`].
     pub fn called(&mut self, command: &AdminCommand, request: RequestId) {
         match command {

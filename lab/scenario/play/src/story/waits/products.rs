@@ -7,7 +7,7 @@ use base::{NodeId, Notice, ProductEvent, ResourceId};
 use plan::Plan;
 
 use super::Ending::{Early, Expired};
-use super::{Slot, Timers, reasons};
+use super::{LONG, Slot, Timers, reasons};
 use crate::log::WorldEvent;
 use crate::story::subjects::Subject;
 
@@ -88,6 +88,7 @@ impl Products {
             ProductEvent::GuestResumed | ProductEvent::GuestSaved | ProductEvent::GuestBooted => {
                 timers.end(here, Early);
                 timers.end(anywhere, Early);
+                memory_copied(timers, (node, resource), event, plan);
             }
             ProductEvent::LiveMigrationStarted => timers.begin(anywhere, reasons::MIGRATION),
             ProductEvent::SpaceInService => timers.begin(anywhere, reasons::REPAIR),
@@ -99,6 +100,26 @@ impl Products {
             | ProductEvent::SpaceDetached => drop(timers.end(anywhere, Early)),
             _ => {}
         }
+    }
+}
+
+/// Reports the time for which a pending resource has saved or restored its guest.
+fn memory_copied(
+    timers: &mut Timers,
+    (node, resource): (NodeId, ResourceId),
+    event: ProductEvent,
+    plan: &Plan,
+) {
+    let memory = plan.memory.get(&resource).copied();
+    let (reason, span) = match event {
+        ProductEvent::GuestSaved => (reasons::GUEST_SAVE, plan.times.save(memory)),
+        ProductEvent::GuestResumed => (reasons::GUEST_RESTORE, plan.times.restore(memory)),
+        _ => return,
+    };
+    let pending = (Some(node), Slot::Pending, Subject::Resource(resource));
+    if timers.has(pending) && span > LONG {
+        timers.cover(pending, span);
+        timers.add(pending.2, reason, Expired, span);
     }
 }
 

@@ -87,6 +87,8 @@ reasons! {
     PAUSED_GUEST: "the volume of ", " to return", Property "AutomaticCriticalErrorActionTimeout";
     MIGRATION: "the live migration of ", "", Other "the time to copy memory";
     GUEST_BOOT: "the guest of ", " to boot", Other "assumed: times.guest-boot";
+    GUEST_SAVE: "the guest of ", " to be saved", Other "assumed: times.guest-save";
+    GUEST_RESTORE: "the guest of ", " to be restored", Other "assumed: times.guest-restore";
     RECOVERY: "the databases of ", " to recover", Other "assumed: times.database-recovery";
     REPAIR: "the repair of ", "", Property "repair-time";
 }
