@@ -104,7 +104,7 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
             addresses: array.portals.iter().map(|it| it.address).collect(),
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
-            io_hold: array.io_hold.filter(|it| it.applies),
+            io_hold: array.io_hold,
             cache_loss: array.cache_loss,
             external: array.external.clone().map(|it| located(it, lab)),
         })

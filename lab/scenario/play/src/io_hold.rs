@@ -36,24 +36,28 @@ enum State {
 
 /// The disks that are out of reach of a node, on arrays whose I/O is held.
 #[derive(Clone, Debug, Default)]
-pub struct IoHolds(BTreeMap<(NodeId, DiskId), State>);
+pub struct IoHolds {
+    states: BTreeMap<(NodeId, DiskId), State>,
+    /// Whether Windows would have held I/O that the lab did not, because of its file's version.
+    pub(crate) was_missed: bool,
+}
 
 impl IoHolds {
     /// Returns whether a node's commands to a disk wait.
     #[inline]
     #[must_use]
     pub fn has(&self, node: NodeId, disk: DiskId) -> bool {
-        matches!(self.0.get(&(node, disk)), Some(State::Held { .. }))
+        matches!(self.states.get(&(node, disk)), Some(State::Held { .. }))
     }
 
     /// Returns whether a disk is still out of a node's reach after the end of its hold.
     #[must_use]
     pub fn has_expired(&self, node: NodeId, disk: DiskId) -> bool {
-        self.0.get(&(node, disk)) == Some(&State::Removed)
+        self.states.get(&(node, disk)) == Some(&State::Removed)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.states.is_empty()
     }
 
     /// Applies the timer that runs now, if any. A machine that is off or boots has no I/O to hold.
@@ -65,9 +69,9 @@ impl IoHolds {
         now: Timestamp,
     ) -> Option<HoldEvent> {
         let Some(timer) = timer else {
-            return (self.0.remove(&key)? != State::Removed).then_some(HoldEvent::Resumed);
+            return (self.states.remove(&key)? != State::Removed).then_some(HoldEvent::Resumed);
         };
-        let (state, event) = match self.0.get(&key) {
+        let (state, event) = match self.states.get(&key) {
             None if is_up && !timer.time.is_zero() => {
                 let until = now + timer.time;
                 (State::Held { until }, Some(HoldEvent::Began(timer)))
@@ -79,7 +83,7 @@ impl IoHolds {
             }
             Some(_) => return None,
         };
-        self.0.insert(key, state);
+        self.states.insert(key, state);
         event
     }
 }
@@ -96,6 +100,10 @@ pub(crate) fn update(lab: &mut dyn Backend) {
             let timer = state
                 .disk_paths
                 .timer(hold, machine.id, disk.id, &state.networks);
+            if !hold.applies {
+                state.io_holds.was_missed |= machine.runs && timer.is_some();
+                continue;
+            }
             let is_up = machine.runs || (machine.powered && machine.booted_at <= Some(now));
             let event = state
                 .io_holds

@@ -258,6 +258,7 @@ impl Played {
             failovers,
             workloads: self.clients.iter().map(|it| it.seen_in(world)).collect(),
             crash_state: self.crash_state.clone(),
+            missed_hold: world.io_holds.was_missed,
             violations,
             log: RunLog::of(world),
             databases: match lab.report.keep_database {
