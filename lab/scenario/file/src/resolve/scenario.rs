@@ -62,7 +62,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     super::means::apply(spec, &mut parts, selecting, decoder);
     ending::check_attempt(spec, decoder);
     if let Some(run) = &spec.run {
-        parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
+        parts.push(frame(spec.span, StepKind::Run(run.value.0), decoder));
     }
     if let Some(list) = &spec.expect {
         let claims = list.items.iter();

@@ -283,6 +283,18 @@ impl Plain for Seconds {
     }
 }
 
+/// The time of a `run`, which may be zero.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Wait(pub(crate) Duration);
+
+text_form!(
+    Wait,
+    "Wait",
+    "a duration such as 500ms, 90s, 3m, 1h or 7d",
+    r"^([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?$",
+    |text| read_duration_or_zero(text).map(Self)
+);
+
 /// The delay until a retry: a duration, or `None` for `never`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retry(pub(crate) Option<Duration>);

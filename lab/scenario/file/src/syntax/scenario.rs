@@ -15,7 +15,7 @@ use super::expectation::ExpectationSpec;
 use super::macros::{keywords, record};
 use super::number::{ErrorNumber, Natural};
 use super::plain::{LunName, Name, ResourceName, Text};
-use super::quantity::{BitRate, Fraction};
+use super::quantity::{BitRate, Fraction, Wait};
 use super::random::RandomSpec;
 use super::words::DirectoryKeyword;
 use super::{At, Deferred, OneOrMany, SelectorSpec, selector_word};
@@ -55,8 +55,8 @@ record! {
         /// True only attempts `fault` and `do`: the step does not wait, and passes also if the
         /// fault hits nothing or the operation is refused. Invariants are still checked.
         optional r#try as "try": At<bool>,
-        /// Lets this much time pass.
-        optional run: At<Duration>,
+        /// Lets this much time pass. Later deadlines count from its end, also with `0s`.
+        optional run: At<Wait>,
         /// The expectations, which are checked in parallel.
         optional expect: OneOrMany<ExpectationSpec>,
         /// Steps one after the other.

@@ -74,7 +74,7 @@ impl Check {
             player.rows[self.row].at = since.into();
         }
         match early.progress {
-            Progress::Counting | Progress::Recorded => {
+            Progress::Counting | Progress::Leftover | Progress::Recorded => {
                 self.watch = self.watch.counted_from(early.began)
             }
             Progress::Watching if clock.start == ClockStart::Step => {
@@ -181,7 +181,7 @@ impl Check {
         let came_late = timing.within.is_some() && held_at > early.limit()?.max(self.watch.began());
         let took = held_at.since(early.began).as_secs_f64();
         Some(match (&early.progress, clock.start) {
-            (Progress::Counting, _) if !came_late => return None,
+            (Progress::Counting | Progress::Leftover, _) if !came_late => return None,
             // A command is not run early.
             _ if timing.is_throughout() && matches!(self.watch.claim(), Claim::Exec { .. }) => {
                 return None;

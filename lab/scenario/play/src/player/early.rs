@@ -29,6 +29,9 @@ pub(super) struct ClockEvent {
 pub(super) enum Progress {
     /// Its claim is checked from its deadline on, or all the time for a passing state.
     Counting,
+    /// Its claim is about a passing state, but has held since the action before its step began.
+    /// That is no result of the action.
+    Leftover,
     /// Its claim did not hold at or after its deadline.
     Missed(Mismatch),
     /// Its claim is about a passing state, and has held by its deadline.
@@ -77,12 +80,14 @@ impl Early {
         let passed = self.limit().filter(|it| *it <= now);
         let is_open = matches!(
             self.progress,
-            Progress::Counting | Progress::Missed(Mismatch::Unknown(_))
+            Progress::Counting | Progress::Leftover | Progress::Missed(Mismatch::Unknown(_))
         );
         if !is_open || (!is_once && passed.is_none()) {
             return;
         }
         self.progress = match (self.watch.check_in_passing(facts), passed) {
+            (Ok(()), _) if matches!(self.progress, Progress::Leftover) => return,
+            (Err(_), None) => Progress::Counting,
             (Ok(()), _) if is_once => Progress::Seen,
             (Err(why), Some(limit)) if facts.target.observed_at() >= limit => Progress::Missed(why),
             (Err(_), Some(_)) => Progress::Missed(super::polled::between_polls()),
@@ -132,6 +137,9 @@ impl Player<'_> {
         let is_new = |it: &&mut Early| it.is_next_since.is_none() && ids.contains(&it.id);
         for early in self.early.iter_mut().filter(is_new) {
             early.is_next_since = Some(now);
+            if matches!(early.progress, Progress::Leftover) {
+                early.progress = Progress::Counting;
+            }
             let expectation = early.watch.expectation();
             if matches!(early.progress, Progress::Counting) && !expectation.clock.is_advisory {
                 early.watch = Watch::new(expectation.clone(), now).counted_from(early.began);
@@ -149,12 +157,18 @@ impl Player<'_> {
             clock.start == ClockStart::Step && !clock.is_advisory && watched.timing.is_throughout();
         // The time of `for` begins to run when the action has ended.
         watched.timing.always |= covers_action;
+        let mut watch = Watch::new(watched, began);
+        let is_leftover = clock.start == ClockStart::Latest
+            && expectation.timing.mode == Mode::Once
+            && !expectation.claim.is_event()
+            && watch.check_in_passing(&mut self.facts()).is_ok();
         self.early.push(Early {
             id: id_of(expectation),
-            watch: Watch::new(watched, began),
+            watch,
             progress: match covers_action {
                 _ if is_client_limit(expectation, self.target.lab()) => Progress::Recorded,
                 true => Progress::Watching,
+                false if is_leftover => Progress::Leftover,
                 false => Progress::Counting,
             },
             began,

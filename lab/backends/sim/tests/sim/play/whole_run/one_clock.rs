@@ -108,6 +108,13 @@ fn an_expectation_without_a_time_follows_those_before_it() {
 }
 
 #[test]
+fn once_sees_what_the_action_before_it_does_but_not_the_state_before_that() {
+    let after = |claim| format!("- {{ do: offline, role: fs }}\n- expect: {{ role: fs, {claim} }}");
+    ends(6, Passed, &after("is: pending"), "");
+    ends(6, Failed, &after("is: online, once: true"), "fs is Offline");
+}
+
+#[test]
 fn for_and_always_cover_the_action_beside_them() {
     for time in ["for: 1ms", "always: true"] {
         let online = |role| format!("expect: {{ role: {role}, is: online, {time} }}");
@@ -139,7 +146,7 @@ fn nothing_settles_under_heavy_loss() {
     ends(5, Passed, &lan(40, ""), "`for: 1h`");
     ends(6, Failed, &lan(60, ", for: 1h"), " is ");
     ends(6, Passed, &lan(5, ""), "");
-    ends(6, Passed, &steps("nic: cli/lan", 60, ""), "");
+    ends(6, Passed, &(steps("nic: cli/lan", 60, "") + CLIENT), "");
 }
 
 #[test]
