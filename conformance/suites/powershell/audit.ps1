@@ -50,6 +50,27 @@ it 'records the failure of any one command of the collector, and goes on' {
     Pop-Location
     same "$unrecorded" ''
 }
+it 'collects the timers of the storage drivers that are in use' {
+    Push-Location (New-Item -ItemType Directory timers)
+    $found = foreach ($device in 'MPIO\DISK', 'SCSI\DISK') { & {
+        function Invoke-Command($ComputerName, $ScriptBlock) { & $ScriptBlock }
+        function Test-Path { $true }
+        function Get-CimInstance { @{ PNPDeviceID = $device } }
+        function Get-IscsiSession { 'session' }
+        function Get-ItemProperty($Path) {
+            switch -Wildcard ($Path) {
+                '*\mpio\*' { @{ PDORemovePeriod = 90 } }
+                '*\Disk' { @{ TimeOutValue = 65 } }
+                default { @{ BusType = 10 }, @{ MaxRequestHoldTime = 50; LinkDownTime = 15 } }
+            }
+        }
+        . ../collect.ps1
+        $pause = (& $Program audit cluster.json --format json | ConvertFrom-Json).'storage-pauses'
+        "$($pause.timer) $($pause.seconds) $($pause.'silent-seconds') $($pause.assumed)"
+    } }
+    Pop-Location
+    same "$found" 'PDORemovePeriod 90 65 False MaxRequestHoldTime 50 65 False'
+}
 it 'reads tables that were wrapped' {
     $nouns | ForEach-Object {
         "PS C:\> Get-$_"; & "Get-$_" | Format-Table -Wrap | Out-String -Width 55

@@ -16,6 +16,7 @@ use play::workload::CachedName;
 use sim::{Options, Session, World};
 
 use crate::Error;
+use crate::pauses::{StoragePause, longest_hold};
 use crate::remedy::{Effect, Remedy};
 use crate::subject::{Subject, extended};
 use crate::zones::{self, Zones};
@@ -80,6 +81,9 @@ pub(crate) struct Baseline {
     pub(crate) detection: Duration,
     /// The maximum time for which an isolated node keeps its virtual machines.
     pub(crate) isolation: Duration,
+    /// The maximum time for which a node holds I/O.
+    pub(crate) hold: Duration,
+    pub(crate) pauses: Vec<StoragePause>,
 }
 
 impl Baseline {
@@ -120,6 +124,8 @@ impl Baseline {
             witness: model.map_or_else(|| zones::witness_of(&lab), |it| it.witness.clone()),
             array: model.map(|it| it.array.clone()).unwrap_or_default(),
             detection: plan.detection_max,
+            hold: longest_hold(session.world()),
+            pauses: StoragePause::all(subject, session.world()),
             defects: defects(subject),
             pathless: model
                 .iter()

@@ -13,6 +13,7 @@ mod causes;
 mod failure;
 mod findings;
 mod html;
+mod pauses;
 mod picture;
 mod rehearsal;
 mod remedy;
@@ -30,6 +31,7 @@ use findings::Diagnosis;
 use symmetry::Symmetry;
 
 pub use failure::FailureKind;
+pub use pauses::StoragePause;
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
 pub use subject::Subject;

@@ -13,6 +13,7 @@ use serde::Serialize;
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
+use crate::pauses::StoragePause;
 use crate::picture::Picture;
 use crate::remedy::Command;
 use crate::subject::Subject;
@@ -64,6 +65,8 @@ pub struct Report {
     pub unknowns: Vec<UnknownFact>,
     /// Every failure.
     pub failures: Vec<Played>,
+    /// How long each array may pause.
+    pub storage_pauses: Vec<StoragePause>,
     /// Settings and states that published advice warns of.
     pub advice: Vec<Advice>,
     /// Notes on assumptions, and on settings that are not modelled.
@@ -229,6 +232,7 @@ impl Report {
             unavoidable: BTreeSet::new(),
             unknowns: Vec::new(),
             failures: Vec::new(),
+            storage_pauses: baseline.pauses.clone(),
             picture: Picture::of(subject, baseline),
             advice: listed.map(admin::advice).unwrap_or_default(),
             notes: model

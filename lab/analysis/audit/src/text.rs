@@ -187,6 +187,7 @@ impl Report {
         [verified, assumed, unavoidable]
             .into_iter()
             .flatten()
+            .chain(self.storage_pauses.iter().map(ToString::to_string))
             .collect()
     }
 

@@ -7,7 +7,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $ProgressPreference = 'SilentlyContinue'
     # Constrained language has no lists, so nested functions append to these arrays.
     $noted = @{ Errors = @(); Done = @() }
-    $document = [ordered]@{ looksalive = 3; Counts = [ordered]@{} }
+    $document = [ordered]@{ looksalive = 4; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
@@ -94,9 +94,25 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $resources = @(Quietly { Get-ClusterResource })
     $volumes = @(Quietly { Get-ClusterSharedVolume })
     function OfType($name) { $resources | Where-Object { (TypeName $_) -eq $name } }
-    $hosts = @(if (OfType 'Virtual Machine') {
-        Quietly { Get-ClusterNode } | Where-Object { "$($_.State)" -in 'Up', 'Paused' }
-    })
+    $members = @(Quietly { Get-ClusterNode } | Where-Object { "$($_.State)" -in 'Up', 'Paused' })
+    $hosts = @(if (OfType 'Virtual Machine') { $members })
+    $initiators = @(if (-not $cluster.S2DEnabled -and ($volumes -or (OfType 'Physical Disk'))) { $members })
+    # The timers for which a node holds I/O, of the drivers that its disks use.
+    $timers = {
+        function Values($key) {
+            $path = "HKLM:\SYSTEM\CurrentControlSet\$key"
+            if (Test-Path $path) { Get-ItemProperty $path }
+        }
+        $mpio = Values 'Services\mpio\Parameters' |
+            Where-Object { Get-CimInstance Win32_DiskDrive | Where-Object { $_.PNPDeviceID -like 'MPIO\*' } }
+        $iscsi = Values 'Control\Class\{4d36e97b-e325-11ce-bfc1-08002be10318}\0*\Parameters' |
+            Where-Object { $null -ne $_.MaxRequestHoldTime -and (Get-IscsiSession -ErrorAction SilentlyContinue) } |
+            Select-Object -First 1
+        $row = @{ DiskTimeoutValue = (Values 'Services\Disk').TimeOutValue }
+        if ($mpio) { $row.PDORemovePeriod, $row.LinkDownTime = $mpio.PDORemovePeriod, $iscsi.LinkDownTime }
+        else { $row.MaxRequestHoldTime = $iscsi.MaxRequestHoldTime }
+        New-Object PSObject -Property $row
+    }
     $used = 'Address', 'DnsName', 'FailureConditionLevel', 'HealthCheckTimeout', 'HostRecordTTL',
         'LeaseTimeout', 'MigrationExcludeNetworks', 'Name', 'Network', 'RegisterAllProvidersIP',
         'ServiceName', 'SharePath', 'StatusDNS', 'StatusKerberos', 'SubnetMask', 'VmID',
@@ -113,6 +129,10 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
             $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
             @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
         })) $hosts { $_.Name }
+    NodeSection StorageTimers {
+        if ($_.Name -eq $env:COMPUTERNAME) { & $timers } else { Invoke-Command @at -ScriptBlock $timers }
+    } @((Column Name { $object.Name }), 'PDORemovePeriod', 'LinkDownTime', 'MaxRequestHoldTime',
+        'DiskTimeoutValue') $initiators { $_.Name }
     NodeSection AvailabilityReplica { Replicas $_ } '*' @(
         OfType 'SQL Server Availability Group') { $_.OwnerNode }
     if ($LooksalivePart -eq 'node') {

@@ -177,7 +177,7 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
             "*",
             &[("State", "Running Off Saved Paused 2 3 6 9")],
         ),
-        Kind::Host => reading("Name", "*"),
+        Kind::Host | Kind::Timers => reading("Name", "*"),
         Kind::Unrelated => limited("*", "", &[("HealthStatus", "Healthy 0")]),
     }
 }

@@ -35,6 +35,8 @@ pub(crate) enum Kind {
     Host,
     /// The memory or the files of virtual machines.
     Machine,
+    /// The timers for which nodes hold I/O.
+    Timers,
     /// The errors of the collector, the PowerShell script that lists a whole cluster.
     Error,
     /// The number of rows that the collector wrote in each section.
@@ -44,7 +46,7 @@ pub(crate) enum Kind {
 }
 
 /// The kind for each cmdlet noun, .NET type name and section of the collector.
-const NOUNS: [(&str, Kind); 29] = [
+const NOUNS: [(&str, Kind); 31] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
     ("ClusterQuorumSettings", Kind::Quorum),
@@ -72,6 +74,8 @@ const NOUNS: [(&str, Kind); 29] = [
     ("VMHost", Kind::Host),
     ("VM", Kind::Machine),
     ("VMHardDiskDrive", Kind::Machine),
+    ("MPIOSetting", Kind::Timers),
+    ("StorageTimers", Kind::Timers),
     ("Counts", Kind::Counts),
     ("Errors", Kind::Error),
 ];
@@ -84,7 +88,7 @@ const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf 
 
 /// Sets of columns that identify a kind of listing. The first set of which a listing has all
 /// columns decides.
-const MARKS: [(&[&str], Kind); 41] = [
+const MARKS: [(&[&str], Kind); 43] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -111,6 +115,8 @@ const MARKS: [(&[&str], Kind); 41] = [
         &["FriendlyName", "ResiliencySettingName"],
         Kind::VirtualDisk,
     ),
+    (&["PDORemovePeriod"], Kind::Timers),
+    (&["MaxRequestHoldTime"], Kind::Timers),
     (&["RuleType"], Kind::AffinityRule),
     (&["MemoryCapacity"], Kind::Host),
     (&["MemoryCapacity(M)"], Kind::Host),

@@ -21,6 +21,7 @@ mod read;
 mod record;
 mod snapshot;
 mod spelling;
+mod timers;
 mod unknown;
 mod write;
 
@@ -36,6 +37,7 @@ pub use read::{INPUT_BYTES_MAX, Input, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::replicas::SERVERS;
+pub use timers::StorageTimers;
 pub use unknown::{Fact, Unknown};
 pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};
 
@@ -48,6 +50,7 @@ pub struct Listed {
     /// Notes on assumptions, and on input that was not read.
     pub notes: Notes,
     coverage: coverage::Coverage,
+    timers: StorageTimers,
     rules: Vec<snapshot::affinity::AffinityRule>,
 }
 
@@ -77,6 +80,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
             notes,
             coverage,
             rules: Vec::new(),
+            timers: StorageTimers::default(),
         });
     }
     let (mut listings, mut foreign) = (Vec::new(), None);
@@ -90,6 +94,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
     let (snapshot, rules) = snapshot::build(&inventory, &mut notes)?;
     Ok(Listed {
+        timers: StorageTimers::of(&inventory, &mut notes),
         snapshot,
         notes,
         coverage: inventory.coverage,

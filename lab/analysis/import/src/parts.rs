@@ -2,7 +2,7 @@
 //! sessions that cannot log on to other nodes.
 //!
 //! One node lists the cluster. It notes an error for each object that only the node hosting it can
-//! describe: hosts, virtual machines and availability groups. Then every node lists its own such
+//! describe: hosts, timers, virtual machines and availability groups. Then every node lists its own
 //! objects, and [`merge`] replaces the errors by these rows. An object that no node has described
 //! keeps its error, so the audit knows what is missing.
 

@@ -137,13 +137,13 @@ fn variants(baseline: &Baseline, failure: &Failure) -> Vec<Variant> {
     steps::variants(
         baseline,
         failure,
-        baseline.detection + baseline.isolation + LATENCY,
+        baseline.detection + baseline.isolation + baseline.hold + LATENCY,
     )
 }
 
 /// Returns how long a failure is observed after its last step.
 fn horizon(baseline: &Baseline) -> Duration {
-    baseline.detection + baseline.isolation + RECOVERY_MAX
+    baseline.detection + baseline.isolation.max(baseline.hold) + RECOVERY_MAX
 }
 
 /// Returns a lab file that plays a variant, and then expects quorum and all roles to run.

@@ -5,6 +5,7 @@ mod damaged;
 mod designs;
 mod generated;
 mod listings;
+mod pauses;
 mod plans;
 mod sql;
 mod windows;

@@ -21,10 +21,10 @@ use admin::{ResourceState, Snapshot};
 use base::Generation;
 use base::restype::{ResourceKind, Runner};
 
-use crate::Listed;
 use crate::notes::{NoteKind, Notes};
 use crate::snapshot::affinity::AffinityRule;
 use crate::unknown::{Unknown, Unknowns};
+use crate::{Listed, StorageTimers};
 
 pub(crate) use addresses::Subnet;
 pub use location::Location;
@@ -60,6 +60,8 @@ pub struct Model {
     pub(crate) guest_storage: BTreeMap<String, BTreeSet<String>>,
     /// The arrays that some members do not reach, by those members.
     pub lost_paths: BTreeMap<Vec<String>, String>,
+    /// The timers for which the nodes hold I/O.
+    pub timers: StorageTimers,
     pub(crate) rules: Vec<AffinityRule>,
     /// The real names of the groups that only the rows of their resources show.
     hidden: BTreeSet<String>,
@@ -114,6 +116,7 @@ impl Model {
             memory: BTreeMap::new(),
             guest_storage: BTreeMap::new(),
             lost_paths: BTreeMap::new(),
+            timers: listed.timers.clone(),
             rules: listed.rules.clone(),
             hidden: system::hidden_groups(&snapshot),
             real_names: BTreeMap::new(),
@@ -142,6 +145,7 @@ impl Model {
         self.adapt_networks();
         self.adapt_paths();
         self.adapt_storage();
+        self.adapt_timers();
         self.adapt_resources();
         self.adapt_owners();
         self.omit_unusable_addresses();

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use admin::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value, VirtualDiskState};
-use base::Generation;
+use base::{DiskFence, Generation};
+use file::model::HoldTimer;
 
 use super::Model;
 use super::names::{Names, plain};
+use crate::notes::NoteKind;
 use crate::snapshot::storage::ARRAY;
 
 impl Model {
@@ -141,6 +143,26 @@ impl Model {
                     .notes
                     .doubt("nodes do not reach the virtual disk", &volume.name),
             }
+        }
+    }
+
+    /// Assumes MPIO, which has the shortest default, unless a timer for lost paths is listed.
+    pub(super) fn adapt_timers(&mut self) {
+        let disks = self
+            .snapshot
+            .resources
+            .iter()
+            .filter(|it| it.disk.is_some());
+        let pooled = self.snapshot.pools.iter().flat_map(|it| &it.virtual_disks);
+        if self.generation.defaults().disk_fence == DiskFence::ReserveRelease {
+            for (name, _) in self.timers.keys.drain(..) {
+                self.notes.omit("no I/O is held in this release", name);
+            }
+        } else if self.timers.nodes == 0 && disks.count() > pooled.count() {
+            let HoldTimer { name, time } = HoldTimer::MPIO;
+            self.timers.keys.push((name, time.as_secs()));
+            let text = format!("the nodes use MPIO with the default {name} (Get-MPIOSetting)");
+            self.notes.add_for_file(NoteKind::Assumed, &text, "");
         }
     }
 

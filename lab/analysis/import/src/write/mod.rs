@@ -282,6 +282,9 @@ impl Model {
                 &format!("{array}.kind"),
                 raw(mirror.map_or("iscsi", |_| "spaces-direct")),
             );
+            for (name, seconds) in self.timers.keys.iter().filter(|_| mirror.is_none()) {
+                arrays.put(&format!("{array}.{name}"), raw(seconds));
+            }
             let size = mirror.map_or(raw("1GiB"), |it| {
                 map([("size", raw("1GiB")), ("copies", raw(it.copies))])
             });

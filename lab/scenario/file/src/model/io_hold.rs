@@ -33,6 +33,8 @@ impl HoldTimer {
 pub struct IoHold {
     /// The timer that runs when a node has lost all paths to a disk.
     pub without_path: HoldTimer,
+    /// The part of that time which is LinkDownTime. Sources differ on whether it adds.
+    pub link_down: Duration,
     /// The timer that runs when a disk answers nothing.
     pub without_answer: HoldTimer,
     /// False if Windows would hold I/O, but the lab does not because of its file's version.

@@ -1,5 +1,7 @@
 //! The timers for which nodes hold the I/O of an array's disks.
 
+use std::time::Duration;
+
 use base::DiskFence;
 
 use super::version;
@@ -23,8 +25,10 @@ pub(super) fn resolve(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) 
         } else if spec.hold_io.as_ref().is_some_and(|it| !it.value) {
             "this key has no effect with `hold-io: false`"
         } else {
+            let (without_path, link_down) = without_path(spec, array.portals.len(), decoder);
             array.io_hold = Some(IoHold {
-                without_path: without_path(spec, array.portals.len(), decoder),
+                without_path,
+                link_down,
                 without_answer: timer(
                     HoldTimer::REQUEST,
                     spec.disk_timeout_value.as_ref(),
@@ -54,7 +58,12 @@ fn keys(spec: &ArraySpec) -> impl Iterator<Item = Span> {
     timers.chain(flags.map(|it| it.span))
 }
 
-fn without_path(spec: &ArraySpec, portals: usize, decoder: &mut Decoder<'_>) -> HoldTimer {
+/// Returns the timer for lost paths, and its part that is LinkDownTime.
+fn without_path(
+    spec: &ArraySpec,
+    portals: usize,
+    decoder: &mut Decoder<'_>,
+) -> (HoldTimer, Duration) {
     let (removal, link) = (
         spec.pdo_remove_period.as_ref(),
         spec.link_down_time.as_ref(),
@@ -65,16 +74,18 @@ fn without_path(spec: &ArraySpec, portals: usize, decoder: &mut Decoder<'_>) -> 
         for unused in removal.into_iter().chain(link) {
             warn_of_unused(unused.span, "without MPIO", HoldTimer::ISCSI, decoder);
         }
-        return timer(HoldTimer::ISCSI, plain, decoder);
+        return (timer(HoldTimer::ISCSI, plain, decoder), Duration::ZERO);
     }
     if let Some(unused) = plain {
         warn_of_unused(unused.span, "with MPIO", HoldTimer::MPIO, decoder);
     }
     let removal = timer(HoldTimer::MPIO, removal, decoder);
-    link.map_or(removal, |link| HoldTimer {
+    let link = link.map(|it| bounded(it, decoder));
+    let both = link.map(|it| HoldTimer {
         name: "LinkDownTime + PDORemovePeriod",
-        time: bounded(link, decoder) + removal.time,
-    })
+        time: it + removal.time,
+    });
+    (both.unwrap_or(removal), link.unwrap_or_default())
 }
 
 fn timer(default: HoldTimer, given: Option<&At<Seconds>>, decoder: &mut Decoder<'_>) -> HoldTimer {
@@ -82,7 +93,7 @@ fn timer(default: HoldTimer, given: Option<&At<Seconds>>, decoder: &mut Decoder<
     HoldTimer { time, ..default }
 }
 
-fn bounded(given: &At<Seconds>, decoder: &mut Decoder<'_>) -> std::time::Duration {
+fn bounded(given: &At<Seconds>, decoder: &mut Decoder<'_>) -> Duration {
     if given.value.0 > HoldTimer::MAX {
         let message = format!("this must be at most {}", span_text(HoldTimer::MAX));
         decoder.sink.error(Rule::BadNumber, given.span, message);
