@@ -124,7 +124,11 @@ fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Optio
         | Notice::EntryPointTimedOut { resource, .. }
         | Notice::OfProduct {
             resource,
-            event: ProductEvent::GuestReady | ProductEvent::DatabasesRecovered,
+            event:
+                ProductEvent::GuestReady
+                | ProductEvent::DatabasesRecovered
+                | ProductEvent::GuestSaved
+                | ProductEvent::GuestResumed,
         }
         | Notice::ResourceState { resource, .. } => {
             Topic::Group(plan.model.resources.get(resource)?.group)
