@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{DiskId, EntryName, NodeId, Notice, ResourceId, ResourceState, Timestamp};
+use base::{DiskId, EntryName, NodeId, NodeState, Notice, ResourceId, ResourceState, Timestamp};
 use surroundings::net::Rule;
 use surroundings::products::ProductFault;
 use surroundings::script::{Behaviour, Scope};
@@ -29,7 +29,7 @@ enum Sign {
     Failed(ResourceId, Option<NodeId>),
     /// The watchdog has stopped this machine, or no I/O on the machine is stuck any more.
     BugCheck(NodeId),
-    /// The node reaches the disk again, or its cluster service does not run.
+    /// The node reaches the disk again, or is no member of a cluster.
     Reaches(NodeId, DiskId),
     /// There is no such evidence, so the fault counts as undetected for its whole detection time.
     None,
@@ -202,7 +202,12 @@ impl Sign {
             Self::Failed(resource, on) => !live
                 .any(|it| on.is_none_or(|on| on == it) && is_reported_online(world, it, resource)),
             Self::BugCheck(node) => world.scripts.stuck_on(node).next().is_none(),
-            Self::Reaches(node, disk) => world.serves(node, disk) || world.snapshot(node).is_none(),
+            Self::Reaches(node, disk) => {
+                world.serves(node, disk)
+                    || world
+                        .snapshot(node)
+                        .is_none_or(|it| it.state == NodeState::Joining)
+            }
             Self::None => false,
         }
     }
