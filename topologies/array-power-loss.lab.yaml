@@ -15,14 +15,14 @@ cluster:
 
 +scenario:
   - name: power-goes
-    fault: { array: san, do: power-off, for: 40s }
-    run: 30s
+    fault: { array: san, do: power-off, for: 100s }
+    run: 90s
     expect:
       - { role: fs1, is: failed }
       - { cluster: quorate, for: 15s }
     explain: >-
-      Five nodes have five votes, so nobody needs the witness disk. The file server has tried every
-      node without success and stays failed.
+      Five nodes have five votes, so nobody needs the witness disk. I/O waits for a minute
+      (MaxRequestHoldTime). Then the file server tries every node without success, and stays failed.
 
   - name: power-returns
     do: online

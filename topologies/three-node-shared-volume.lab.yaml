@@ -34,8 +34,9 @@ scenario:
       - { do: read-volume, node: n3, resource: vol/csv, value: "by hand" }
   - name: a node without a way to the disk goes through the coordinator
     steps:
-      - fault: { path: { array: san, from: n3 }, do: drop, for: 60s }
-      - expect: { volume: vol/csv, is: block-redirected, node: n3, within: 20s }
+      # Its I/O first waits for a minute (MaxRequestHoldTime).
+      - fault: { path: { array: san, from: n3 }, do: drop, for: 2m }
+      - expect: { volume: vol/csv, is: block-redirected, node: n3, within: 70s }
       - expect: { event: 5121, node: n3 }
       - { do: write-volume, node: n3, resource: vol/csv, value: "round about" }
       - { do: read-volume, node: n2, resource: vol/csv, value: "round about" }

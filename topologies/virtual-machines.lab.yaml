@@ -48,8 +48,9 @@ scenario:
       - { do: resume, node: n3 }
   - name: without its volume a guest freezes, and goes on where it was
     steps:
-      - fault: { array: san, do: power-off, for: 100s }
-      - expect: { vm: web/vm, is: paused-critical, within: 100s }
+      # I/O is held for a minute before the volume fails, and the guest waits for another.
+      - fault: { array: san, do: power-off, for: 160s }
+      - expect: { vm: web/vm, is: paused-critical, within: 160s }
       - run: 40s
       - { do: online, role: vol }
       - expect: { vm: web/vm, is: running, boots: 1, within: 2m }

@@ -45,7 +45,7 @@ scenario:
     expect: { node: all, is: up, within: 5m }
   - name: the witness fails
     fault: { lun: san/quorum, do: offline }
-    run: 60s
+    run: 90s
     expect: [{ cluster: quorate }, { votes: { total: 1, have: 1 } }, { event: 1558 }]
     ask:
       text: The disk witness fails. Does the cluster keep running?

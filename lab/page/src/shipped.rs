@@ -10,9 +10,10 @@ macro_rules! files {
 
 /// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
 /// are included by other lab files.
-pub const FILES: [(&str, &str); 38] = files!["":
+pub const FILES: [(&str, &str); 39] = files!["":
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
+    "controller-takeover.lab.yaml",
     "dns-events.lab.yaml",
     "domain-troubles.lab.yaml",
     "file-server.lab.yaml",
