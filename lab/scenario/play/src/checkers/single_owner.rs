@@ -41,9 +41,13 @@ impl Checker for SingleOwner {
 
 #[cfg(test)]
 mod tests {
+    use file::model::HoldTimer;
+
     use super::super::Reason;
-    use super::super::testing::{Harness, active, resource, tag};
+    use super::super::testing::{Harness, active, node, resource, tag};
     use super::*;
+    use crate::io_hold::HoldEvent;
+    use crate::serving::data_disks;
 
     /// Sets up a split cluster: node 1 has quorum by votes, nodes 2 and 3 by ForceQuorum.
     fn two_sides() -> Harness<SingleOwner> {
@@ -125,6 +129,38 @@ mod tests {
     fn an_overlap_on_a_disk_or_in_spite_of_the_wait_is_a_violation() {
         assert!(taken_over("server", false).verdict().is_err());
         assert!(taken_over("ip", true).verdict().is_err());
+    }
+
+    #[test]
+    fn held_io_exempts_only_what_is_on_a_disk_that_was_taken_and_only_until_it_ends() {
+        let overlap = |name, is_taken: bool, seconds_after| {
+            let mut harness = Harness::new(SingleOwner::default());
+            let disk = data_disks(&harness.plan, resource("server"))
+                .next()
+                .unwrap();
+            let hold = |event| Change::IoHold {
+                node: node(1),
+                disk,
+                event,
+            };
+            let mut owner = active(1, 5, &[1, 2]);
+            owner.disks = vec![disk];
+            harness.shows(owner);
+            harness.runs(1, resource(name).0, true);
+            harness.sees(&hold(HoldEvent::Began(HoldTimer::ISCSI)));
+            let holder = is_taken.then(|| node(2));
+            harness.sees(&Change::Holder { disk, holder });
+            harness.runs(2, resource(name).0, true);
+            harness.passes(50);
+            harness.sees(&hold(HoldEvent::Resumed));
+            harness.passes(seconds_after);
+            harness.runs(1, resource(name).0, false);
+            harness.verdict().is_ok()
+        };
+        assert!(overlap("server", true, 4));
+        assert!(!overlap("server", true, 5));
+        assert!(!overlap("server", false, 0));
+        assert!(!overlap("ip", true, 0));
     }
 
     /// The first node is paused, the second takes over, and the first resumes.

@@ -2,6 +2,7 @@
 
 mod file_system;
 mod reserve;
+mod resume;
 mod shared;
 mod work;
 

@@ -7,7 +7,7 @@ use super::super::{Report, Request};
 use super::{Bench, DISK, good, own, reservation};
 
 /// READ CAPACITY(16) data of a disk of 64 MiB.
-fn capacity(block_bytes: u32) -> Outcome {
+pub(super) fn capacity(block_bytes: u32) -> Outcome {
     let mut data = vec![0; 32];
     let last = u64::from((64 << 20) / block_bytes) - 1;
     data[..8].copy_from_slice(&last.to_be_bytes());

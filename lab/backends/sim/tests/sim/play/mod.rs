@@ -1,12 +1,14 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod assumed_times;
 mod attempts;
 mod cluster_log;
 mod entry_points;
 mod events;
 mod eviction;
 mod failover_reports;
+mod held_io;
 mod late_report;
 mod leases;
 mod lost_owners;

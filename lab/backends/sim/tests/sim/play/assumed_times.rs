@@ -1,0 +1,52 @@
+//! The times of saved guests, addresses and names.
+
+use super::held_io::{passed, text};
+
+/// Returns the length of a client's only outage and its assumed part, in whole seconds.
+fn outage(text: &str, client: usize) -> (u64, u64) {
+    let report = passed(text);
+    let [outage] = &report.workloads[client].outages[..] else {
+        panic!("{:#?}", report.workloads);
+    };
+    let assumed = outage.assumed.map_or(0, |it| it.duration().as_secs());
+    (outage.took.duration().as_secs(), assumed)
+}
+
+#[test]
+fn a_quick_migration_takes_time_by_memory_even_beyond_the_pending_timeout() {
+    let steps = "
+  - { do: migrate, role: vm, to: n1, type: quick, expect: { vm: vm, is: running, boots: 1 } }";
+    for (version, memory, times, seconds) in [
+        (5, "16GiB", "", 0),
+        (
+            5,
+            "2GiB",
+            "times: { guest-save: 10s, guest-restore: 5s }",
+            30,
+        ),
+        (6, "16GiB", "", 32),
+        (6, "512GiB", "", 1_024),
+    ] {
+        let (took, assumed) = outage(
+            &(text(version, "", steps).replace("16GiB", memory) + times),
+            1,
+        );
+        assert_eq!(took, seconds);
+        assert!(seconds.abs_diff(assumed) <= 1, "{assumed}");
+    }
+}
+
+#[test]
+fn a_guest_boots_if_its_host_fails_while_saving_it() {
+    let steps = "
+  - { do: migrate, role: vm, to: n1, type: quick, wait: false, run: 5s }
+  - { fault: { node: n2, do: power-off }, expect: { vm: vm, is: running, boots: 2 } }";
+    passed(&text(6, "", steps));
+}
+
+#[test]
+fn the_start_of_addresses_and_names_is_settable_and_counts_as_assumed() {
+    let steps = "\n  - { do: move, role: fs, to: n2, expect: { role: fs, is: online } }";
+    let times = "times: { address-start: 4s, name-start: 6s }";
+    assert_eq!(outage(&(text(6, "", steps) + times), 0), (10, 10));
+}
