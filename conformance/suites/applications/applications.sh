@@ -35,6 +35,16 @@ for lab in postgres redis sqlite-disk; do
     summary
 done
 
+# The PostgreSQL lab, with a pause of its array in place of the drill.
+mkdir -m 755 "$folder/pause"
+cp "$checkout/topologies/applications/start-postgres" "$folder/pause"
+sed '/^scenario:/q' "$checkout/topologies/applications/postgres.lab.yaml" |
+    cat - "$here/array-pause.steps.yaml" >"$folder/pause/postgres.lab.yaml"
+check "postgres waits through a pause of its array" exits 0 '^verdict' \
+    run --backend "$backend" --var "image=$image" "$folder/pause/postgres.lab.yaml"
+check "no resource fails in it" test "$(grep -c " is Failed" "$folder/run.log")" = 0
+summary
+
 # control LAB VARIABLE=VALUE
 control() {
     check "$1 with $2 fails" play 1 "$1" "image=$image" "$2"
