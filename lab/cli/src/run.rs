@@ -247,11 +247,8 @@ impl Run {
             let written = folder::write(folder, &report, &wanted);
             written.with_context(|| cannot_write(folder))?;
         }
-        if report
-            .crash_state
-            .as_ref()
-            .is_some_and(|it| it.images.is_some())
-        {
+        let crash_state = report.crash_state.as_ref();
+        if crash_state.is_some_and(|it| it.images.is_some()) {
             output::error(&self.how_to_replay(file, backend, seed));
         }
         Ok(exit(report.verdict))
