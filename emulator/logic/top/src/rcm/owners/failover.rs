@@ -160,6 +160,16 @@ impl Resources {
         }
     }
 
+    /// Lets all resources of a group start that was leaving and stays after all. They start as on a
+    /// new owner, because no restart or retry is scheduled while a group leaves.
+    pub(crate) fn start_afresh(&mut self, group: &Group) {
+        for id in &group.order {
+            if let Some(record) = self.records.get_mut(id) {
+                (record.held, record.last_try) = (false, false);
+            }
+        }
+    }
+
     /// Lets a failed resource start again, after its restart delay or retry period.
     pub(crate) fn allow_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
         if let Some(record) = self.records.get_mut(&id) {

@@ -188,6 +188,7 @@ impl Supervisor {
                 known.leaving = None;
                 known.arrived = row.cause;
                 known.arrival = arrival;
+                self.resources.start_afresh(known);
             }
             self.groups.unsettled.insert(group);
         } else {
@@ -262,6 +263,9 @@ impl Supervisor {
         {
             Some(to) => self.groups.propose_owner(turn, id, to, leaving.cause),
             None => self.groups.leave_elsewhere(turn, id, leaving.cause),
+        }
+        if let Some(group) = self.groups.records.get(&id).filter(|it| it.runs()) {
+            self.resources.start_afresh(group);
         }
     }
 
