@@ -271,6 +271,8 @@ impl Resources {
         else {
             return;
         };
+        // The update that gives a resource another group may also bring it online.
+        resource.wanted |= resource.group != settings.group && model.is_kept_online(id);
         resource.group = settings.group;
         resource.intervals = model.intervals(settings, turn.defaults);
         resource.deadlock_timeout = longest_call(model, settings);
