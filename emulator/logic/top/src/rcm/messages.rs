@@ -182,6 +182,9 @@ pub enum Message {
     /// To the owner of the core group: the sender holds the witness for the view, so the group is
     /// to move there.
     ClaimCoreGroup,
+    /// To the owner of a group: an administrator has started a group that comes after it, so it is
+    /// to start too. There is no reply.
+    StartProvider { group: base::GroupId },
 }
 
 /// An input of the resource control manager.
@@ -305,6 +308,7 @@ wire::codec!(enum Message {
     0 = Command { request, command },
     1 = Reply { request, reply },
     2 = ClaimCoreGroup,
+    3 = StartProvider { group },
 });
 wire::codec!(enum EntryPoint {
     0 = Open(spec),

@@ -82,7 +82,7 @@ pub(crate) struct Group {
     /// Whether a node outside the view may still run the group, so that it must wait; see
     /// `owners::fence`.
     pub awaits_lost_owner: bool,
-    /// When it came here.
+    /// When it came here, or began to wait for its provider groups again.
     pub since: Timestamp,
     /// One of its resources has been started here.
     pub started: bool,

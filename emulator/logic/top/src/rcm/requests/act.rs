@@ -27,7 +27,10 @@ impl Supervisor {
                     self.set_group_wanted(group, true);
                 }
             }
-            AdminCommand::OnlineGroup { group } => self.set_group_wanted(*group, true),
+            AdminCommand::OnlineGroup { group } => {
+                self.await_providers(turn, *group);
+                self.set_group_wanted(*group, true);
+            }
             AdminCommand::OfflineGroup { group } => self.set_group_wanted(*group, false),
             AdminCommand::OnlineResource { resource } => {
                 for id in with_providers(turn.model, *resource) {

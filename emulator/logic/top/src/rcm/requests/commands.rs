@@ -95,6 +95,7 @@ impl Admin {
     ) {
         match message {
             Message::ClaimCoreGroup => supervisor.groups.core_group_claimed(turn, from),
+            Message::StartProvider { group } => supervisor.start_provider(turn, group),
             Message::Command { request, command } => {
                 let origin = Origin::Client {
                     node: from,
@@ -146,7 +147,7 @@ impl Admin {
 impl Supervisor {
     /// Starts a command: queues a write for validation under the global update lock, and validates
     /// any other command at once.
-    fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
+    pub(super) fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
         let (changes, then) = match command.writes() {
             true => (Vec::new(), Then::Validate { origin, command }),
             false => match validate(turn, self, &command) {
@@ -224,6 +225,11 @@ impl Supervisor {
             }
             command => {
                 self.act(turn, &command);
+                if let (AdminCommand::OnlineGroup { group }, Origin::Client { .. }) =
+                    (&command, origin)
+                {
+                    self.start_providers(turn, *group);
+                }
                 accept(turn, self, origin, &command);
             }
         }

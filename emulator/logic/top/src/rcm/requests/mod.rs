@@ -21,6 +21,7 @@ pub(super) mod outcomes;
 pub(super) mod possible;
 pub(super) mod private;
 pub(super) mod properties;
+mod providers;
 pub(super) mod replicas;
 pub(super) mod tasks;
 pub(super) mod types;
