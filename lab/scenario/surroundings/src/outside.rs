@@ -313,6 +313,7 @@ impl Outside {
         if parameters.kind().is_machine() {
             // Starting a virtual machine takes over its files, which stops it on any other node.
             for other in self.runs(resource).without(node).iter() {
+                self.products.take_over(resource, other, node);
                 self.release(other, resource, parameters);
             }
         }

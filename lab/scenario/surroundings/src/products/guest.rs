@@ -128,6 +128,16 @@ impl Guest {
         self.handover = Some(Handover { kind, to, until });
     }
 
+    /// Makes the next stop on a quarantined host a live migration, also for a guest that was paused
+    /// when that host lost its shared volumes.
+    pub(super) fn drain(&mut self, from: NodeId, to: NodeId) {
+        if [Phase::Running(from), Phase::Paused(from)].contains(&self.phase) {
+            self.phase = Phase::Running(from);
+            self.begin_move(Migration::Live, to);
+            self.prepare_offline();
+        }
+    }
+
     /// Records a move that the resource host has refused.
     pub(super) fn refuse_move(&mut self) {
         self.handover = None;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::migration::Migration;
-use base::{DiskId, NodeId, NodeSet, ResourceId, code};
+use base::{DiskId, NodeId, NodeSet, NodeStanding, ResourceId, code};
 
 use super::Guest;
 use super::inputs::{Inputs, Turn};
@@ -36,6 +36,8 @@ pub(super) struct Guests {
     /// The settings of the products in the lab's plan, as of the last update.
     planned: Arc<plan::products::Products>,
     hosts: Hosts,
+    /// Each quarantined host, with each member that it can migrate guests to.
+    drains: BTreeSet<(NodeId, NodeId)>,
 }
 
 impl Guests {
@@ -77,10 +79,21 @@ impl Guests {
             false => due.extend(inputs.named),
         }
         self.hosts = hosts;
+        self.drains = drains(&inputs);
         for (id, machine) in due.iter().filter_map(|id| machines.get_key_value(id)) {
             let guest = self.all.entry(*id).or_default();
             guest.update((*id, machine), self.hosts.volume(machine.volume), turn);
             self.active.extend(guest.has_timer().then_some(*id));
+        }
+    }
+
+    /// Migrates a guest live if its host is quarantined. From any other host it is only taken away,
+    /// and boots again.
+    pub(super) fn take_over(&mut self, id: ResourceId, from: NodeId, to: NodeId) {
+        if self.drains.contains(&(from, to))
+            && let Some(guest) = self.change(id)
+        {
+            guest.drain(from, to);
         }
     }
 
@@ -110,6 +123,20 @@ impl Guests {
         }
         refusal.map_or(Ok(()), Err)
     }
+}
+
+fn drains(inputs: &Inputs<'_>) -> BTreeSet<(NodeId, NodeId)> {
+    let members = inputs.active.iter().filter_map(inputs.snapshot);
+    let pairs = members.flat_map(|member| {
+        let quarantined = member
+            .standings
+            .iter()
+            .filter(|it| *it.1 == NodeStanding::Quarantined);
+        quarantined.map(|it| (*it.0, member.node))
+    });
+    pairs
+        .filter(|&(from, to)| inputs.awake.contains(from) && inputs.are_connected(from, to))
+        .collect()
 }
 
 impl Hosts {

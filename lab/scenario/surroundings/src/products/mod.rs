@@ -365,6 +365,13 @@ impl Products {
         self.guests.prepare_move(resource, (kind, to), obstacle)
     }
 
+    /// Announces that `to` starts a virtual machine which `from` still runs.
+    pub(crate) fn take_over(&mut self, resource: ResourceId, from: NodeId, to: NodeId) {
+        if !self.has(ProductFault::Migration(resource)) {
+            self.guests.take_over(resource, from, to);
+        }
+    }
+
     /// Returns the guests that are on their way to a node.
     pub(crate) fn arriving(&self, node: NodeId) -> impl Iterator<Item = ResourceId> {
         let active = self.guests.active();

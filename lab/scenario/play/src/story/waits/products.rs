@@ -51,6 +51,15 @@ impl Products {
             (Some(node), Slot::Product, subject),
             (None, Slot::Product, subject),
         );
+        if matches!(
+            event,
+            ProductEvent::GuestBooted | ProductEvent::LiveMigrationCompleted
+        ) {
+            // The guest may have been paused on another host.
+            for host in plan.all().iter() {
+                timers.end((Some(host), Slot::Product, subject), Early);
+            }
+        }
         match event {
             ProductEvent::ReplicaPrimary => {
                 self.primaries.insert(resource, node);
