@@ -13,6 +13,7 @@ pub mod cluster_log;
 pub mod crash;
 mod database_text;
 pub mod description;
+pub mod down;
 mod fault_domains;
 pub mod faults;
 pub mod io_hold;

@@ -20,6 +20,8 @@ pub struct MachineState {
     pub version: Generation,
     /// The start option for the next start of the service.
     pub start: StartMode,
+    /// The start option of the latest start.
+    pub(crate) started_with: StartMode,
     /// Whether it has power.
     pub powered: bool,
     /// The number of times that it was powered on again since the lab began.
@@ -65,6 +67,7 @@ impl MachineState {
             needs: member.needs,
             version: member.version,
             start: StartMode::Normal,
+            started_with: StartMode::Normal,
             powered: true,
             boots: 0,
             booted_at: None,

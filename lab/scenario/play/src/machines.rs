@@ -383,6 +383,9 @@ fn start_now(lab: &mut dyn Backend, node: NodeId, due: Due) {
     };
     let restart = machine.service_restart.max(START_AGAIN);
     let needs_controller = machine.version.has(Feature::NeedsControllerToStart);
+    if !machine.runs {
+        machine.started_with = machine.start;
+    }
     if machine.runs {
         machine.start_after_stop = machine.stopping;
     } else if machine.frozen {

@@ -60,6 +60,7 @@ use deadlines::{Deadlines, Due, NodeTimer};
 use model::Model;
 pub use owners::balance::MEMORY_VALUE;
 pub use owners::drain::DrainStatus;
+pub use owners::preempt::is_out_of_resources;
 use report::Report;
 use requests::{Admin, evict, versions};
 pub use storage::witness::witness_in;

@@ -5,6 +5,7 @@ use plan::Plan;
 
 use super::{Event, Millis, RunReport};
 use crate::backend::Backend;
+use crate::down::{self, Down, History};
 use crate::log::Entry;
 use crate::story::summary::{self, Line};
 use crate::story::{Sentence, Story};
@@ -16,6 +17,8 @@ pub struct RunLog {
     plan: Plan,
     entries: Vec<Entry>,
     start: WallTime,
+    /// The nodes and roles that were down at the end.
+    pub(crate) down: Vec<Down>,
 }
 
 impl RunLog {
@@ -24,6 +27,7 @@ impl RunLog {
             plan: world.plan.clone(),
             entries: world.log.entries().to_vec(),
             start: world.wall_start(),
+            down: down::all(world, &mut History::default()),
         }
     }
 

@@ -8,6 +8,7 @@
 mod forms;
 mod grouping;
 mod items;
+mod left_down;
 mod shorten;
 
 use std::collections::BTreeMap;
@@ -82,6 +83,8 @@ pub fn of(
         grouping.add(Item::of_wait(wait, entries.len()), plan);
     }
     let mut lines = grouping.lines(plan);
+    let end = (report.elapsed, entries.len());
+    lines.extend(left_down::lines(&report.log.down, end, plan));
     for failure in failures(entries, report) {
         let is_before = |it: &Line| it.heard <= failure.heard && it.at <= failure.at;
         lines.insert(lines.partition_point(is_before), failure);

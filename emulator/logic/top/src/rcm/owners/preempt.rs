@@ -31,7 +31,8 @@ const LACKING: [u32; 4] = [
 ];
 
 /// Returns whether an error of Online means that the node lacks system resources.
-pub(crate) fn is_out_of_resources(code: u32) -> bool {
+#[must_use]
+pub fn is_out_of_resources(code: u32) -> bool {
     LACKING.contains(&code)
 }
 

@@ -15,6 +15,7 @@ mod lost_owners;
 mod majority;
 mod operations;
 mod quarantine;
+mod recovery;
 mod secondaries;
 mod settings;
 mod sides;
