@@ -63,11 +63,16 @@ impl Shape {
     /// If the release cannot have such a cluster.
     #[must_use]
     pub fn lab(&self) -> Lab {
-        self.lab_with(&Additions::default())
+        self.checked(4, &Additions::default())
     }
 
+    /// Returns the lab with more entries, and with the defaults of the newest lab files.
     pub(crate) fn lab_with(&self, more: &Additions) -> Lab {
-        let checked = file::check("generated.lab.yaml", self.text(more).as_bytes());
+        self.checked(file::SCHEMA_VERSION, more)
+    }
+
+    fn checked(&self, version: u32, more: &Additions) -> Lab {
+        let checked = file::check("generated.lab.yaml", self.text(version, more).as_bytes());
         let problems = checked.lab.is_none();
         assert!(!problems, "{}", file::render::render(&checked, false));
         checked.lab.expect("it was checked")
@@ -81,7 +86,7 @@ impl Shape {
         format!("{name}: {{ networks: [{networks}], addresses: {{ {addresses} }} }}")
     }
 
-    fn text(&self, more: &Additions) -> String {
+    fn text(&self, version: u32, more: &Additions) -> String {
         let networks = (0..self.networks).map(|number| {
             let role = if number == 0 { "" } else { ", role: cluster" };
             format!("net{number}: {{ subnet: 10.{number}.0.0/24{role} }}")
@@ -99,7 +104,7 @@ impl Shape {
         [
             lines(
                 "",
-                ["lab: 4".to_owned(), "name: generated".to_owned()],
+                [format!("lab: {version}"), "name: generated".to_owned()],
                 &more.top,
             ),
             lines("", no_directory, &[]),

@@ -145,12 +145,26 @@ impl<'a> Drawer<'a> {
             acts.extend(kind.and_then(|it| Some((at, self.act(it.template)?))));
         }
         let needed = self.needed_nodes();
-        let evicts_needed = |act: &Act| match act.as_operation() {
+        let destroys = |act: &Act| match act.as_operation() {
             Some(Operation::EvictNodes { nodes }) => nodes.iter().any(|it| needed.contains(it)),
+            Some(Operation::SetProperty { target, name, .. }) if name == "Role" => {
+                target.name.as_ref().is_some_and(|it| self.is_routed(it))
+            }
             _ => false,
         };
-        acts.retain(|(at, act)| *at < length && !(keeps_design && evicts_needed(act)));
+        acts.retain(|(at, act)| *at < length && !(keeps_design && destroys(act)));
         acts
+    }
+
+    /// Returns whether only some members are on a network. Another role for it can cut them off for
+    /// good, because they would not learn that it was changed back.
+    fn is_routed(&self, network: &str) -> bool {
+        let attached = self
+            .plan
+            .names
+            .network(network)
+            .map(|it| self.plan.settings.attached(it));
+        attached.is_some_and(|it| !it.is_empty() && it != self.plan.all())
     }
 
     /// Returns one replica's node of each availability group, and one owner of each role that is

@@ -16,6 +16,7 @@ mod shrink;
 #[cfg(test)]
 mod tests;
 mod text;
+mod unaided;
 mod undo;
 
 use std::num::NonZeroUsize;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use base::{RequestId, Timestamp};
 use plan::PlanError;
 use play::checkers::Violation;
+use play::down::{History, Object};
 use play::report::FailureKind;
 use play::{Backend, Stop};
 
@@ -64,6 +65,8 @@ pub(super) struct Record {
     /// When the run ended.
     pub(super) end: Duration,
     pub(super) failure: Option<Failure>,
+    /// The object that has not recovered without help.
+    pub(super) left_down: Option<Object>,
 }
 
 /// Runs a plan, and returns what was done until it ended or an assertion failed in a node.
@@ -74,6 +77,7 @@ pub(super) fn record(plan: &SwarmPlan) -> Result<Record, PlanError> {
     let outcome = caught(|| run.finish(plan, in_order(&plan.acts)));
     Ok(Record {
         end: run.world().now().since(Timestamp::ZERO),
+        left_down: run.left_down,
         acts: run.done.unwrap_or_default(),
         failure: outcome.map_or_else(Some, |it| it.failure),
     })
@@ -110,6 +114,9 @@ pub(super) type Begun = Option<Vec<RequestId>>;
 pub(super) struct Run<'w> {
     pub(super) session: Session,
     pub(super) undo: Undo,
+    pub(super) history: History,
+    /// The object that has not recovered without help.
+    pub(super) left_down: Option<Object>,
     watch: &'w mut dyn FnMut(&World) -> bool,
     /// Whether `watch` has ended the run.
     pub(super) stopped: bool,
@@ -127,6 +134,8 @@ impl<'w> Run<'w> {
         Ok(Self {
             session: crate::open(plan.lab.clone(), plan.options)?,
             undo: Undo::default(),
+            history: History::default(),
+            left_down: None,
             watch,
             stopped: false,
             operations: OpenOperations::default(),
@@ -140,6 +149,8 @@ impl<'w> Run<'w> {
         Self {
             session: other.session.clone(),
             undo: other.undo.clone(),
+            history: other.history.clone(),
+            left_down: None,
             watch,
             stopped: other.stopped,
             operations: other.operations.clone(),
@@ -199,7 +210,11 @@ impl<'w> Run<'w> {
     /// Runs the liveness phase, waits for all operations to end, and makes the final checks.
     pub(super) fn conclude(&mut self) -> Result<(), Failure> {
         if !self.stopped {
-            self.recover()?;
+            self.act(&Act::heal());
+            self.recover_unaided()?;
+        }
+        if !self.stopped {
+            self.recover_with_help()?;
         }
         self.operations.broken_until = self.world().now();
         while !self.stopped && !self.operations.is_empty(&self.session) {
@@ -249,6 +264,7 @@ impl<'w> Run<'w> {
 
     fn check_and_watch(&mut self) -> Result<(), Failure> {
         self.violation()?;
+        self.history.read(self.session.world());
         self.reached.observe(self.session.world());
         self.stopped |= !(self.watch)(self.session.world());
         self.operations.check(&self.session).map_or(Ok(()), Err)

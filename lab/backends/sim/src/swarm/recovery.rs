@@ -1,5 +1,5 @@
-//! The liveness phase of a run with random faults: all faults end, and a simulated administrator
-//! restores whatever does not recover by itself.
+//! The second stage of the liveness phase: a simulated administrator restores whatever a rule has
+//! kept down in the first.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use surroundings::RunState;
 use top::rcm::model::CORE_GROUP;
 use top::restype::ResourceKind;
 
+use super::Failure;
 use super::phases::Run;
-use super::{Act, Failure};
 use crate::world::World;
 
 /// How long a cluster without faults may take until everything is back: boots, joins, and whatever
@@ -30,9 +30,8 @@ const REPAIR_TIME: Duration = Duration::from_secs(5);
 const ROUNDS_PER_NODE: u32 = 3;
 
 impl Run<'_> {
-    /// Runs the liveness phase: all faults end, and the cluster must recover in time.
-    pub(super) fn recover(&mut self) -> Result<(), Failure> {
-        self.act(&Act::heal());
+    /// Repairs the cluster until all of it runs, which it must in time.
+    pub(super) fn recover_with_help(&mut self) -> Result<(), Failure> {
         let undo = self.undo.clone();
         let missing = |world: &World| {
             let seen = Observation::of(world);

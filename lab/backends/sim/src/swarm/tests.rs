@@ -121,3 +121,22 @@ fn a_seed_without_faults_reaches_no_rare_condition_and_one_with_a_pause_does() {
     let missing = run(&plan).reached.missing();
     assert!(!missing.contains(&"a paused witness holder"));
 }
+
+#[test]
+fn what_stays_down_without_a_rule_fails_the_first_stage_of_the_recovery() {
+    let lab = crate::shape::Shape::default().lab();
+    let context = Context::of(&lab.text).unwrap();
+    for (keys, wanted) in [
+        ("node: n3, do: freeze", "node n3 is Down"),
+        ("resource: g1/ip, do: fail, for: 9h", "its retry has failed"),
+    ] {
+        let mut go_on = |_: &_| true;
+        let mut run = phases::Run::new(&plan(1, Some(&lab), SHORT), &mut go_on).unwrap();
+        run.run_until(base::Timestamp::ZERO + draw::QUIET, |_| false)
+            .unwrap();
+        // A fault that is never healed stands in for a defect.
+        run.act(&Act::fault(&context, keys).unwrap());
+        let what = run.recover_unaided().unwrap_err().what;
+        assert!(what.contains(wanted), "{what}");
+    }
+}

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use file::edit::{Document, quote, without_scenario};
 use file::model::{Lab, Start, StepKind};
+use play::down::Object;
 use play::report::FailureKind;
 
 use super::{Act, ActKind, Failure, SwarmPlan, phases};
@@ -75,7 +76,9 @@ impl SwarmPlan {
         let now = record.acts.last().map_or(Duration::ZERO, |it| it.0);
         text += &run_step((record.end + AFTER_FAILURE).saturating_sub(now));
         let is_unrecovered = |it: &Failure| it.kind == FailureKind::Liveness;
-        if record.failure.as_ref().is_none_or(is_unrecovered) {
+        if let Some(step) = record.left_down.and_then(|it| self.return_step(it)) {
+            text += &step;
+        } else if record.failure.as_ref().is_none_or(is_unrecovered) {
             text += &self.recovery_steps();
         }
         Ok(text)
@@ -131,6 +134,21 @@ impl SwarmPlan {
             &format!("{{ seed: {seed}, sim: {{ {sim} }} }}"),
         )?;
         Ok(document)
+    }
+
+    /// Returns the expectation that an object is back; `None` if the lab file does not name it.
+    fn return_step(&self, object: Object) -> Option<String> {
+        let plan = plan::Plan::new(&self.lab).ok()?;
+        let state = match object {
+            Object::Node(_) => "up",
+            Object::Role(it) => plan.model.groups.get(&it).map(|_| "online")?,
+            Object::Resource(it) => plan.model.resources.get(&it).map(|_| "online")?,
+        };
+        let (kind, name) = object.named(&plan.names);
+        Some(format!(
+            "  - expect: {{ {kind}: {}, is: {state} }}\n",
+            quote(&name)
+        ))
     }
 
     /// Returns the expectations that check that the cluster has recovered.
