@@ -1,6 +1,7 @@
 //! `looksalive swarm`: runs many seeds with random faults, in the simulator or on real processes,
 //! and prints for each failure the command that replays it.
 
+mod cause;
 mod live;
 mod progress;
 mod races;
@@ -259,7 +260,18 @@ impl Swarm {
                 );
             }
         }
-        Ok(text + &tally.text(&self.attack, FAILURES_SHOWN))
+        let file = self
+            .attack
+            .file
+            .as_ref()
+            .filter(|_| self.attack.live().is_none());
+        let cause = file
+            .zip(tally.first_failed())
+            .map(|(file, (seed, failure))| {
+                cause::text(&plan(seed, seeds.lab.as_ref(), seeds.length), failure, file)
+            });
+        text += &tally.failures_text(&self.attack, FAILURES_SHOWN);
+        Ok(text + &cause.unwrap_or_default() + &tally.totals_text(&self.attack))
     }
 }
 

@@ -186,13 +186,21 @@ impl Tally {
     /// Formats up to `shown` failures with the commands that replay them, the exempted overlaps by
     /// reason, and a summary line.
     pub(crate) fn text(&self, attack: &Attack, shown: usize) -> String {
+        self.failures_text(attack, shown) + &self.totals_text(attack)
+    }
+
+    pub(super) fn failures_text(&self, attack: &Attack, shown: usize) -> String {
         let failures = self.failures.iter().take(shown);
         let mut text: String = failures.map(|it| it.text(attack)).collect();
         for (seed, why) in self.doubts.iter().take(shown) {
             let replay = attack.replay(*seed);
             let _ = writeln!(text, "seed {seed} is inconclusive: {why}\n    {replay}");
         }
-        text.push_str(&self.exempted.to_string());
+        text
+    }
+
+    pub(super) fn totals_text(&self, attack: &Attack) -> String {
+        let mut text = self.exempted.to_string();
         text.extend(self.reached(attack).map(ToString::to_string));
         text.extend(self.left_out.as_ref().map(ToString::to_string));
         text.extend(self.failovers.map(|count| match count {
@@ -215,6 +223,11 @@ impl Tally {
         };
         let _ = writeln!(text, "{seeds} seeds, {failed} failed, {rest}");
         text
+    }
+
+    /// Returns the lowest failed seed, with its failure.
+    pub(super) fn first_failed(&self) -> Option<(u64, &Failure)> {
+        self.failures.first().map(|it| (it.seed, &it.failure))
     }
 
     /// Formats the failure of the lowest failed seed.

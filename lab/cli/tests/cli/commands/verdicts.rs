@@ -73,7 +73,14 @@ invariants: { limits: { failover-p99: 2s } }
     fs::write(&path, lab).unwrap();
     let output = looksalive(&["swarm", path.to_str().unwrap(), "--seeds=5", "--for=10m"]);
     assert_eq!(output.status.code(), Some(1));
-    assert!(text(&output.stdout).contains("failover-p99"));
+    for wanted in [
+        "failover-p99",
+        "fails with 1 of its",
+        " s  fault: {",
+        "looksalive audit ",
+    ] {
+        assert!(text(&output.stdout).contains(wanted), "{wanted}");
+    }
 }
 
 #[test]
