@@ -9,5 +9,6 @@ mod published;
 mod quorum_tables;
 mod regressions;
 mod scenarios;
+mod sweep;
 mod topologies;
 mod words;
