@@ -33,10 +33,11 @@ impl Run<'_> {
         while !self.stopped {
             let now = self.world().now();
             let all = down::all(self.session.world(), &mut self.history);
-            let unexcused = all.iter().find(|it| !is_excused(it, healed_at + MARGIN));
+            let calm_at = healed_at.max(self.history.hung_until);
+            let unexcused = all.iter().find(|it| !is_excused(it, calm_at + MARGIN));
             let ends = all.iter().filter_map(|it| it.rule?.ends_at());
             let next_end = ends.filter(|it| *it < healed_at + HORIZON).min();
-            deadline = deadline.max(next_end.map_or(deadline, |it| it + allowed));
+            deadline = deadline.max(next_end.unwrap_or(calm_at) + allowed);
             let until = match (unexcused, next_end) {
                 (Some(down), _) if now >= deadline => return Err(self.left_down(*down, healed_at)),
                 (None, None) if now >= busy_at + STEADY => break,

@@ -8,6 +8,7 @@ use base::{
 };
 use middle::settings::Settings;
 use plan::Plan;
+use surroundings::Fault;
 use top::rcm::is_out_of_resources;
 use top::rcm::model::{ColdStart, Priority, RestartAction};
 
@@ -44,6 +45,10 @@ pub struct History {
     pub(super) manual: BTreeSet<(NodeId, GroupId)>,
     /// The roles that were preempted or lacked memory, and have not been online since.
     pub(super) without_room: BTreeSet<GroupId>,
+    /// The resources whose next call hangs. Healing does not end that fault.
+    will_hang: BTreeSet<ResourceId>,
+    /// When such a call last timed out. For a failed resource that can be long after the fault.
+    pub hung_until: Timestamp,
 }
 
 impl History {
@@ -57,6 +62,9 @@ impl History {
                     self.stopped.remove(*node);
                     self.failures.retain(|key, _| key.0 != *node);
                     self.quarantines.retain(|key, _| key.1 != *node);
+                }
+                What::World(WorldEvent::Fault(_, Fault::HangOnce(resource))) => {
+                    self.will_hang.insert(*resource);
                 }
                 What::World(_) => {}
                 What::Notice(node, notice) => {
@@ -137,6 +145,12 @@ impl History {
                 let known = self.failures.entry((node, resource)).or_default();
                 (known.rule, known.retried_at) = (None, None);
                 known.is_exhausted = matches!(notice, Notice::RestartsExhausted { .. });
+            }
+            Notice::EntryPointTimedOut { resource, .. }
+            | Notice::PendingTimedOut { resource, .. }
+                if self.will_hang.remove(&resource) =>
+            {
+                self.hung_until = at
             }
             Notice::GroupIncomplete { group } => {
                 for (resource, _) in plan.model.of_group(group) {
