@@ -95,7 +95,7 @@ impl Report {
     }
 
     /// Records that the object table shows a resource as Offline, because its group has a new
-    /// owner.
+    /// owner or it was deleted.
     pub(crate) fn assume_offline(&mut self, id: ResourceId) {
         self.reported.insert(id, ResourceState::Offline);
         self.touched.insert(id);

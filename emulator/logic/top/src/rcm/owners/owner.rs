@@ -111,9 +111,12 @@ impl Supervisor {
                 | StateChange::NodeLeaving { .. }
                 | StateChange::MoveQueued { .. }
                 | StateChange::Barrier
-                | StateChange::RequestCommitted { .. }
-                | StateChange::ResourceDeleted { .. },
+                | StateChange::RequestCommitted { .. },
             ) => {}
+            // A new resource may get the same id, and must not count as reported.
+            Change::State(StateChange::ResourceDeleted { resource }) => {
+                turn.report.assume_offline(*resource);
+            }
             Change::State(StateChange::MoveRuled {
                 group,
                 back,
