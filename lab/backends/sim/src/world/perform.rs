@@ -115,7 +115,14 @@ impl World {
             command,
         };
         match is_stuck {
-            true => self.stuck_io.push(arrival),
+            true => {
+                self.stuck_io.push(arrival);
+                self.check(&Change::CommandStuck {
+                    node,
+                    disk,
+                    is_stuck,
+                });
+            }
             false => self.queue.push(self.now + PATH_DELAY, arrival),
         }
     }
@@ -130,7 +137,15 @@ impl World {
                 Happening::Scsi { node, disk, .. } if self.is_stuck(node, disk) => {
                     self.stuck_io.push(held);
                 }
-                _ => self.queue.push(self.now + PATH_DELAY, held),
+                Happening::Scsi { node, disk, .. } => {
+                    self.queue.push(self.now + PATH_DELAY, held);
+                    self.check(&Change::CommandStuck {
+                        node,
+                        disk,
+                        is_stuck: false,
+                    });
+                }
+                _ => {}
             }
         }
     }
