@@ -140,3 +140,17 @@ fn what_stays_down_without_a_rule_fails_the_first_stage_of_the_recovery() {
         assert!(what.contains(wanted), "{what}");
     }
 }
+
+#[test]
+fn a_given_design_keeps_the_roles_of_the_networks_of_its_sites() {
+    let text = include_str!("../../../../../topologies/templates/availability-group.lab.yaml");
+    let lab = file::check("sites.lab.yaml", text.as_bytes()).lab.unwrap();
+    let acts = (1..=40).flat_map(|seed| plan(seed, Some(&lab), SHORT).acts);
+    let of_networks = Vec::from_iter(acts.filter(|it| it.1.text.contains("kind: network")));
+    assert!(!of_networks.is_empty());
+    assert!(
+        !of_networks
+            .iter()
+            .any(|it| it.1.text.contains("name: Role"))
+    );
+}

@@ -25,8 +25,8 @@ pub(super) struct Failures {
     pub(super) retried_at: Option<Timestamp>,
     /// Its restarts are used up, and its group may still fail over.
     is_exhausted: bool,
-    /// SQL Server has refused the latest start, because the replica may not become primary.
-    pub(super) is_refused: bool,
+    /// The rule by which its latest start was refused, as every further one would be.
+    pub(super) refusal: Option<Rule>,
 }
 
 /// The past of a run, as far as it decides what may stay down.
@@ -40,6 +40,10 @@ pub struct History {
     pub(super) quarantines: BTreeMap<(NodeId, NodeId), Timestamp>,
     /// The version of each node's database.
     pub(super) tags: BTreeMap<NodeId, PaxosTag>,
+    /// Each node's latest view, and whether that view has won the witness.
+    views: BTreeMap<NodeId, (NodeSet, bool)>,
+    /// The latest view of each node that lacked votes even with the witness, since the last join.
+    pub(super) short_with_witness: BTreeMap<NodeId, NodeSet>,
     pub(super) failures: BTreeMap<(NodeId, ResourceId), Failures>,
     /// The roles that needed a manual start when they came to a node.
     pub(super) manual: BTreeSet<(NodeId, GroupId)>,
@@ -69,6 +73,7 @@ impl History {
                 What::World(_) => {}
                 What::Notice(node, notice) => {
                     self.of_node(entry.at, *node, notice, world);
+                    self.of_votes(*node, notice);
                     self.of_role(*node, notice, &world.plan);
                     self.of_resource(entry.at, *node, notice, &world.plan);
                 }
@@ -97,6 +102,28 @@ impl History {
         }
     }
 
+    fn of_votes(&mut self, node: NodeId, notice: &Notice) {
+        match *notice {
+            Notice::ViewInstalled { members, .. } => {
+                self.views.insert(node, (members, false));
+            }
+            Notice::WitnessArbitrated { verdict } => {
+                self.views.entry(node).or_default().1 = verdict == base::WitnessVerdict::Won;
+            }
+            Notice::QuorumCounted {
+                held: false,
+                have,
+                needed,
+                ..
+            } => {
+                let short = self.views.get(&node).filter(|it| it.1 || have + 1 < needed);
+                self.short_with_witness.extend(short.map(|it| (node, it.0)));
+            }
+            Notice::Joined { .. } => self.short_with_witness.clear(),
+            _ => {}
+        }
+    }
+
     fn of_role(&mut self, node: NodeId, notice: &Notice, plan: &Plan) {
         match *notice {
             Notice::GroupMoved { group, cause, .. } => {
@@ -109,9 +136,6 @@ impl History {
                 });
                 self.manual.remove(&(node, group));
                 self.manual.extend(is_manual.then_some((node, group)));
-                for (resource, _) in plan.model.of_group(group) {
-                    self.failures.remove(&(node, resource));
-                }
             }
             Notice::GroupState {
                 group,
@@ -160,14 +184,20 @@ impl History {
                     }
                 }
             }
+            Notice::NetworkName {
+                resource,
+                status: base::code::LOGON_FAILURE,
+                ..
+            } => {
+                self.failures.entry((node, resource)).or_default().refusal =
+                    Some(Rule::NeedsRepair);
+            }
             Notice::OfProduct {
                 resource,
                 event: ProductEvent::NotFailoverReady | ProductEvent::NeedsForcedFailover,
             } => {
-                self.failures
-                    .entry((node, resource))
-                    .or_default()
-                    .is_refused = true
+                self.failures.entry((node, resource)).or_default().refusal =
+                    Some(Rule::NoReadyReplica);
             }
             _ => {}
         }

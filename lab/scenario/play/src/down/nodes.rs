@@ -120,14 +120,20 @@ impl Nodes<'_> {
     }
 
     /// Returns whether nodes have enough votes by the newest of their databases. The witness may
-    /// refuse them if another node has a newer one.
+    /// refuse them if another node has a newer one, and is not enough during a change of witness.
     fn can_form(&self, nodes: NodeSet) -> bool {
         let snapshots = nodes.iter().filter_map(|it| self.world.snapshot(it));
         snapshots.max_by_key(|it| it.tag).is_some_and(|newest| {
             let mut tags = self.history.tags.iter();
-            let is_outdated = tags.any(|(node, tag)| !nodes.contains(*node) && *tag > newest.tag);
+            let lacks_witness = tags.any(|(node, tag)| !nodes.contains(*node) && *tag > newest.tag)
+                || (nodes != self.world.plan.all()
+                    && self
+                        .history
+                        .short_with_witness
+                        .values()
+                        .any(|it| *it == nodes));
             let votes = self.settings.get(&newest.node).map(Configuration::of);
-            votes.is_some_and(|it| it.has_quorum(nodes, !is_outdated))
+            votes.is_some_and(|it| it.has_quorum(nodes, !lacks_witness))
         })
     }
 }

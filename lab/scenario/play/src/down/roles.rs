@@ -133,7 +133,7 @@ impl Roles<'_> {
         let failures = self.history.failures.get(&(owner, id))?;
         match failures.rule? {
             Rule::RetryPeriod(until) if until <= self.world.now() => None,
-            _ if failures.is_refused => Some(Rule::NoReadyReplica),
+            _ if failures.refusal.is_some() => failures.refusal,
             rule => self.obstacle(&of.parameters).or(Some(rule)),
         }
     }

@@ -43,6 +43,7 @@ rules! {
     NoPool: "no-pool", "too many drives of the storage pool are missing";
     NoClientNetwork: "no-client-network", "the network of the address is not for clients";
     NoReadyReplica: "no-ready-replica", "the replica needs a manual or forced failover";
+    NeedsRepair: "needs-repair", "the password of the computer object has to be repaired";
     NoRestart: "no-restart", "RestartAction or RetryPeriodOnFailure allows no further try";
     RetryPeriod(Timestamp): "retry-period", "restarts are used up, and the retry is not due yet";
     LastRetry: "last-retry", "the one try after RetryPeriodOnFailure has failed too";

@@ -77,7 +77,12 @@ fn starting_a_role_first_starts_the_roles_that_it_comes_after_on_any_node() {
 
 #[test]
 fn the_summary_names_the_rule_that_keeps_something_down() {
-    let fails = |time| format!("fault: {{ resource: web/app, do: fail, for: {time} }}");
+    let fails = |time| {
+        format!(
+            "fault: {{ resource: web/app, do: fail, entry: online, for: {time} }},
+            fault: {{ resource: web/app, do: fail }}"
+        )
+    };
     let (short, long) = (fails("2m"), fails("20m") + ", run: 30m");
     let power_off = "fault: { node: n1, do: power-off }";
     for (keys, steps, who, rule) in [
