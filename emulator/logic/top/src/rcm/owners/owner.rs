@@ -122,10 +122,8 @@ impl Supervisor {
                 back,
                 beside,
             }) => {
-                let arrival = Arrival {
-                    back: *back,
-                    beside: *beside,
-                };
+                let (back, beside) = (*back, *beside);
+                let arrival = Arrival { back, beside };
                 self.groups.ownership.expect(*group, arrival);
             }
             Change::State(StateChange::GroupOwner {

@@ -225,11 +225,7 @@ impl Supervisor {
             }
             command => {
                 self.act(turn, &command);
-                if let (AdminCommand::OnlineGroup { group }, Origin::Client { .. }) =
-                    (&command, origin)
-                {
-                    self.start_providers(turn, *group);
-                }
+                self.start_providers(turn, origin, &command);
                 accept(turn, self, origin, &command);
             }
         }

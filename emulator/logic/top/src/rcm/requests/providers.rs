@@ -13,8 +13,19 @@ use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output};
 
 impl Supervisor {
-    /// Has the owners of a group's direct and indirect providers start those that are not online.
-    pub(super) fn start_providers(&mut self, turn: &mut Turn<'_, '_>, dependent: GroupId) {
+    /// If a client starts a group, has the owners of its direct and indirect providers start those
+    /// that are not online.
+    pub(super) fn start_providers(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        origin: Origin,
+        command: &AdminCommand,
+    ) {
+        let (&AdminCommand::OnlineGroup { group: dependent }, Origin::Client { .. }) =
+            (command, origin)
+        else {
+            return;
+        };
         for group in with_providers(turn.model, dependent).into_iter().skip(1) {
             match owner_of(turn, group) {
                 _ if shown_state(turn, group) == GroupState::Online => {}
