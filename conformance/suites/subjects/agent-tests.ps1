@@ -23,3 +23,20 @@ foreach ($empty in $null, [string[]]@(), [Collections.Specialized.StringCollecti
 }
 $read = try { Read-Property $group Missing } catch { 'refused' }
 Assert-Same 'another property without a value' $read refused
+
+# Operators who ask at the same moment agree on one holder, of a free lock and of an expired one.
+$folder = New-Item -ItemType Directory (Join-Path ([IO.Path]::GetTempPath()) (New-Guid))
+$script, $start = "$PSScriptRoot/../../remote/src/windows/lock.ps1", [Threading.Barrier]::new(4)
+try {
+    1..50 | ForEach-Object { (New-Item "$folder/$_" -Value 'an earlier one').LastWriteTimeUtc = '2020-01-01' }
+    $answers = 1..4 | ForEach-Object -Parallel {
+        . $using:script
+        foreach ($round in 1..100) {
+            $Lock = "$using:folder/$round"
+            $null = ($using:start).SignalAndWait(30000)
+            "$round $(Lock-Node "operator $_" 300)"
+        }
+    }
+    Assert-Same 'the number of answers' @($answers -match '^\d+ operator \d$').Count 400
+    Assert-Same 'the number of holders' @($answers | Sort-Object -Unique).Count 100
+} finally { Remove-Item $folder -Recurse }

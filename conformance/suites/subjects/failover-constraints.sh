@@ -102,6 +102,19 @@ check "gc rolls back" ends 0 'rolled back' gc
 state >after
 check "and unlocks" diff before after
 
+# Prints the holder that each of four operators is told, for free and for expired locks.
+race() (
+    . "$here/../../remote/src/pacemaker/agent.sh" >/dev/null
+    for round in $(seq 40); do
+        lock=$PWD/lock-$round
+        [ "$round" -gt 20 ] || { echo earlier >"$lock" && touch -d '6 minutes ago' "$lock"; }
+        for operator in a b c d; do echo "$round $(lock "$operator" 300)" & done
+        wait
+    done
+)
+check "operators at the same moment agree on a holder" \
+    test "$(race | sort | uniq -c | grep -c '4 [0-9]* [a-d]$')" = 40
+
 plan 'web reports' "$(move web)"
 add constraints "<rsc_location id='never' rsc='web' node='p2' score='-INFINITY'/>"
 check "a ban is named" plays 1 'the constraint never bans web from p2' web,reports

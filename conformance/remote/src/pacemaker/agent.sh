@@ -18,16 +18,18 @@ holder() {
     [ $((written + $1)) -le "$(date +%s)" ] || cat "$lock"
 }
 
-# lock HOLDER SECONDS: takes it if it is free, and prints its holder. Only one of two can create it.
+# lock HOLDER SECONDS: takes it if it is free, and prints its holder. Its folder is locked from the
+# check to the write, so that only one of two operators finds it free.
 lock() {
+    flock -w 5 9 || { echo "cannot lock ${lock%/*}" && return 1; }
     if [ -z "$(holder "$2")" ]; then
+        # Pacemaker's account can write there, so a link is not followed.
         rm -f "$lock"
-        why=$( (set -C && printf %s "$1" >"$lock") 2>&1) || [ -s "$lock" ] ||
-            { echo "$why" && return 1; }
+        (set -C && printf %s "$1" >"$lock") || return
     fi
     renew "$1"
     holder "$2"
-}
+} 9<"${lock%/*}"
 
 holds() {
     [ "$(cat "$lock" 2>/dev/null)" = "$1" ]
