@@ -78,6 +78,6 @@ fn shown(program: &str, args: &[&str]) -> String {
 }
 
 /// Returns an environment variable, unless it is empty.
-pub(crate) fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|it| !it.is_empty())
+pub(crate) fn variable(name: &str) -> Option<std::ffi::OsString> {
+    std::env::var_os(name).filter(|it| !it.is_empty())
 }

@@ -7,13 +7,11 @@ pub(crate) const HINT: &str = "set LOOKSALIVE_REPOSITORY to the repository's add
 
 /// Returns `LOOKSALIVE_REPOSITORY`, or the address that GitHub Actions gives a workflow.
 pub(crate) fn address() -> Option<String> {
+    let text = |name| variable(name)?.into_string().ok();
     let of_workflow = || {
-        let (server, name) = (
-            variable("GITHUB_SERVER_URL")?,
-            variable("GITHUB_REPOSITORY")?,
-        );
+        let (server, name) = (text("GITHUB_SERVER_URL")?, text("GITHUB_REPOSITORY")?);
         Some(format!("{server}/{name}"))
     };
-    let address = variable("LOOKSALIVE_REPOSITORY").or_else(of_workflow)?;
+    let address = text("LOOKSALIVE_REPOSITORY").or_else(of_workflow)?;
     Some(address.trim_end_matches('/').to_owned())
 }
