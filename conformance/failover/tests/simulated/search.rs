@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{Rng, Timestamp};
 use play::report::Verdict;
-use remote::environment::{RemoteOperation, Turn};
+use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::surprise::{self, Surprise};
 use crate::trial::{Outcome, Trial};
@@ -15,6 +15,8 @@ use crate::{designs, seconds};
 
 /// The time in which a cluster notices a lost node, and a poll shows that.
 const DETECTION: Duration = seconds(45);
+/// The age of the poll on which a command may rest.
+const POLL: Duration = seconds(3);
 /// The time around a step in which a change cannot be told from the step's own effects.
 const STEP: Duration = seconds(20);
 /// The same for a fault, which includes a node's return.
@@ -60,18 +62,19 @@ impl Outcome {
         })
     }
 
-    /// Returns whether a command or the rollback was under way around this time.
+    /// Returns whether a step or the rollback was under way around this time. A later command of
+    /// the rollback is no excuse, or one that undoes a colleague's change would excuse itself.
     fn is_near_command(&self, at: Timestamp) -> bool {
         let is_slow = self
             .surprises()
             .any(|it| matches!(it, Surprise::LostContact { .. } | Surprise::SlowContact(_)));
-        let after = if is_slow { FAULT } else { STEP * 2 };
-        self.is_near_fault(at)
-            || self
-                .truth
-                .commands
-                .iter()
-                .any(|it| (it.0 - STEP..it.0 + after).contains(&at))
+        let (before, after) = if is_slow { (STEP, FAULT) } else { (POLL, STEP) };
+        // A step that was cut short stays open in the ledger.
+        let (end, seen_at) = (self.truth.watched_until, at.min(self.truth.watched_until));
+        self.is_near_fault(seen_at)
+            || self.truth.commands.iter().any(|(sent, _)| {
+                *sent < at + before && (*sent > end + POLL || seen_at < *sent + after)
+            })
     }
 
     /// Returns whether a role was down soon after this time. A cluster refuses to stop a
@@ -174,11 +177,26 @@ impl Outcome {
             .filter(|it| is_alone && !self.is_near_command(it.0));
         clear.all(|(at, surprise)| match surprise {
             Surprise::ColleagueStops(role) => self.after[role].starts_with("Offline"),
+            Surprise::ColleagueMoves(role) => !self.has_moved_back(role, *at),
             Surprise::ColleaguePauses(node) => {
                 self.after[node] == "Paused" || self.is_drained_at(node, *at)
             }
             _ => true,
         })
+    }
+
+    /// Returns whether the rollback has undone a move at this time. The move is the test's own if a
+    /// step has followed it, or if it may have been a failback after a command on a node.
+    fn has_moved_back(&self, role: &str, at: Timestamp) -> bool {
+        let mut is_restored = false;
+        for (sent, command) in &self.truth.commands {
+            match command {
+                RemoteOperation::Role(it, _) if *sent < at || it.name != role => {}
+                RemoteOperation::Role(_, RoleCommand::Restore { .. }) => is_restored = true,
+                _ => return false,
+            }
+        }
+        is_restored
     }
 
     fn is_drained_at(&self, node: &str, at: Timestamp) -> bool {
