@@ -13,12 +13,12 @@ use base::Timestamp;
 use file::RealCluster;
 use sessions::{Answer, Secrets, connect_timeout};
 
+use crate::dialect;
 use crate::environment::{Channel, Clock, Environment, Network, Request};
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::polls::{POLL_MAX, Polls};
 use crate::roles::Manual;
-use crate::{dialect, journal, lock};
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
@@ -63,6 +63,7 @@ pub(crate) struct Cluster {
     /// The member that commands go through, as of the last poll.
     pub(crate) speaker: Option<String>,
     /// The name under which this operator holds the nodes' locks, and whether it does now.
+    /// [`Self::with_holder`] sets the name.
     pub(crate) holder: String,
     pub(crate) is_locked: bool,
 }
@@ -83,7 +84,7 @@ impl Cluster {
             away: BTreeSet::new(),
             known: BTreeSet::new(),
             speaker: None,
-            holder: lock::holder(&journal::folder(file).unwrap_or_default()),
+            holder: String::new(),
             is_locked: false,
         }
     }
@@ -431,10 +432,9 @@ impl Cluster {
         answer.ok_or_else(|| self.environment.give_up(alias, channel))
     }
 
-    /// Parses a status report; its groups are sorted by name.
+    /// Parses a status report of this cluster, and hides the secrets in it.
     pub(crate) fn read_look(&self, answer: Answer) -> Result<Look, String> {
         let mut look = dialect::of(&self.file).look(&answer.done()?)?;
-        look.groups.sort_by(|one, other| one.name.cmp(&other.name));
         for text in look
             .events
             .iter_mut()

@@ -37,6 +37,7 @@ pub(crate) trait Dialect: Sync {
     /// Returns the command that runs a line of the user's. If that fails, the error begins with
     /// `exit code N`.
     fn run_line(&self, line: &str) -> String;
+    /// Parses a status report; its groups are sorted by name.
     fn look(&self, answer: &str) -> Result<Look, String>;
     /// Returns the command for an operation, or `None` if this product has none.
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String>;

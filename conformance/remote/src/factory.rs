@@ -21,7 +21,7 @@ use sessions::transcript;
 use crate::broken;
 use crate::cluster::Cluster;
 use crate::environment::Clock;
-use crate::journal::Journal;
+use crate::journal::{self, Journal};
 use crate::rehearsal::Forecast;
 use crate::subject::{OUT_OF_TIME, QUARANTINED, Real};
 use crate::survey::{self, Survey};
@@ -219,7 +219,7 @@ pub(crate) fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, R
     let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
     let journal = journal.map_err(broken)?;
     Ok(Guarded {
-        cluster: Cluster::new(file),
+        cluster: Cluster::new(file).with_holder(&journal::folder(file).unwrap_or_default()),
         journal,
         progress,
     })

@@ -39,7 +39,7 @@ pub fn operator() -> String {
 
 /// Returns the name under which the runs with the ledger in this folder hold locks. It has only
 /// characters that pass through any shell, code page and XML attribute.
-pub(crate) fn holder(ledger: &Path) -> String {
+fn holder(ledger: &Path) -> String {
     let (operator, mut hasher) = (operator(), DefaultHasher::new());
     (&operator, ledger).hash(&mut hasher);
     let is_plain = |it: char| it.is_ascii_alphanumeric() || " .-_@".contains(it);
@@ -49,6 +49,12 @@ pub(crate) fn holder(ledger: &Path) -> String {
 }
 
 impl Cluster {
+    /// Acts as the operator whose ledger is in this folder.
+    pub(crate) fn with_holder(mut self, ledger: &Path) -> Self {
+        self.holder = holder(ledger);
+        self
+    }
+
     /// Locks each node that answers, and returns why any other could not be locked.
     ///
     /// # Errors

@@ -191,6 +191,12 @@ impl Look {
         listed.map_or("", |it| &it.state)
     }
 
+    /// Sorts the groups by name, as [`Self::group`] needs them.
+    pub(crate) fn sorted(mut self) -> Self {
+        self.groups.sort_by(|one, other| one.name.cmp(&other.name));
+        self
+    }
+
     /// Returns a group of a report whose groups are sorted by name.
     pub(crate) fn group(&self, name: &str) -> Option<&Held> {
         self.groups.get(

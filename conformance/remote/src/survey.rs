@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use sessions::{Finding, advice, connect_timeout, transcript};
 
 use crate::cluster::Cluster;
-use crate::journal::Journal;
+use crate::journal::{self, Journal};
 use crate::lock;
-use crate::look::{Look, Records, Setup};
+use crate::look::{Look, Node, Records, Setup};
 use crate::operation::{Member, Own};
 
 /// The advice for a witness that is not online.
@@ -57,7 +57,7 @@ pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
 }
 
 fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {
-    let mut cluster = Cluster::new(file);
+    let mut cluster = Cluster::new(file).with_holder(&journal::folder(file).unwrap_or_default());
     cluster.deadline = time.map(|it| cluster.clock.now() + it);
     let (mut findings, survey) = take(&mut cluster, Paused::Refused);
     let mut survey = survey.map(|it| it.timed(&mut cluster));
@@ -260,9 +260,13 @@ impl Survey {
             .iter()
             .any(|it| release(&[*it]) != self.generation);
         let mixed = mixed.then(|| "their builds differ".to_owned());
+        let remedy = match nodes().all(Node::is_member) {
+            true => "resume them for a conformance run; a failover test leaves them paused",
+            false => "start or resume them",
+        };
         let mut findings = vec![
             Finding::new("each node once in the file", strange, "correct `nodes`"),
-            Finding::new("all nodes up", down, "start or resume them"),
+            Finding::new("all nodes up", down, remedy),
             Finding::new("nodes of one release", mixed, "finish the upgrade"),
         ];
         if !self.file.may.is_empty() {

@@ -54,10 +54,8 @@ impl Guarded {
         environment: Arc<dyn Environment>,
         folder: &Path,
     ) -> Result<Self, String> {
-        let mut cluster = Cluster::within(file, environment);
-        cluster.holder = crate::lock::holder(folder);
         Ok(Self {
-            cluster,
+            cluster: Cluster::within(file, environment).with_holder(folder),
             journal: Journal::at(folder).map_err(|why| why.to_string())?,
             progress: |_| {},
         })

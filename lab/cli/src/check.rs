@@ -152,7 +152,13 @@ pub(crate) fn load(path: &Path) -> Option<Lab> {
 
 /// Reads a lab file for a command that runs it; its diagnostics go to standard error.
 pub(crate) fn load_with(path: &Path, variables: &Variables) -> Option<Lab> {
-    read(path, variables)?.lab
+    read(path, variables, None)?.lab
+}
+
+/// Reads the plan for a real cluster like [`load_with`]. That cluster's own quorum applies, such as
+/// corosync's `two_node`, so the votes of the file get no warning.
+pub(crate) fn load_plan(path: &Path, variables: &Variables) -> Option<Lab> {
+    read(path, variables, Some(file::Rule::EvenVotes))?.lab
 }
 
 /// Reads a lab file like [`load_with`], and warns about the backend that the flag, the file or the
@@ -163,7 +169,7 @@ pub(crate) fn load_for(
     flag: Option<Backend>,
     default: Backend,
 ) -> Option<Lab> {
-    let checked = read(path, variables)?;
+    let checked = read(path, variables, None)?;
     warn(&advice(&checked, flag, default));
     checked.lab
 }
@@ -184,9 +190,10 @@ fn warn(advice: &[String]) {
     }
 }
 
-fn read(path: &Path, variables: &Variables) -> Option<Checked> {
+fn read(path: &Path, variables: &Variables, waived: Option<file::Rule>) -> Option<Checked> {
     match built_in::read(path, variables) {
-        Ok(checked) => {
+        Ok(mut checked) => {
+            checked.diagnostics.retain(|it| Some(it.rule) != waived);
             output::diagnostics(&checked);
             Some(checked)
         }

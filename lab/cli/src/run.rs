@@ -146,7 +146,7 @@ impl Run {
             return listed::print(VerdictFormat::or_usual(self.format).printed());
         };
         if let Some(name) = self.real.cluster.name() {
-            let Some(lab) = check::load_with(file, &self.variables) else {
+            let Some(lab) = check::load_plan(file, &self.variables) else {
                 return Ok(Exit::Usage);
             };
             let outputs = (

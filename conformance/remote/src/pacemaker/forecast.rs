@@ -61,9 +61,7 @@ pub(crate) fn read(answer: &str) -> Result<Vec<(Vec<Interruption>, Look)>, Strin
     let step = |text: &str| {
         let (actions, state) = text.split_once("#state").ok_or("a step has no result")?;
         let actions = actions.split("#action").skip(1).filter_map(interruption);
-        let mut look = Pacemaker.look(state.trim())?;
-        look.groups.sort_by(|one, other| one.name.cmp(&other.name));
-        Ok((actions.collect(), look))
+        Ok((actions.collect(), Pacemaker.look(state.trim())?))
     };
     answer.split("#step").skip(1).map(step).collect()
 }

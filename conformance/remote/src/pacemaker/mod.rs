@@ -65,7 +65,7 @@ impl Dialect for Pacemaker {
     }
 
     fn look(&self, answer: &str) -> Result<Look, String> {
-        status::look(answer)
+        status::look(answer).map(Look::sorted)
     }
 
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {

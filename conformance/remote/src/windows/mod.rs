@@ -86,7 +86,7 @@ impl Dialect for Windows {
     fn look(&self, answer: &str) -> Result<Look, String> {
         let mut look: Look = serde_json::from_str(answer).map_err(|why| why.to_string())?;
         look.excuse_foreign_addresses();
-        Ok(look)
+        Ok(look.sorted())
     }
 
     fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {

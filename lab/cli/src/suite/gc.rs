@@ -66,7 +66,10 @@ fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String
         left_alone,
     } = rollback;
     let Some(age) = age.filter(|_| !commands.is_empty() || !left_alone.is_empty()) else {
-        return "nothing was left behind by this account on this machine\n".to_owned();
+        return "nothing was left behind by this account on this machine\n\
+                only another operator's own `gc` rolls their test back; `looksalive doctor` shows \
+                whether one holds the cluster's lock\n"
+            .to_owned();
     };
     let minutes = age.as_secs() / 60;
     let mut text = format!(
