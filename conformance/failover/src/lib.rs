@@ -152,6 +152,7 @@ impl Test {
         };
         record.conclude(binding, trace);
         record.circumstances.max_outage_s = self.preview.max_outage_s;
+        record.hide_secrets(binding);
         Ok(record)
     }
 }

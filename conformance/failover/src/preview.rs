@@ -275,7 +275,8 @@ impl Preview {
                     .map(|it| predicted.owners(it.time.start))
                     .unwrap_or_default(),
             );
-            match translator.job(id, step, owners.clone()) {
+            let job = translator.job(id, step, owners.clone());
+            match job.and_then(|it| binding.check_first_rights(&it).map(|()| it)) {
                 Ok(job) => {
                     self.commands.extend(job.commands(binding));
                     self.losses

@@ -223,7 +223,10 @@ fn quote_errors(steps: &mut [RecordedStep], periods: &BTreeMap<Place, Period>, t
             .map(|it| it.time.start)
             .max()
             .unwrap_or_default();
-        let reasons = &mut steps[row].reasons;
+        let RecordedStep { step, reasons, .. } = &mut steps[row];
+        if let (Verdict::Passed, Some(why)) = (step.verdict, &trace.alarm) {
+            step.detail = Some(format!("the test failed after this step: {why}"));
+        }
         for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
             if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
                 reasons.push(error.clone());
@@ -251,17 +254,10 @@ fn online_on(binding: &Binding, measured: &Run) -> BTreeMap<String, Vec<String>>
 
 impl Record {
     pub(crate) fn of(binding: &Binding, measured: &Run, predicted: &Run, trace: &Trace) -> Self {
-        let sentences = sentences::of(&binding.lab.scenario, &measured.steps);
+        let sentences = sentences::of(binding, &measured.steps);
         let bare = |(it, sentence): (&Step, String)| RecordedStep {
             sentence,
-            step: Step {
-                // The player words this remark for a step that has failed.
-                warning: it
-                    .warning
-                    .clone()
-                    .filter(|_| it.verdict != Verdict::Inconclusive),
-                ..it.clone()
-            },
+            step: it.clone(),
             roles: Vec::new(),
             outages_s: BTreeMap::new(),
             predicted_outages_s: BTreeMap::new(),
@@ -298,6 +294,30 @@ impl Record {
             thresholds: Vec::new(),
             slower: Vec::new(),
             circumstances: Circumstances::default(),
+        }
+    }
+
+    /// Hides the secrets in all texts that can quote the user's commands or their output.
+    pub(crate) fn hide_secrets(&mut self, binding: &Binding) {
+        let mut texts = Vec::from_iter(self.problems.iter_mut().chain(&mut self.warnings));
+        for RecordedStep { step, reasons, .. } in &mut self.steps {
+            texts.push(&mut step.text);
+            texts.extend(
+                reasons
+                    .iter_mut()
+                    .chain(&mut step.detail)
+                    .chain(&mut step.warning),
+            );
+        }
+        for workload in &mut self.workloads {
+            texts.push(&mut workload.target);
+            if let Some(writes) = &mut workload.writes {
+                texts.extend(&mut writes.inconclusive);
+                texts.extend(writes.anomalies.iter_mut().map(|it| &mut it.what));
+            }
+        }
+        for text in texts {
+            *text = binding.hide_secrets(text);
         }
     }
 

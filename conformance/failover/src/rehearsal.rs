@@ -11,14 +11,12 @@ use file::model::{
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
 use play::report::Verdict;
 use play::{Backend, serving};
-use remote::scenario::{Binding, RoleState};
+use remote::scenario::{Binding, REPAIR_MAX, RoleState};
 
 use crate::measure::Run;
 
 /// The name of the step between the set-up and the plan.
 const BOUNDARY: &str = "the plan begins";
-/// How long the repair of a virtual disk is waited for.
-const REPAIR_MAX: Duration = Duration::from_secs(3_600);
 
 /// Returns the lab to play on the cluster, and the steps that bring a simulation of it into its
 /// present state.
@@ -109,7 +107,10 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
     let end = step("", StepKind::Run(Duration::from_secs(600)));
     lab.scenario = setup
         .into_iter()
-        .chain(for_cluster(&lab.scenario, wait_for_repair(&lab).as_ref()))
+        .chain(for_cluster(
+            &lab.scenario,
+            wait_for_repair(binding).as_ref(),
+        ))
         .chain([end])
         .collect();
     lab.stops_at_failure = false;
@@ -182,9 +183,14 @@ fn for_cluster(steps: &[Step], wait: Option<&Step>) -> Vec<Step> {
     all
 }
 
-/// Returns a step that waits for healthy virtual disks if all nodes are up, as the test of a real
-/// cluster does; `None` for a lab without such disks.
-fn wait_for_repair(lab: &Lab) -> Option<Step> {
+/// Returns a step that waits for the repair of virtual disks unless the plan keeps a node out, as
+/// the test of a real cluster does; `None` if there is no repair that the test would wait for.
+fn wait_for_repair(binding: &Binding) -> Option<Step> {
+    let paused = binding.paused();
+    // Polls cannot tell a repair from what a paused node has done to all disks already.
+    if !paused.is_empty() && binding.was_degraded() {
+        return None;
+    }
     let when = |claim, within, steps| {
         let condition = Box::new(Expectation {
             position: file::position::Position::default(),
@@ -199,18 +205,24 @@ fn wait_for_repair(lab: &Lab) -> Option<Step> {
         Step::manual(StepKind::When { condition, steps }, "")
     };
     let mut waits = Vec::new();
-    for pool in lab.storage.iter().filter(|it| it.pool.is_some()) {
-        waits.extend(pool.luns.iter().map(|it| {
+    for array in &binding.lab.storage {
+        let is = match &array.pool {
+            Some(it) if it.maintenance_on_pause && !paused.is_empty() => VirtualDiskState::Degraded,
+            Some(_) => VirtualDiskState::Healthy,
+            None => continue,
+        };
+        waits.extend(array.luns.iter().map(|it| {
             let lun = LunRef {
-                array: pool.name.clone(),
+                array: array.name.clone(),
                 lun: it.name.clone(),
             };
-            let is = VirtualDiskState::Healthy;
             when(Claim::VirtualDisk { lun, is }, Some(REPAIR_MAX), Vec::new())
         }));
     }
+    let others = binding.plan.all().difference(paused).iter();
+    let others = others.map(|it| Selector::Name(binding.plan.names.of_node(it)));
     let all_up = Claim::Node {
-        nodes: Selector::All,
+        nodes: Selector::List(others.collect()),
         is: NodeClaim::State(base::NodeState::Up),
         at: None,
     };

@@ -132,10 +132,12 @@ guards() {
     steps 'expect: { role: db, is: online, node: srv2, within: 5s }' '{ do: drain, node: srv1 }'
     check "the first failure ends the run" plays 1 '^failed'
     check "nothing is begun after it" test -z "$(grep 'line.*drain' said)"
-    steps "{ do: move, role: db, to: srv2, by: { command: '$program cluster move db srv2' } }" \
+    own="PASSWORD=sesame $program cluster move db srv2"
+    steps "{ do: move, role: db, to: srv2, by: { command: '$own' } }" \
         'expect: { role: db, is: online, node: srv2 }'
     check "the user's command" plays 0 'db.*srv1.*srv2' --report first
     check "the record" test -s first/report.html -a -s first/junit.xml
+    check "it has no password" test -z "$(grep -r sesame first)"
     sed -i "s/command: '/&sleep 8; /" plan.yaml
     check "a comparison" plays 0 'db is online after .*, before' --compare first
     cat said

@@ -10,35 +10,40 @@ use file::model::{
 use file::position::Position;
 use file::span_text;
 use play::report::{self, StepType};
+use remote::scenario::Binding;
 
 /// The sentences of the steps at one place of a file, the last first. `for-each` and `repeat` play
 /// a place several times.
 type Queues = BTreeMap<(u32, u32, &'static str), Vec<Option<String>>>;
 
 /// Returns a sentence for each row of a report. A step without words of its own is quoted.
-pub(super) fn of(scenario: &[Step], rows: &[report::Step]) -> Vec<String> {
+pub(super) fn of(binding: &Binding, rows: &[report::Step]) -> Vec<String> {
     let mut queues = Queues::new();
-    add(scenario, &mut queues);
+    add(&binding.lab.scenario, binding, &mut queues);
     queues.values_mut().for_each(|it| it.reverse());
     let sentence = |row: &report::Step| {
         let own = queues.get_mut(&(row.line, row.column, row.step.label()));
+        let text = binding.hide_secrets(&row.text);
         own.and_then(Vec::pop)
             .flatten()
             .unwrap_or_else(|| match row.step {
-                StepType::Fault => format!("Cause the fault `{}`", row.text),
-                StepType::Expect => format!("Check `{}`", row.text),
-                StepType::When => format!("Go on if `{}`", row.text),
-                _ => format!("Do `{}`", row.text),
+                StepType::Fault => format!("Cause the fault `{text}`"),
+                StepType::Expect => format!("Check `{text}`"),
+                StepType::When => format!("Go on if `{text}`"),
+                _ => format!("Do `{text}`"),
             })
             + "."
     };
     rows.iter().map(sentence).collect()
 }
 
-fn add(steps: &[Step], queues: &mut Queues) {
+fn add(steps: &[Step], binding: &Binding, queues: &mut Queues) {
     for step in steps.iter().filter(|it| it.backends == Backends::All) {
         let mut push = |at: Position, kind: StepType, text: Option<String>| {
-            let means = step.by.as_ref().map(|it| format!(", by `{}`", it.text));
+            let means = step
+                .by
+                .as_ref()
+                .map(|it| format!(", by `{}`", binding.hide_secrets(&it.text)));
             let text = text.map(|it| it + &means.unwrap_or_default());
             queues
                 .entry((at.line, at.column, kind.label()))
@@ -46,7 +51,7 @@ fn add(steps: &[Step], queues: &mut Queues) {
                 .push(text);
         };
         match &step.kind {
-            StepKind::Do(it, _) => push(step.position, StepType::Do, action(it)),
+            StepKind::Do(it, _) => push(step.position, StepType::Do, action(it, binding)),
             StepKind::Fault(it) => push(it.position, StepType::Fault, fault(it)),
             StepKind::Run(time) => {
                 push(
@@ -59,18 +64,21 @@ fn add(steps: &[Step], queues: &mut Queues) {
                 all.iter()
                     .for_each(|it| push(it.position, StepType::Expect, expectation(it)));
             }
-            StepKind::Serial(inner) | StepKind::Parallel(inner) => add(inner, queues),
-            StepKind::Repeat { times, steps } => (0..*times).for_each(|_| add(steps, queues)),
+            StepKind::Serial(inner) | StepKind::Parallel(inner) => add(inner, binding, queues),
+            StepKind::Repeat { times, steps } => {
+                (0..*times).for_each(|_| add(steps, binding, queues))
+            }
             // Steps under a condition may be skipped, so their rows cannot be counted.
             _ => {}
         }
     }
 }
 
-fn action(action: &Action) -> Option<String> {
+fn action(action: &Action, binding: &Binding) -> Option<String> {
     let (operation, chosen) = match action {
         Action::Heal => return Some("End all faults".to_owned()),
         Action::Exec { nodes, command, .. } => {
+            let command = binding.hide_secrets(command);
             return Some(format!("Run `{command}` on {}", names(nodes, "node")));
         }
         Action::Operation(it) => (it.clone(), None),

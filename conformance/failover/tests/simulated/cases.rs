@@ -4,7 +4,7 @@ use import::PlanClient;
 use play::report::Verdict::{self, Failed, Inconclusive, Passed};
 use remote::environment::RemoteOperation;
 
-use crate::designs::{DB, JOBS, ORDERS, WEB, design, pooled};
+use crate::designs::{DB, JOBS, ORDERS, WEB, design, hosts, pooled};
 use crate::seconds;
 use crate::surprise::{Scheduled, Surprise};
 use crate::trial::{Outcome, Trial};
@@ -465,4 +465,13 @@ fn a_node_that_is_lost_during_the_rollback_prevents_a_pass() {
         Surprise::NodeFails("n3".to_owned()).after(2, 0),
     ];
     assert_ends(&trial.run(), Inconclusive, "n3 is Down after the rollback");
+}
+
+#[test]
+fn the_plan_for_many_guests_passes_and_restores_them() {
+    let mut trial = Trial::on(&hosts(3), 1);
+    trial.plan.drains = true;
+    let outcome = trial.run();
+    assert_ends(&outcome, Passed, "");
+    assert_restored(&outcome);
 }

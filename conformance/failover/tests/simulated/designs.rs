@@ -40,6 +40,27 @@ pub(crate) fn pooled() -> String {
     design(3, &[volume, DB]).replace("storage: {", pool)
 }
 
+/// Returns the lab file of four hosts with two volumes, and so many guests on each host.
+pub(crate) fn hosts(guests: u64) -> String {
+    let volumes = ["data", "shared"].map(|it| {
+        format!(
+            "{it}: {{ resources: {{ {it}: {{ type: cluster-shared-volume, lun: san/{it} }} }} }}"
+        )
+    });
+    let guests = (0..guests * 4).map(|it| {
+        let (host, volume) = (it % 4 + 1, if it % 3 == 0 { "data" } else { "shared" });
+        format!(
+            "guest{it}: {{ owners: {{ last: n{host} }}, resources: {{ vm{it}: {{
+                type: virtual-machine, memory: 256MiB, migration-time: 8s,
+                volume: {volume}/{volume} }} }} }}"
+        )
+    });
+    design(
+        4,
+        &[&Vec::from_iter(volumes.into_iter().chain(guests)).join(",\n    ")],
+    )
+}
+
 /// Returns the lab file of a cluster that survives the loss of any node.
 pub(crate) fn draw(rng: &mut Rng) -> String {
     let nodes = rng.between(2, 3);

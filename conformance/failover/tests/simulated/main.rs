@@ -10,6 +10,7 @@ mod clients;
 mod cluster;
 mod designs;
 mod operators;
+mod records;
 mod search;
 mod status;
 mod surprise;

@@ -5,7 +5,7 @@ use tempfile::tempdir;
 
 use crate::cases::{MOVE_DB, assert_ends, trial};
 use crate::cluster::Simulated;
-use crate::designs::{DB, ORDERS, design};
+use crate::designs::{DB, ORDERS, design, pooled};
 use crate::seconds;
 use crate::surprise::Surprise;
 use crate::trial::Trial;
@@ -77,15 +77,32 @@ fn a_failover_without_the_right_to_it_is_refused_before_consent_and_before_its_s
     assert!(outcome.truth.commands.is_empty());
 }
 
-#[test]
-fn a_node_that_somebody_had_paused_stays_so_and_the_others_are_tested() {
-    let cluster = Simulated::form(&design(3, &[DB]), 1);
+fn with_n3_paused(design: &str) -> Trial {
+    let cluster = Simulated::form(design, 1);
     {
         let mut state = cluster.0.lock();
         state.schedule(&[Surprise::ColleaguePauses("n3".to_owned()).after(0, 0)]);
         state.idle(seconds(10));
     }
-    let mut trial = Trial::of(cluster);
+    Trial::of(cluster)
+}
+
+#[test]
+fn the_rehearsal_waits_for_a_repair_beside_a_paused_node_as_the_test_does() {
+    let mut trial = with_n3_paused(&pooled().replace("n[1-3]", "n[1-4]"));
+    trial.steps = vec![
+        "{ fault: { node: n4, do: reboot }, expect: { node: n4, is: up, within: 5m } }",
+        "{ fault: { node: n2, do: reboot }, expect: { node: n2, is: up, within: 5m } }",
+    ];
+    let preview = trial.prepare(tempdir().unwrap().path()).unwrap().preview;
+    // An import assumes five minutes for a repair.
+    assert!((400.0..900.0).contains(&preview.duration_s), "{preview:?}");
+    assert_ends(&trial.run(), Passed, "");
+}
+
+#[test]
+fn a_node_that_somebody_had_paused_stays_so_and_the_others_are_tested() {
+    let mut trial = with_n3_paused(&design(3, &[DB]));
     trial.steps = vec!["{ do: drain, node: n3 }"];
     let refusal = trial.prepare(tempdir().unwrap().path()).unwrap_err();
     assert!(

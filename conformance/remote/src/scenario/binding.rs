@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use base::{GroupId, NodeId, NodeSet, ResourceId};
+use base::{GroupId, GroupState, NodeId, NodeSet, ResourceId};
 use file::ClusterKind;
 use file::model::{Lab, Selector};
 use plan::Plan;
@@ -11,6 +11,7 @@ use play::CORE_GROUP;
 
 use super::{Connection, Owners};
 use crate::look::{Held, Look};
+use crate::observer::group_state;
 use crate::operation::{Member, RemoteOperation};
 use crate::roles::{Role, RoleCommand, RoleKind};
 use crate::survey::Survey;
@@ -190,6 +191,21 @@ impl Binding {
         paused.filter_map(|it| self.node(&it.name)).collect()
     }
 
+    /// Returns whether a virtual disk was found to lack a copy.
+    #[must_use]
+    pub fn was_degraded(&self) -> bool {
+        self.found
+            .degraded
+            .as_ref()
+            .is_some_and(|it| !it.is_empty())
+    }
+
+    /// Returns a text without the subject file's secrets, and what looks like a password or key.
+    #[must_use]
+    pub fn hide_secrets(&self, text: &str) -> String {
+        sessions::Secrets::of(&self.survey.file).hide(text)
+    }
+
     /// Returns whether the cluster is one of Windows.
     #[must_use]
     pub fn is_windows(&self) -> bool {
@@ -273,6 +289,14 @@ impl Binding {
             && self
                 .group(&self.found, role)
                 .is_some_and(|it| it.state.ends_with("Online"))
+    }
+
+    /// Returns whether a role in this state is up. Partly online is enough if it was found so.
+    pub(super) fn is_up(&self, role: GroupId, state: GroupState) -> bool {
+        let found = self
+            .group(&self.found, role)
+            .map(|it| group_state(&it.state));
+        state == GroupState::Online || (state == GroupState::PartialOnline && found == Some(state))
     }
 
     /// Returns the members that a selector picks.

@@ -77,12 +77,7 @@ impl Connection {
 impl Binding {
     fn stranded(&self, before: &Look, after: &Look) -> Vec<String> {
         let runs = |role: &Held| role.state == "Online";
-        let ran = |role: &Held| {
-            before
-                .groups
-                .iter()
-                .any(|it| it.name == role.name && runs(it))
-        };
+        let ran = |role: &Held| before.group(&role.name).is_some_and(runs);
         let describe = |role: &Held| {
             let hindrances = self.found.hindrances.iter();
             let own = hindrances.filter(|it| self.found.role_of(&it.resource) == role.name);

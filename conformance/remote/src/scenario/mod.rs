@@ -43,6 +43,7 @@ use crate::undo::Guarded;
 pub use binding::Binding;
 pub use ending::Trace;
 pub use forecast::Consequences;
+pub use ready::REPAIR_MAX;
 pub use steps::{Job, Owners, Translator};
 pub use target::{RealTarget, RoleState, Terms};
 

@@ -18,6 +18,8 @@ use crate::readiness::SQL_REMEDY;
 use crate::roles::RoleKind;
 use crate::undo::MOVE_MAX;
 
+/// How long the repair of a virtual disk is waited for.
+pub const REPAIR_MAX: Duration = MOVE_MAX;
 /// How long a node or replica is waited for.
 const READY_MAX: Duration = Duration::from_secs(900);
 /// A shorter wait is not mentioned.
@@ -96,8 +98,15 @@ impl Binding {
         all
     }
 
-    /// Checks that the operator may carry out a job, and its way back. `report` returns the latest
-    /// report of a node.
+    /// Checks that the operator may carry out a job and its way back, as the cluster was found.
+    ///
+    /// # Errors
+    /// The right that is missing.
+    pub fn check_first_rights(&self, job: &Job) -> Result<(), String> {
+        self.check_rights(job, |node| self.survey.reports.get(node))
+    }
+
+    /// Checks like [`Self::check_first_rights`], by the latest `report` of each node.
     pub(super) fn check_rights<'l>(
         &self,
         job: &Job,
@@ -185,7 +194,7 @@ impl RealTarget<'_> {
         };
         self.readiness.wants_storage = matches!(obstacle, Obstacle::Storage | Obstacle::Repair(_));
         let limit = if matches!(obstacle, Obstacle::Repair(_)) {
-            MOVE_MAX
+            REPAIR_MAX
         } else {
             READY_MAX
         };

@@ -72,16 +72,9 @@ impl RealTarget<'_> {
         let binding = self.binding;
         for role in binding.roles.keys().copied() {
             let seen = self.group(role).ok();
-            let is_partial = |look| {
-                binding
-                    .group(look, role)
-                    .is_some_and(|it| it.state == "PartialOnline")
-            };
+            let shown = seen.as_ref().and_then(|it| it.state);
             let is_up = self.migration_host(role).is_some()
-                || seen
-                    .as_ref()
-                    .is_some_and(|it| it.state == Some(GroupState::Online))
-                || (is_partial(&self.seen.last) && is_partial(&binding.found));
+                || shown.is_some_and(|it| binding.is_up(role, it));
             let owner = seen.and_then(|it| it.table_owner);
             let was = self.seen.roles.get(&role).copied();
             if was.is_some_and(|it| (it.owner, it.is_up) == (owner, is_up)) {

@@ -182,8 +182,6 @@ impl<'b> Translator<'b> {
             None => {}
         }
         job.operations.iter().try_for_each(|it| self.admit(it))?;
-        self.binding
-            .check_rights(&job, |node| self.binding.survey.reports.get(node))?;
         if !job.is_confined()
             && !job.operations.is_empty()
             && !self.binding.is_windows()

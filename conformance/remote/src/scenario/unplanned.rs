@@ -16,6 +16,7 @@ use play::claims::Mismatch;
 use super::effects::Effect;
 use super::{Binding, Job, RealTarget, RoleState};
 use crate::look::{Failure, Held, Look};
+use crate::observer::group_state;
 
 /// How long a cluster must be quiet after a fault, until nothing more is put down to it.
 const AFTERMATH: Duration = Duration::from_secs(10);
@@ -62,13 +63,11 @@ impl Planned {
     pub(super) fn after(look: &Look, binding: &Binding) -> Self {
         let state = |role: &GroupId| {
             let held = binding.group(look, *role)?;
-            let found = binding.group(&binding.found, *role)?;
             let state = RoleState {
                 at: Timestamp::ZERO,
                 role: *role,
                 owner: binding.node(&held.by),
-                is_up: held.state == "Online"
-                    || (held.state == "PartialOnline" && found.state == held.state),
+                is_up: binding.is_up(*role, group_state(&held.state)),
             };
             Some((*role, state))
         };

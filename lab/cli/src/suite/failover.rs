@@ -13,6 +13,7 @@ use file::model::Lab;
 use file::{ClusterKind, May, RealCluster};
 use play::report::{Step, StepType};
 use remote::scenario::Connection;
+use sessions::Secrets;
 
 use crate::cluster_name::ClusterName;
 use crate::contact::Contact;
@@ -99,7 +100,7 @@ pub(crate) fn run(
             broken,
             ..play(test, &cluster, contact)?
         };
-        record.circumstances.plan = sessions::Secrets::of(&cluster).hide(&lab.text);
+        record.circumstances.plan = Secrets::of(&cluster).hide(&lab.text);
         earlier.iter().for_each(|it| record.compare(it));
         write(&record, format, page, folder)?;
         Ok(match IS_INTERRUPTED.load(Ordering::Relaxed) {
@@ -111,11 +112,11 @@ pub(crate) fn run(
 
 /// Plays the plan, and adds what `why` finds to a step that has failed.
 fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Result<Record> {
-    let mut began = Instant::now();
+    let (mut began, secrets) = (Instant::now(), Secrets::of(cluster));
     let mut progress = |it: &Step| {
         if matches!(it.step, StepType::Fault | StepType::Do) {
             began = Instant::now();
-            output::error(&format!("{}: {}", it.place(), it.text));
+            output::error(&format!("{}: {}", it.place(), secrets.hide(&it.text)));
         }
     };
     let mut record = test
@@ -128,7 +129,8 @@ fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Res
         .iter_mut()
         .find(|it| has_logs && !it.reasons.is_empty())
     {
-        step.reasons.extend(explain(cluster, began, contact));
+        let found = explain(cluster, began, contact);
+        step.reasons.extend(found.iter().map(|it| secrets.hide(it)));
     }
     Ok(record)
 }

@@ -85,13 +85,19 @@ impl Player<'_> {
         }
     }
 
-    /// Returns whether the next step is skipped because an earlier step has failed, and notes that
-    /// on the failed step's row.
+    /// Returns whether the next step is skipped because an earlier step has not passed, and notes
+    /// that on the earlier step's row.
     pub(super) fn stop_after_failure(&mut self) -> bool {
         let stops = self.target.lab().stops_at_failure && !self.taken_over;
         let failed = self.first_failure.filter(|_| stops);
-        let row = failed.and_then(|it| self.rows.get_mut(it));
-        row.map(|it| it.warning = Some("it failed, so the steps after it were not run".to_owned()))
-            .is_some()
+        let Some(row) = failed.and_then(|it| self.rows.get_mut(it)) else {
+            return false;
+        };
+        let result = match row.verdict {
+            Verdict::Inconclusive => "is inconclusive",
+            _ => "failed",
+        };
+        row.warning = Some(format!("it {result}, so the steps after it were not run"));
+        true
     }
 }
