@@ -23,7 +23,7 @@ const STEP: Duration = seconds(20);
 const FAULT: Duration = seconds(400);
 
 /// Seeds that have found a defect. They are added to a search that begins at 1.
-const KNOWN: &[u64] = &[903, 1227, 1636, 2380, 2463, 4348, 8634];
+const KNOWN: &[u64] = &[116, 340, 903, 1227, 1636, 2380, 2463, 4348, 8634];
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
