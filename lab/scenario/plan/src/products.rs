@@ -190,6 +190,12 @@ impl SqlServer {
 }
 
 impl Pool {
+    /// Returns whether a disk with this many copies is a nested mirror, with two in each node.
+    #[must_use]
+    pub fn is_nested(&self, copies: u32) -> bool {
+        copies == 4 && self.nodes().len() == 2
+    }
+
     /// Returns the nodes that have its drives.
     #[must_use]
     pub fn nodes(&self) -> NodeSet {

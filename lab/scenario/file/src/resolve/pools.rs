@@ -76,6 +76,16 @@ pub(super) fn check(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
             .filter(|it| it.value.0 == 3 && nodes < 3);
         let spans = too_many.map(|it| Some(it.span));
         refuse(spans, "three copies need three nodes", decoder);
+        let is_early = nodes == 2 && lab.cluster.generation < Generation::V2019;
+        for given in copies(&entry.value)
+            .flatten()
+            .filter(|it| is_early && it.value.0 == 4)
+        {
+            let message = "four copies on two nodes are a nested mirror, which needs release 2019";
+            decoder
+                .sink
+                .report(Diagnostic::warning(Rule::Generation, given.span, message));
+        }
     }
 }
 

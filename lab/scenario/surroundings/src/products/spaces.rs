@@ -103,11 +103,11 @@ impl Spaces {
             !it.votes() || is_in_maintenance || drives.contains(&it.number)
         };
         let out = self.drives(pool.array).iter().filter(is_out);
-        let out: NodeSet = out.map(|it| it.node).collect();
+        let out = |copies| without_copy(pool, copies, &out);
         let stale = |disk| self.copies.get(disk).map_or(NodeSet::EMPTY, |it| it.stale);
         let disks = pool.disks.iter();
-        let lost =
-            disks.filter(|(disk, copies)| !survives(pool, **copies, out.union(stale(*disk))));
+        let lost = disks
+            .filter(|(disk, copies)| !survives(pool, **copies, out(**copies).union(stale(*disk))));
         lost.map(|it| *it.0).collect()
     }
 
@@ -166,22 +166,24 @@ impl Spaces {
         let unused = drives
             .iter()
             .filter(|it| !it.votes() || it.is_in_maintenance);
-        let failed: NodeSet = unused.map(|it| it.node).collect();
+        let is_whole = unused.clone().next().is_none();
         let state = match has_quorum(pool, &drives, &turn.inputs) {
             false => PoolState::ReadOnly,
-            true if failed.is_empty() => PoolState::Healthy,
+            true if is_whole => PoolState::Healthy,
             true => PoolState::Degraded,
         };
         states.pools.insert(pool.array, state);
-        states.drives.insert(pool.array, drives);
         for (disk, count) in &pool.disks {
             let survives = |failed| state != PoolState::ReadOnly && survives(pool, *count, failed);
             let copies = self.copies.entry(*disk).or_default();
-            states.disks.insert(
-                *disk,
-                copies.update(failed, survives, pool.repair_time, turn),
-            );
+            let failed = without_copy(pool, *count, &unused);
+            let state = match copies.update(failed, survives, pool.repair_time, turn) {
+                VirtualDiskState::Healthy if !is_whole => VirtualDiskState::Degraded,
+                other => other,
+            };
+            states.disks.insert(*disk, state);
         }
+        states.drives.insert(pool.array, drives);
     }
 
     fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Turn<'_>) -> Vec<Drive> {
@@ -266,6 +268,18 @@ impl Copies {
     }
 }
 
+/// Returns the nodes that may lack some of a disk's data without the `unused` drives. A nested
+/// mirror bears the loss of one drive in each node.
+fn without_copy<'d>(
+    pool: &Pool,
+    copies: u32,
+    unused: &(impl Iterator<Item = &'d Drive> + Clone),
+) -> NodeSet {
+    let spare = usize::from(pool.is_nested(copies) && pool.drives > 1);
+    let lacks = |node: &NodeId| unused.clone().filter(|it| it.node == *node).count() > spare;
+    pool.nodes().iter().filter(lacks).collect()
+}
+
 fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
     let counts = faults.iter().map(|fault| match *fault {
         ProductFault::Drives(array, at, count) if (array, at) == (pool.array, node) => count,
@@ -276,14 +290,18 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
 
 /// Returns whether a pool has quorum. Each drive has a vote, and a witness breaks a tie; this
 /// reproduces Microsoft's table of outcomes. In a campus cluster (two racks) each rack has one vote
-/// instead, because such a cluster survives the loss of a rack and one more node.
+/// instead, because such a cluster survives the loss of a rack and one more node. So has each
+/// node of a nested mirror, which survives the loss of a node and one more drive.
 fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
     let working = |nodes: NodeSet| {
         let inside = drives.iter().filter(|it| nodes.contains(it.node));
         inside.map(|it| u32::from(it.votes())).sum::<u32>()
     };
+    let is_nested = pool.disks.values().any(|it| pool.is_nested(*it));
     let (have, total) = match pool.domains[..] {
-        [one, other] if pool.nodes().len() > 2 => (working(one).min(1) + working(other).min(1), 2),
+        [one, other] if pool.nodes().len() > 2 || is_nested => {
+            (working(one).min(1) + working(other).min(1), 2)
+        }
         _ => (working(pool.nodes()), pool.drives * pool.nodes().len()),
     };
     2 * have + u32::from(inputs.plan.settings.witness != Witness::None) > total
