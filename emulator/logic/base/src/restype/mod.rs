@@ -36,6 +36,8 @@ pub struct Descriptor {
     pub runner: Runner,
     /// Its private properties.
     pub properties: &'static [Property],
+    /// The private properties of the type itself.
+    pub type_properties: &'static [Property],
     /// The keys that it takes in lab files, besides those of its properties.
     pub keys: &'static [&'static str],
     /// The required dependencies: at least one type from each list (reference section 3.2).

@@ -21,6 +21,7 @@ const PLAIN: Descriptor = Descriptor {
     listed_since: Some(V2003),
     runner: Runner::Model,
     properties: &[],
+    type_properties: &[],
     keys: &[],
     requires: &[],
     looks_alive: &[],
@@ -323,6 +324,7 @@ types! {
         keys: &["memory", "volume", "network", "migration-time", "pause-timeout"],
         looks_alive: &[Check::Process],
         group_type: Some((111, 10)),
+        type_properties: &[P::dword("MoveTypeThreshold", 0, NONE, 2_000).since(V2012)],
         properties: &[
             P::text("VmID").read_only().starts(),
             P::unmodelled("CheckHeartbeat"),

@@ -1,6 +1,7 @@
 //! Converts the values of properties to the types that the cluster database stores.
 
 use admin::{Target, Value};
+use base::restype::ResourceKind;
 use middle::database::Value as Stored;
 use top::api::property::Form;
 use top::api::{AdminCommand, Object, private};
@@ -43,6 +44,13 @@ impl Session {
     /// Returns the documented type of a private property; `None` for a property that an
     /// administrator created.
     fn private_form(&self, object: &Object, name: &str) -> Option<Form> {
+        if let Object::Type { label } = object {
+            let mut known = ResourceKind::from_label(label)?
+                .descriptor()
+                .type_properties
+                .iter();
+            return Some(known.find(|it| it.name.eq_ignore_ascii_case(name))?.form);
+        }
         let Object::Resource { resource } = object else {
             return None;
         };

@@ -55,9 +55,15 @@ pub fn properties() -> Vec<PropertyText> {
         );
     }
     for kind in ResourceKind::ALL {
-        let declared = kind.descriptor().properties.iter().filter(|it| it.listed);
-        let of_release = |release| declared.clone().filter(|it| it.is_in(release)).collect();
-        all.extend(texts(&format!("the type {}", kind.label()), of_release));
+        let it = kind.descriptor();
+        for (declared, itself) in [(it.properties, ""), (it.type_properties, " itself")] {
+            let declared = declared.iter().filter(|it| it.listed);
+            let of_release = |release| declared.clone().filter(|it| it.is_in(release)).collect();
+            all.extend(texts(
+                &format!("the type {}{itself}", kind.label()),
+                of_release,
+            ));
+        }
     }
     all
 }

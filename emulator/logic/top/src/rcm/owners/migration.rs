@@ -142,8 +142,10 @@ impl Supervisor {
             return kind;
         }
         let threshold = machine.map(|it| {
-            let key = [&types::key(&it.type_name), private::SUBKEY, private::NAMED].join("\\");
-            let given = facts.hive.dword(&key, "MoveTypeThreshold");
+            let key = [&types::key(&it.type_name), private::SUBKEY].join("\\");
+            let read = |key: &str| facts.hive.dword(key, "MoveTypeThreshold");
+            // The databases of earlier versions have it among the user-defined properties.
+            let given = read(&key).or_else(|| read(&[&key, private::NAMED].join("\\")));
             given.unwrap_or(Priority::Medium.number())
         });
         let priority = turn.model.start_order(group).1.0.number();

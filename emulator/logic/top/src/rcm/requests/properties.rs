@@ -132,8 +132,16 @@ pub(crate) fn private_properties(
         _ => None,
     };
     let kind = kind.map(ResourceSettings::kind);
+    let of_type = match object {
+        Object::Type { label } => base::restype::ResourceKind::from_label(label),
+        _ => None,
+    };
+    let of_type = of_type
+        .into_iter()
+        .flat_map(|it| it.descriptor().type_properties);
     kind.into_iter()
         .flat_map(move |kind| private::properties(kind, generation))
+        .chain(of_type.filter(move |it| it.is_in(generation)))
 }
 
 pub(crate) fn object_exists(turn: &Turn<'_, '_>, object: &Object) -> Result<(), Refusal> {
