@@ -4,8 +4,7 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// Commands of other tools, each with its equivalent in `looksalive`.
-const HABITS: [(&[&str], &str); 8] = [
-    (&["help", "/?", "-?", "?", "/h", "/help"], "--help"),
+const HABITS: [(&[&str], &str); 7] = [
     (&["version"], "--version"),
     (&["status", "state", "stat", "show", "info"], "inspect"),
     (&["list", "ls"], "ps"),
@@ -17,11 +16,7 @@ const HABITS: [(&[&str], &str); 8] = [
 
 /// Replaces the parser's suggestion for an unknown command, which is based on spelling alone.
 pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
-    let word = match error
-        .get(ContextKind::InvalidSubcommand)
-        .or(error.get(ContextKind::InvalidArg))
-    {
-        Some(ContextValue::String(word)) if word == "-?" => word.clone(),
+    let word = match error.get(ContextKind::InvalidSubcommand) {
         Some(ContextValue::String(word)) if error.kind() == ErrorKind::InvalidSubcommand => {
             word.clone()
         }
@@ -67,7 +62,6 @@ pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> O
     let is_cmdlet = lower.contains("-cluster") || lower.starts_with("get-");
     let cluster = program.find_subcommand("cluster").filter(|_| is_top);
     Some(match habit {
-        Some("--help") => format!("{prefix}--help"),
         Some(habit) if is_top || habit == "inspect" && prefix == "cluster " => habit.to_owned(),
         _ if is_cmdlet => format!("pwsh -- -Command {word}"),
         _ if lower.ends_with(".yaml") || lower.ends_with(".yml") => format!("run {word}"),

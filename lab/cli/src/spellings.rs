@@ -1,4 +1,5 @@
-//! Accepts the spellings that are the same for all commands: `--json`, and `--to` for a target.
+//! Accepts the spellings that are the same for all commands: `--json`, `--to` for a target, and
+//! `help` or `/?` for `--help`.
 
 use std::ffi::OsString;
 
@@ -8,18 +9,53 @@ use clap::{ArgMatches, Command};
 /// The subcommands of `cluster` whose last argument is a target.
 const WITH_TARGET: [&str; 4] = ["move", "migrate", "failover", "upgrade"];
 
+/// The switches with which programs of Windows are asked for help.
+const HELP: [&str; 5] = ["/?", "-?", "/h", "/help", "-help"];
+
 /// Parses a command line. Only a flag that the parser does not know is rewritten, so arguments
 /// that a command passes on stay as they are.
 pub(crate) fn parse(
     program: impl Fn() -> Command,
     mut argv: Vec<OsString>,
 ) -> clap::error::Result<ArgMatches> {
+    rewrite_help(&program, &mut argv);
     loop {
         match program().try_get_matches_from(&argv) {
             Err(error) if rewrite(&error, &mut argv).is_some() => {}
             result => return result,
         }
     }
+}
+
+/// Turns `help` in the place of a command, and `/?` among a command's own arguments, into `--help`.
+fn rewrite_help(program: &impl Fn() -> Command, argv: &mut Vec<OsString>) -> Option<()> {
+    let is_switch = |word: &OsString| HELP.iter().any(|it| word.eq_ignore_ascii_case(it));
+    let is_help = |it: &OsString| is_switch(it) || it.eq_ignore_ascii_case("help") || it == "?";
+    let at = 1 + argv
+        .iter()
+        .skip(1)
+        .take_while(|it| *it != "--")
+        .position(is_help)?;
+    let program = program();
+    let (mut command, mut has_arguments) = (&program, false);
+    for word in &argv[1..at] {
+        match command.find_subcommand(word) {
+            Some(inner) => command = inner,
+            None => has_arguments = true,
+        }
+    }
+    // Such a command takes another program's command line.
+    let passes_on = command
+        .get_arguments()
+        .any(|it| it.is_trailing_var_arg_set() || it.is_allow_hyphen_values_set());
+    let is_meant = match is_switch(&argv[at]) {
+        true => !(has_arguments && passes_on),
+        false => command.has_subcommands() && !has_arguments,
+    };
+    is_meant.then(|| {
+        argv.remove(at);
+        argv.push("--help".into());
+    })
 }
 
 fn rewrite(error: &clap::Error, argv: &mut Vec<OsString>) -> Option<()> {
@@ -81,5 +117,7 @@ mod tests {
             assert_eq!(parsed(one), parsed(other));
         }
         assert!(parsed("exec n1 -- tool --json").contains("--json"));
+        assert!(parsed("exec n1 -- tool /?").contains("/?"));
+        assert!(parsed("new help").contains("help"));
     }
 }

@@ -147,7 +147,6 @@ fn every_logged_event_is_explained_and_has_a_lab_or_case() {
 fn a_mistyped_command_gets_the_one_that_was_meant() {
     let habits = [
         ("status", "inspect"),
-        ("/?", "--help"),
         ("rn", "run"),
         ("cluster mvoe", "cluster move"),
         ("evict", "cluster evict"),
@@ -162,5 +161,24 @@ fn a_mistyped_command_gets_the_one_that_was_meant() {
             printed.contains(&format!("`looksalive {meant}`")),
             "{printed}"
         );
+    }
+}
+
+#[test]
+fn help_is_asked_for_as_in_other_programs() {
+    let printed = |line: &str| {
+        let output = looksalive(&Vec::from_iter(line.split(' ')));
+        assert_eq!(output.status.code(), Some(0), "{line}");
+        output.stdout
+    };
+    for (typed, meant) in [
+        ("help", "--help"),
+        ("/?", "--help"),
+        ("help run", "run --help"),
+        ("run /?", "run --help"),
+        ("run mine -?", "run --help"),
+        ("cluster help move", "cluster move --help"),
+    ] {
+        assert_eq!(printed(typed), printed(meant), "{typed}");
     }
 }
