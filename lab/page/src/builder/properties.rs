@@ -175,6 +175,7 @@ impl Draft {
 
     /// Clears `preferred` of all sites, because a cluster has at most one preferred site.
     fn prefer_no_site(&mut self) {
+        self.0.remove(&["cluster", "preferred-site"]);
         for site in self.0.names(&["sites"]) {
             self.0.remove(&["sites", &site, "preferred"]);
         }

@@ -275,7 +275,9 @@ fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> O
     spelling::declare_witnesses(&mut root, decoder);
     spelling::declare_agent(&mut root);
     spelling::declare_empty_cluster(&mut root);
+    spelling::respell_references(&mut root);
     let mut file = LabFile::decode(&root, decoder)?;
+    spelling::complete_volumes(&mut file);
     resolve::leave_out(&mut file, decoder);
     Some(file)
 }

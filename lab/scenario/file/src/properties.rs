@@ -8,7 +8,7 @@ use std::time::Duration;
 use base::property::{Form, NONE, Owner, Property};
 
 use crate::span_text;
-use crate::spelling::letters;
+use crate::spelling::VALUES;
 use crate::syntax::{Period, Plain, Scalar};
 
 /// The largest count that all keys accept.
@@ -49,8 +49,8 @@ impl Unit {
         let Self::Labels(labels) = self else {
             return None;
         };
-        let word = letters(word);
-        let found = labels.iter().find(|it| letters(it.1) == word);
+        let word = VALUES.find(word, &Vec::from_iter(labels.iter().map(|it| it.1)))?;
+        let found = labels.iter().find(|it| it.1 == word);
         found.map(|it| it.0.into())
     }
 
@@ -154,6 +154,7 @@ pub const CLUSTER: Table = Table {
     ],
     initial: &[
         ("ClusterName", "name", Unit::Names),
+        ("PreferredSite", "preferred-site", Unit::Names),
         ("ClusterFunctionalLevel", "generation",
             Unit::Labels(&[(8, "2012r2"), (9, "2016"), (10, "2019"), (11, "2022"), (12, "2025")])),
         ("QuarantineThreshold", "resiliency.quarantine.after", Unit::Count),

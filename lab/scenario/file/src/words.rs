@@ -137,6 +137,7 @@ impl Context {
         decoder.drops_zeros = self.drops_zeros;
         decoder.validates_settings = self.validates_settings;
         let mut root = variables::fill_aside(&self.root, root, &mut decoder);
+        S::respell(&mut root);
         spelling::use_keys_in_steps(&mut root, &mut spelling::Reader::of(&mut decoder));
         let both = self.lab.as_ref().zip(S::decode(&root, &mut decoder));
         let read = both.and_then(|(lab, spec)| resolve(lab, &spec, &mut decoder));

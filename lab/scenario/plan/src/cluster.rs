@@ -184,6 +184,7 @@ fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, Plan
         processors: node.processors,
         name_servers: controllers(lab, names, &node.name_servers)?,
         services: node.services.iter().cloned().collect(),
+        modelled_services: lab.modelled_services().map(|it| it.1.to_owned()).collect(),
         software: node.software.clone(),
         needs: node.needs.clone(),
     })

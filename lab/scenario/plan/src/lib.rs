@@ -70,6 +70,8 @@ pub struct Machine {
     pub name_servers: Vec<usize>,
     /// Its installed services: command lines by name.
     pub services: BTreeMap<String, String>,
+    /// The services that only the simulator has, without a command line.
+    pub modelled_services: Vec<String>,
     /// The environment that its programs run in.
     pub software: file::model::Software,
     /// The machines that have to be healthy before it starts.
@@ -81,7 +83,9 @@ impl Machine {
     #[must_use]
     pub fn lacks_service(&self, parameters: &ResourceParameters) -> bool {
         let generic = matches!(parameters.runner(), Runner::Service { .. });
-        let known = |name| self.services.contains_key(name);
+        let known = |name: &str| {
+            self.services.contains_key(name) || self.modelled_services.iter().any(|it| it == name)
+        };
         generic && !parameters.service().is_some_and(known)
     }
 }

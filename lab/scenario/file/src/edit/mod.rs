@@ -13,6 +13,7 @@ pub use scenario::{lasting_expectations, with_first_step, without_scenario};
 use crate::diagnostic::Sink;
 use crate::resolve::version::validates_settings;
 use crate::source::{Source, Span};
+use crate::syntax::{Decode, LabFile};
 use crate::yaml::{self, Key, Node, Value};
 use crate::{spelling, template};
 
@@ -42,6 +43,7 @@ impl Document {
             takes_none: validates_settings(&plain),
             keeps_variables: true,
         };
+        LabFile::respell(&mut plain);
         spelling::use_keys(&mut plain, reader);
         if !sink.has_errors() {
             document.root = plain;

@@ -1,6 +1,6 @@
 //! The programs that a lab's resources run on the backends with real processes.
 
-use base::restype::{Dll, Hosted};
+use base::restype::{Dll, Hosted, Runner};
 
 use super::{Action, Lab, RegisteredType, Resource, ResourceKind, Step, StepKind};
 
@@ -37,9 +37,26 @@ impl Lab {
         let ResourceKind::Hosted(hosted) = &resource.kind else {
             return false;
         };
-        let mut services = self.nodes.iter().flat_map(|node| &node.services);
         hosted.command_line().is_some()
-            || services.any(|(name, _)| hosted.service() == Some(name.as_str()))
+            || hosted.service().is_some_and(|it| self.declares_service(it))
+    }
+
+    pub(crate) fn declares_service(&self, name: &str) -> bool {
+        let mut services = self.nodes.iter().flat_map(|node| &node.services);
+        services.any(|it| it.0 == name)
+    }
+
+    /// Returns each Generic Service whose service no machine declares, with that service. The
+    /// simulator takes it as installed everywhere.
+    pub fn modelled_services(&self) -> impl Iterator<Item = (&Resource, &str)> {
+        let resources = self.resources_with(&self.scenario).into_iter();
+        resources.filter_map(|resource| match &resource.kind {
+            ResourceKind::Hosted(it) if matches!(it.runner(), Runner::Service { .. }) => Some((
+                resource,
+                it.service().filter(|it| !self.declares_service(it))?,
+            )),
+            _ => None,
+        })
     }
 
     /// Returns the non-empty values of one private property across all [`Hosted`] resources, such

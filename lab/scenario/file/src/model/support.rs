@@ -38,7 +38,14 @@ impl Lab {
         let scripts = self
             .vbscript()
             .map(|it| ("VBScript, which Wine runs wrongly", it.position));
-        let (what, position) = drifts.chain(shares).chain(clients).chain(scripts).next()?;
+        let what = "a Generic Service without a command line in the nodes' `services`";
+        let services = self.modelled_services().map(|it| (what, it.0.position));
+        let (what, position) = drifts
+            .chain(shares)
+            .chain(clients)
+            .chain(scripts)
+            .chain(services)
+            .next()?;
         Some(Unsupported { what, position })
     }
 

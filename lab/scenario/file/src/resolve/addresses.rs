@@ -1,14 +1,14 @@
 //! Address allocation: reserves the addresses that the file gives, then assigns free addresses to
-//! the nodes that have none.
+//! the nodes and the cluster if they have none.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Network, NetworkRole};
+use crate::model::{AccessPoint, Lab, Network, NetworkRole};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{At, Decoder, LabFile, NodeSpec};
+use crate::syntax::{At, ClusterSpec, Decoder, LabFile, NodeSpec};
 
 /// The addresses that are taken.
 #[derive(Debug, Default)]
@@ -113,6 +113,65 @@ fn reserve_cluster(file: &LabFile, book: &mut AddressBook, decoder: &mut Decoder
             }
         }
     }
+}
+
+/// Resolves the addresses of the cluster's name.
+pub(super) fn of_cluster(
+    spec: &ClusterSpec,
+    lab: &mut Lab,
+    book: &mut AddressBook,
+    decoder: &mut Decoder<'_>,
+) {
+    let several: Vec<_> = spec
+        .addresses
+        .iter()
+        .flat_map(|set| set.any_of.iter().flatten())
+        .collect();
+    if let (Some(_), Some(set)) = (&spec.address, &spec.addresses) {
+        let message = "`address` and `addresses` exclude each other";
+        decoder.sink.error(Rule::BadValue, set.span, message);
+    }
+    if lab.cluster.access_point == AccessPoint::None {
+        if let Some(address) = spec.address.iter().chain(several).next() {
+            let message = "a cluster without an access point cannot have an address";
+            decoder.sink.error(Rule::NoEffect, address.span, message);
+        }
+        return;
+    }
+    if spec.address.is_none() && several.is_empty() && !spec.broken {
+        lab.cluster.addresses = assign_to_cluster(lab, book);
+        if lab.cluster.addresses.is_empty() && !decoder.sink.has_errors() {
+            decoder.sink.report(
+                Diagnostic::error(Rule::MissingKey, spec.span, "the cluster has no `address`")
+                    .hint("its name needs a free address in a network for clients"),
+            );
+        }
+    }
+    for address in spec.address.iter().chain(several) {
+        if client_network(address, &lab.networks, decoder).is_some() {
+            lab.cluster.addresses.push(address.value);
+        }
+    }
+}
+
+/// Assigns the cluster's name a free address in as many networks of clients as it needs to come
+/// online on each member.
+fn assign_to_cluster(lab: &Lab, book: &mut AddressBook) -> Vec<Ipv4Addr> {
+    let mut left = Vec::from_iter(lab.cluster.members.iter().filter_map(|it| lab.node(it)));
+    let mut addresses = Vec::new();
+    for network in lab
+        .networks
+        .iter()
+        .filter(|it| it.role == NetworkRole::ClusterAndClient)
+    {
+        if left.iter().any(|it| it.adapter(&network.name).is_some())
+            && let Some(address) = book.assign(network, "the cluster")
+        {
+            addresses.push(address);
+            left.retain(|it| it.adapter(&network.name).is_none());
+        }
+    }
+    addresses
 }
 
 /// Returns whether the address is a host address of the network; reports an error if not.

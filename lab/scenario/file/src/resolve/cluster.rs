@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{Generation, QuorumModel};
 
-use super::addresses::client_network;
+use super::addresses::{self, AddressBook};
 use super::machines::check_netbios;
 use super::{Names, Scope, group, name_list, quorum, resiliency, times, version};
 use crate::diagnostic::Diagnostic;
@@ -51,10 +51,18 @@ pub(crate) fn empty() -> Cluster {
     }
 }
 
-pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &mut Decoder<'_>) {
+pub(crate) fn resolve(
+    file: &LabFile,
+    lab: &mut Lab,
+    scope: &mut Scope,
+    book: &mut AddressBook,
+    decoder: &mut Decoder<'_>,
+) {
     let Some(spec) = &file.cluster else { return };
     head(spec, lab, scope, decoder);
+    addresses::of_cluster(spec, lab, book, decoder);
     check_sites(file, lab, decoder);
+    prefer_site(spec, lab, scope, decoder);
     check_networks(spec, lab, decoder);
     lab.cluster.witness = witness(spec, lab, scope, decoder);
     quorum::resolve(spec, lab, decoder);
@@ -107,7 +115,6 @@ fn head(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<
     lab.cluster.service_restart = spec.service_restart.as_ref().map(|restart| restart.value);
     lab.cluster.members = members(spec, lab, scope, decoder);
     lab.cluster.access_point = access_point(spec, lab, decoder);
-    addresses(spec, lab, decoder);
 }
 
 /// Resolves the administrative access point (where the cluster's names are registered). A cluster
@@ -177,32 +184,22 @@ fn members(spec: &ClusterSpec, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'
     }
 }
 
-fn addresses(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
-    let several: Vec<_> = spec
-        .addresses
-        .iter()
-        .flat_map(|set| set.any_of.iter().flatten())
-        .collect();
-    if let (Some(_), Some(set)) = (&spec.address, &spec.addresses) {
-        let message = "`address` and `addresses` exclude each other";
-        decoder.sink.error(Rule::BadValue, set.span, message);
-    }
-    if lab.cluster.access_point == AccessPoint::None {
-        if let Some(address) = spec.address.iter().chain(several).next() {
-            let message = "a cluster without an access point cannot have an address";
-            decoder.sink.error(Rule::NoEffect, address.span, message);
-        }
+fn prefer_site(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<'_>) {
+    let Some(At {
+        value: Name(name),
+        span,
+    }) = &spec.preferred_site
+    else {
         return;
-    }
-    if spec.address.is_none() && several.is_empty() && !spec.broken {
-        decoder.sink.report(
-            Diagnostic::error(Rule::MissingKey, spec.span, "the cluster has no `address`")
-                .hint("its name needs an address in a network for clients"),
-        );
-    }
-    for address in spec.address.iter().chain(several) {
-        if client_network(address, &lab.networks, decoder).is_some() {
-            lab.cluster.addresses.push(address.value);
+    };
+    scope.sites.check(name, *span, decoder);
+    since(Generation::V2016, "a preferred site", *span, lab, decoder);
+    for site in &mut lab.sites {
+        if site.name == *name {
+            site.preferred = true;
+        } else if site.preferred {
+            let message = format!("only one site can be preferred, and `{}` is", site.name);
+            decoder.sink.error(Rule::BadValue, *span, message);
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::model::{HoldTimer, IoHold, Lab};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::span_text;
-use crate::syntax::{ArraySpec, At, Decoder, LabFile, Seconds};
+use crate::syntax::{ArrayKind, ArraySpec, At, Decoder, LabFile, Seconds};
 
 /// Resolves the hold of each array. The cluster's release must be known.
 pub(super) fn resolve(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) {
@@ -69,7 +69,11 @@ fn without_path(
         spec.link_down_time.as_ref(),
     );
     let plain = spec.max_request_hold_time.as_ref();
-    let implies_mpio = portals > 1 || removal.or(link).is_some();
+    let has_adapters = spec
+        .kind
+        .as_ref()
+        .is_some_and(|it| it.value == ArrayKind::HostAdapter);
+    let implies_mpio = has_adapters || portals > 1 || removal.or(link).is_some();
     if !spec.mpio.as_ref().map_or(implies_mpio, |it| it.value) {
         for unused in removal.into_iter().chain(link) {
             warn_of_unused(unused.span, "without MPIO", HoldTimer::ISCSI, decoder);

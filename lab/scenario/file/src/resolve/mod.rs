@@ -164,7 +164,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     lab.links = links::links(file, &lab, &scope, decoder);
     lab.storage = storage::arrays(file, &lab, &scope, decoder);
     lab.endpoints = storage::endpoints(file, &lab, &scope, decoder);
-    cluster::resolve(file, &mut lab, &mut scope, decoder);
+    cluster::resolve(file, &mut lab, &mut scope, &mut book, decoder);
     undeclared(file, &mut lab, &mut scope, decoder);
     pools::check(file, &lab, decoder);
     io_hold::resolve(file, &mut lab, decoder);

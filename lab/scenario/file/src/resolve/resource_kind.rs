@@ -87,7 +87,7 @@ impl Place<'_> {
         }
     }
 
-    /// Checks that at least one member has the service installed.
+    /// Checks that a member has the service installed, unless the simulator can model it.
     fn check_service(&self, service: &str, span: Span, decoder: &mut Decoder<'_>) {
         let members = &self.lab.cluster.members;
         let members = self
@@ -96,6 +96,12 @@ impl Place<'_> {
             .iter()
             .filter(|it| members.contains(&it.name));
         let known = members.flat_map(|it| it.services.iter().map(|(name, _)| name.clone()));
+        let known = Vec::from_iter(known);
+        // Beside a similar service, an unknown name is more likely a typing error.
+        let is_near = crate::nearest(service, known.iter().map(String::as_str)).is_some();
+        if decoder.is_lab && !is_near && !self.lab.declares_service(service) {
+            return;
+        }
         let hint = format!(
             "install it on the nodes: `defaults: {{ services: {{ {service}: COMMAND }} }}`"
         );

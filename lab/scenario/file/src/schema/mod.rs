@@ -3,8 +3,7 @@
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json, json};
 
-use crate::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE};
-use crate::spelling::{UNC_PATTERN, private_names};
+use crate::spelling::{UNC_PATTERN, WITH_PROPERTIES, private_names};
 use crate::syntax::LabFile;
 
 /// Returns the schema as JSON text with a final line break. It is committed with the project, so
@@ -26,14 +25,7 @@ fn with_properties(mut schema: Json) -> Json {
         let about = "A private property of some types.";
         definitions["ResourceSpec"]["properties"][name] = json!({ "description": about });
     }
-    let tables = [
-        ("ClusterSpec", CLUSTER),
-        ("NodeSpec", NODE),
-        ("NetworkSpec", NETWORK),
-        ("GroupSpec", GROUP),
-        ("ResourceSpec", RESOURCE),
-    ];
-    for (record, table) in tables {
+    for (record, table) in WITH_PROPERTIES {
         let record = &mut definitions[record];
         for (name, key, _) in table.rows() {
             let about = format!("The same as `{key}`, with the values of Windows.");

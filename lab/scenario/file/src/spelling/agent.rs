@@ -3,8 +3,7 @@
 //! It is not a built-in type, so that files which register it themselves keep their own
 //! declaration.
 
-use base::restype::keyword;
-
+use super::letters;
 use crate::source::Span;
 use crate::yaml::{Node, Value};
 
@@ -29,7 +28,7 @@ pub(crate) fn declare_agent(root: &mut Node) {
 }
 
 fn is_agent(name: &str) -> bool {
-    name.len() == AGENT.len() && keyword(name) == keyword(AGENT)
+    name.len() <= AGENT.len() && letters(name) == letters(AGENT)
 }
 
 /// Finds the first `type` key that names the agent. The parser bounds the recursion depth.

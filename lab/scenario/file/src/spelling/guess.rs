@@ -2,27 +2,21 @@
 
 use crate::nearest::nearest_within;
 
-/// Keywords of lab files, each with its synonyms in Windows and other tools, normalized by
-/// [`letters`].
-const OTHER_WORDS: [(&str, &[&str]); 18] = [
-    ("is", &["state", "status"]),
-    ("node", &["owner", "server", "host", "computername"]),
-    ("members", &["nodes", "servers"]),
+/// Keywords of lab files, each with the words that may mean it, normalized by [`letters`]. Those
+/// that can mean nothing else are in `vocabulary`.
+const OTHER_WORDS: [(&str, &[&str]); 12] = [
+    ("node", &["server", "host"]),
+    ("members", &["servers"]),
     ("nodes", &["servers", "hosts", "machines"]),
     ("storage", &["disks", "disk", "arrays", "san", "volumes"]),
     ("scenario", &["steps", "tests", "faults", "actions"]),
     ("roles", &["applications", "apps"]),
-    ("address", &["ip"]),
-    ("release", &["os", "windows", "version"]),
-    ("depends", &["dependency", "dependencies", "requires"]),
+    ("release", &["windows"]),
+    ("depends", &["requires"]),
     ("within", &["timeout"]),
     ("share", &["path", "unc"]),
-    ("up", &["online", "running"]),
-    ("down", &["offline", "off", "unplug", "disconnect"]),
-    ("online", &["up", "running", "started"]),
-    ("offline", &["down", "stopped"]),
-    ("crash", &["bsod", "bluescreen", "bugcheck"]),
-    ("reboot", &["restart"]),
+    ("down", &["off"]),
+    ("online", &["up", "started"]),
 ];
 /// The shortest keyword that is matched as a substring; shorter ones occur in too many words.
 const PART_LETTERS_MIN: usize = 4;

@@ -1,27 +1,34 @@
 //! Rewrites alternative spellings to the keys of [`crate::syntax`] before a lab file is decoded.
 //!
-//! This lets administrators use Windows terms: `roles`, property names and UNC paths. Cmdlet names
-//! get a hint.
+//! This lets administrators use Windows terms: `roles`, property names, UNC paths, cmdlets and the
+//! words of `vocabulary`, in any case and spacing.
 
 mod agent;
 mod guess;
+mod keys;
 mod overlay;
 mod properties;
+mod references;
 mod share;
 mod standalone;
 mod steps;
+mod vocabulary;
 
 pub(crate) use agent::{AGENT, declare_agent};
 pub(crate) use guess::{letters, meant, mistyped, surely_meant};
+pub(crate) use keys::{WITH_PROPERTIES, respell_record};
 pub(crate) use overlay::make_room;
 pub(crate) use properties::{
     Reader, as_other_property, instead_of_property, private_names, use_keys, use_keys_in_steps,
 };
+pub(crate) use references::{complete_volumes, respell_references};
 pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};
 pub(crate) use standalone::declare_empty_cluster;
-pub(crate) use steps::{instead_of_cmdlet, instead_of_verb};
+pub(crate) use steps::{instead_of_cmdlet, instead_of_verb, verb};
+pub(crate) use vocabulary::{KEYS, VALUES};
 
 use crate::source::Span;
+use crate::syntax::{Decode, LabFile};
 use crate::yaml::{Key, Node, Value};
 
 /// Pairs of a key as the user manual spells it and the internal key that it stands for. A pair
@@ -49,9 +56,10 @@ pub(crate) fn preferred(key: &str) -> &str {
         .map_or(key, |it| it.0)
 }
 
-/// Renames the cluster's `roles` and `release` to their internal keys, so that files with different
-/// spellings can be merged.
+/// Respells all keys, and renames the cluster's `roles` and `release` to their internal keys, so
+/// that files with different spellings can be merged.
 pub(crate) fn unify(root: &mut Node) {
+    LabFile::respell(root);
     let Some(cluster) = root.child_mut("cluster") else {
         return;
     };
@@ -64,6 +72,23 @@ pub(crate) fn unify(root: &mut Node) {
 }
 
 impl Node {
+    /// Returns whether it is a scalar that stands for this keyword.
+    pub(crate) fn is_word(&self, keyword: &str) -> bool {
+        self.text()
+            .is_some_and(|it| VALUES.find(it, &[keyword]).is_some())
+    }
+
+    /// Renames a key, unless the mapping has the new one.
+    fn rename(&mut self, from: &str, to: &str) {
+        if self.child(to).is_none()
+            && let Some((key, _)) = self
+                .entries_mut()
+                .find(|it| it.0.text.eq_ignore_ascii_case(from))
+        {
+            to.clone_into(&mut key.text);
+        }
+    }
+
     fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
         let found = self.entries_mut().find(|it| it.0.text == key);
         found.map(|it| &mut it.1)
@@ -76,7 +101,7 @@ impl Node {
         }
     }
 
-    fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {
+    pub(crate) fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {
         match &mut self.value {
             Value::Map(entries) => entries.iter_mut(),
             _ => [].iter_mut(),

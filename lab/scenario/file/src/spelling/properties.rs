@@ -72,7 +72,7 @@ fn group(node: &mut Node, reader: &mut Reader<'_>) {
         && failback.child("from").is_some()
         && let Some(mode) = failback
             .child_mut("mode")
-            .filter(|it| it.is_text("immediate"))
+            .filter(|it| it.is_word("immediate"))
     {
         *mode = mode.with_text("window");
     }

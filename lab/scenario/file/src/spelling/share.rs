@@ -33,7 +33,7 @@ pub(crate) fn declare_witnesses(root: &mut Node, decoder: &mut Decoder<'_>) {
     let endpoints = root.child("endpoints").map_or(&[][..], Node::entries);
     let has_accounts = endpoints.iter().any(|it| {
         it.1.child("kind")
-            .is_some_and(|kind| kind.is_text("cloud-blob"))
+            .is_some_and(|kind| kind.is_word("cloud-blob"))
     });
     for witness in &named {
         if let Some((path, key)) = unc_path(witness)
@@ -156,7 +156,10 @@ fn declare_share(root: &mut Node, path: &Node, name: &str, decoder: &mut Decoder
 type Host = Vec<(&'static str, String)>;
 
 /// Returns the names in a section, with ranges expanded, each with its YAML node.
-fn named<'n>(root: &'n Node, section: &str) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
+pub(super) fn named<'n>(
+    root: &'n Node,
+    section: &str,
+) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
     let entries = root.child(section).map_or(&[][..], Node::entries);
     let all = entries.iter().flat_map(|(key, node)| {
         let names = expand_word(&key.text).unwrap_or_default();
@@ -194,7 +197,7 @@ fn on_machine(
     }
     let has_clients = |it: &Node| {
         it.child("role")
-            .is_none_or(|role| role.is_text("cluster-and-client"))
+            .is_none_or(|role| role.is_word("cluster-and-client"))
     };
     let network = named(root, "networks").min_by_key(|it| !has_clients(it.1));
     let (network, _) = network.ok_or(format!("there is no network for `{name}`"))?;

@@ -1,7 +1,90 @@
-//! Suggests the step to write for a cmdlet name or a misplaced verb.
+//! Reads the verbs and cmdlets of Windows as the `do` of a step, or suggests the step to write.
 
+use super::vocabulary::{VERBS, only};
+use super::{letters, preferred};
 use crate::resolve::{Actions, NodeFaults};
+use crate::syntax::fields::KeySpec;
 use crate::syntax::forms::{Form, Forms};
+use crate::yaml::Node;
+
+/// Returns the keyword of these forms that a word or cmdlet stands for.
+pub(crate) fn verb(word: &str, forms: &[Form]) -> Option<&'static str> {
+    let known = Vec::from_iter(
+        forms
+            .iter()
+            .map(|it| it.keyword)
+            .filter(|it| !it.is_empty()),
+    );
+    let exact = known.iter().copied().find(|it| *it == word);
+    exact
+        .or_else(|| VERBS.find(word, &known))
+        .or_else(|| only(of_cmdlet(word, forms).map(|it| it.keyword)))
+}
+
+/// Returns the forms whose help names exactly this cmdlet, with its switches.
+fn of_cmdlet<'f>(word: &str, forms: &'f [Form]) -> impl Iterator<Item = &'f Form> + use<'f> {
+    let typed = letters(word);
+    // Set-ClusterOwnerNode replaces the owners, which `own` adds to.
+    forms.iter().filter(move |form| {
+        form.keyword != "own"
+            && form
+                .about
+                .split_once("Windows:")
+                .is_some_and(|it| letters(it.1) == typed)
+    })
+}
+
+/// Respells the `do` of a step, and the keys whose meaning depends on it.
+pub(super) fn respell_action(step: &mut Node) {
+    let Some(word) = step.child("do").and_then(Node::text) else {
+        return;
+    };
+    let Some(keyword) = verb(word, Actions::forms()) else {
+        return;
+    };
+    if keyword != word
+        && let Some(form) = of_cmdlet(word, Actions::forms()).next()
+    {
+        use_parameters(step, form);
+    }
+    let is_of_role = step.child("node").is_none()
+        && ["role", "group", "resource"]
+            .iter()
+            .any(|it| step.child(it).is_some());
+    let keyword = match keyword {
+        "start" if is_of_role => "online",
+        "stop" if is_of_role => "offline",
+        other => other,
+    };
+    if let Some(node) = step.child_mut("do").filter(|it| !it.is_text(keyword)) {
+        *node = node.with_text(keyword);
+    }
+    if keyword == "migrate" {
+        step.rename("vm", "role");
+    }
+    if let Some(failback) = step.child_mut("failback") {
+        let (yes, is_by_policy) = (failback.with_text("true"), failback.is_word("policy"));
+        if is_by_policy || failback.is_word("immediate") {
+            failback.clone_from(&yes);
+        }
+        if is_by_policy {
+            step.add(&["by-policy"], yes.span, yes);
+        }
+    }
+}
+
+/// Reads a cmdlet's `-Name` as its object, and the `-Node` of a move as its target.
+fn use_parameters(step: &mut Node, form: &Form) {
+    let takes = |key| form.keys.iter().any(|it| it.is(key));
+    if takes("to") && !takes("node") {
+        step.rename("node", "to");
+    }
+    if let Some(object) = form.keys.first().map(KeySpec::key)
+        && step.child(&object).is_none()
+    {
+        step.rename("name", preferred(&object));
+    }
+}
 
 /// Returns a hint that shows the equivalent step, if `text` begins with a PowerShell cmdlet. The
 /// cmdlet is looked up in the steps' help texts, which name it after "Windows:".

@@ -45,6 +45,10 @@ pub(crate) enum AnswerSpec {
 }
 
 impl Decode for AnswerSpec {
+    fn respell(node: &mut Node) {
+        ExpectationSpec::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         match &node.value {
             Value::Map(_) => {

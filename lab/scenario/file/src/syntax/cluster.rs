@@ -28,13 +28,15 @@ record! {
         /// The services in which the cluster's name and its network names are registered; default
         /// ad-and-dns if the lab has a domain. The others need 2012 R2.
         optional access_point: At<AccessPoint>,
-        /// Address of the cluster name.
+        /// Address of the cluster name; left out: a free one in each subnet that it needs.
         optional address: At<Ipv4Addr>,
         /// Alternative addresses of the cluster name, of which one must be online.
         optional addresses: AddressSet,
         /// The release whose documented defaults and behaviour apply, default 2022. It is the
         /// cluster's initial functional level. Windows: ClusterFunctionalLevel.
         optional generation: At<Generation>,
+        /// The same as `preferred: true` of this site. Windows: PreferredSite.
+        optional preferred_site: At<Name>,
         /// The witness, which casts the extra vote; default none.
         optional witness: WitnessSpec,
         /// The quorum model and dynamic quorum.
@@ -107,6 +109,10 @@ keywords! {
 }
 
 impl Decode for WitnessSpec {
+    fn respell(node: &mut Node) {
+        WitnessMap::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         match node.value {
             Value::Scalar { .. } if !node.is_null() => {

@@ -31,6 +31,10 @@ record! {
 pub(crate) struct BuildOrContext(pub(crate) BuildSpec);
 
 impl Decode for BuildOrContext {
+    fn respell(node: &mut Node) {
+        BuildSpec::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         Some(Self(match node.text() {
             Some(_) => BuildSpec {

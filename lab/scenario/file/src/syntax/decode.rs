@@ -11,7 +11,7 @@ use crate::model::SettingNotes;
 use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
-use crate::spelling::meant;
+use crate::spelling::{VALUES, meant};
 use crate::yaml::{Node, Value};
 
 /// The state of decoding one file, with the sink for its diagnostics.
@@ -68,6 +68,9 @@ impl<'s> Decoder<'s> {
 /// was usable.
 pub(crate) trait Decode: Sized {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self>;
+
+    /// Rewrites the keys in a value of this type to their declared spellings.
+    fn respell(_node: &mut Node) {}
 
     /// Lists the dotted paths at which this type has `key`, nested under `depth` other keys. Hints
     /// for misplaced keys use them.
@@ -151,6 +154,10 @@ pub(crate) trait Plain: Sized + Clone + 'static {
     fn words() -> &'static [(&'static str, &'static str)] {
         &[]
     }
+    /// Returns the keyword that a text stands for which [`Self::read`] has refused.
+    fn keyword_for(text: &str) -> Option<&'static str> {
+        VALUES.find(text, &Vec::from_iter(Self::words().iter().map(|it| it.0)))
+    }
 }
 
 /// A value with its span.
@@ -179,10 +186,10 @@ impl<T: Plain> Decode for At<T> {
             true => &crate::template::as_version_reads(text, node.span, decoder),
             false => text.as_str(),
         };
-        match T::read(&Scalar {
-            text,
-            quoted: *quoted,
-        }) {
+        let read = |text, quoted| T::read(&Scalar { text, quoted });
+        match read(text, *quoted)
+            .or_else(|problem| read(T::keyword_for(text).ok_or(problem)?, false))
+        {
             Ok(value) => Some(Self {
                 value,
                 span: node.span,
@@ -230,6 +237,13 @@ pub(crate) struct OneOrMany<T> {
 }
 
 impl<T: Decode> Decode for OneOrMany<T> {
+    fn respell(node: &mut Node) {
+        match node.value {
+            Value::List(_) => Vec::<T>::respell(node),
+            _ => T::respell(node),
+        }
+    }
+
     fn paths_to(key: &str, depth: usize) -> Vec<String> {
         T::paths_to(key, depth)
     }
@@ -261,6 +275,12 @@ impl<T: JsonSchema> JsonSchema for OneOrMany<T> {
 }
 
 impl<T: Decode> Decode for Vec<T> {
+    fn respell(node: &mut Node) {
+        if let Value::List(items) = &mut node.value {
+            items.iter_mut().for_each(T::respell);
+        }
+    }
+
     fn paths_to(key: &str, depth: usize) -> Vec<String> {
         T::paths_to(key, depth)
     }
@@ -299,6 +319,10 @@ pub(crate) struct Entry<T> {
 pub(crate) type Objects<T> = Named<T, true>;
 
 impl<T: Decode, const OBJECTS: bool> Decode for Named<T, OBJECTS> {
+    fn respell(node: &mut Node) {
+        node.entries_mut().for_each(|it| T::respell(&mut it.1));
+    }
+
     fn paths_to(key: &str, depth: usize) -> Vec<String> {
         let paths = T::paths_to(key, depth).into_iter();
         paths.map(|it| format!("NAME.{it}")).collect()

@@ -30,6 +30,10 @@ impl<T: Decode> Deferred<T> {
 }
 
 impl<T: Decode> Decode for Deferred<T> {
+    fn respell(node: &mut Node) {
+        T::respell(node);
+    }
+
     fn decode(node: &Node, _: &mut Decoder<'_>) -> Option<Self> {
         Some(Self::new(node.clone()))
     }

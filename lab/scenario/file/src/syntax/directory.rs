@@ -21,8 +21,12 @@ use crate::yaml::Node;
 pub(crate) struct DirectoryOrNone(pub(crate) Option<DirectorySpec>);
 
 impl Decode for DirectoryOrNone {
+    fn respell(node: &mut Node) {
+        DirectorySpec::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
-        if node.is_text("none") {
+        if node.is_word("none") {
             return Some(Self(None));
         }
         DirectorySpec::decode(node, decoder).map(|spec| Self(Some(spec)))

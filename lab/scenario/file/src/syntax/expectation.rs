@@ -193,6 +193,10 @@ pub(crate) enum BoundsSpec {
 }
 
 impl Decode for BoundsSpec {
+    fn respell(node: &mut Node) {
+        BoundsMap::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         match node.value {
             Value::Scalar { .. } if !node.is_null() => At::decode(node, decoder).map(Self::Exactly),

@@ -28,9 +28,21 @@ pub(crate) struct KeySpec {
     pub(crate) renamed: &'static [&'static str],
     pub(crate) need: Need,
     pub(crate) doc: &'static str,
+    /// [`Decode::respell`] of its value.
+    pub(crate) respell: fn(&mut Node),
 }
 
 impl KeySpec {
+    /// Returns whether a word is exactly its key.
+    pub(crate) fn is(&self, word: &str) -> bool {
+        let own = self.renamed.first().unwrap_or(&self.field);
+        own.len() == word.len()
+            && own
+                .bytes()
+                .map(|it| if it == b'_' { b'-' } else { it })
+                .eq(word.bytes())
+    }
+
     pub(crate) fn key(&self) -> String {
         match self.renamed.first() {
             Some(name) => (*name).to_owned(),
@@ -88,7 +100,7 @@ impl Decoder<'_> {
             entries: Vec::new(),
         };
         let knows =
-            |key: &str| keys.iter().any(|it| it.key() == key) || others.iter().any(|it| it == key);
+            |key: &str| keys.iter().any(|it| it.is(key)) || others.iter().any(|it| it == key);
         let known = Known {
             keys,
             others,
@@ -103,7 +115,7 @@ impl Decoder<'_> {
             before = Some(entry);
             let text = key_for(&key.text, node, knows).to_owned();
             let key = &Key { text, ..*key };
-            match keys.iter().find(|spec| spec.key() == key.text) {
+            match keys.iter().find(|spec| spec.is(&key.text)) {
                 None if rest.get(&key.text).is_some() => self.duplicate_key(&key.text, key.span),
                 None if others.contains(&key.text) => {
                     rest.entries.push((key.clone(), value.clone()));

@@ -13,7 +13,7 @@ use super::fields::{KeySpec, Need};
 use crate::diagnostic::Diagnostic;
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::spelling::{instead_of_cmdlet, instead_of_verb, meant, preferred};
+use crate::spelling::{instead_of_cmdlet, instead_of_verb, meant, preferred, verb};
 use crate::yaml::{Key, Node, Value};
 
 /// The entries of a mapping that belong to a form: `do` and the keys that its keyword takes.
@@ -212,10 +212,10 @@ fn keyword(
     decoder: &mut Decoder<'_>,
 ) -> Option<&'static str> {
     let keyword = At::<Keyword>::decode(node, decoder)?.value.0;
-    let words = words(forms);
-    if let Some(known) = words.iter().find(|known| **known == keyword) {
+    if let Some(known) = verb(&keyword, forms) {
         return Some(known);
     }
+    let words = words(forms);
     let allowed = words.join(", ");
     let hint = match meant(&keyword, &words) {
         _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
@@ -371,6 +371,7 @@ macro_rules! forms {
                             renamed: &[$($key)?],
                             need: crate::syntax::fields::Need::$need,
                             doc: concat!($($key_doc,)+),
+                            respell: <$type as crate::syntax::Decode>::respell,
                         },)*
                     ],
                 },)+

@@ -162,6 +162,10 @@ pub(crate) enum AboutSpec {
 }
 
 impl Decode for AboutSpec {
+    fn respell(node: &mut Node) {
+        AboutMap::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         match node.value {
             Value::Map(_) => AboutMap::decode(node, decoder).map(Self::Map),

@@ -40,12 +40,14 @@ macro_rules! record {
                     renamed: &[$($key)?],
                     need: crate::syntax::fields::Need::$need,
                     doc: concat!($($doc,)+),
+                    respell: <$type as crate::syntax::Decode>::respell,
                 },)+
                 $(crate::syntax::fields::KeySpec {
                     field: $later,
                     renamed: &[$later],
                     need: crate::syntax::fields::Need::Later,
                     doc: "",
+                    respell: |_| {},
                 },)*
             ];
         }
@@ -55,6 +57,11 @@ macro_rules! record {
                 let fields: &[crate::syntax::unknown_key::PathsTo] =
                     &[$(<$type as crate::syntax::Decode>::paths_to,)+];
                 crate::syntax::unknown_key::paths_in(Self::KEYS, fields, key, depth)
+            }
+
+            fn respell(node: &mut crate::yaml::Node) {
+                let forms = [$($(<$forms as crate::syntax::forms::Forms>::forms(),)+)?];
+                crate::spelling::respell_record(node, stringify!($record), Self::KEYS, &forms);
             }
 
             fn decode(

@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::decode::{Plain, Problem, Scalar};
 use crate::rule::Rule;
+use crate::spelling::VALUES;
 
 /// A whole number up to a million.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,6 +65,9 @@ pub(crate) enum ErrorNumber {
 }
 
 impl Plain for ErrorNumber {
+    fn keyword_for(text: &str) -> Option<&'static str> {
+        bool::keyword_for(text)
+    }
     fn what() -> String {
         "a Windows error number or `true`".to_owned()
     }
@@ -190,6 +194,9 @@ fn of_decimal(text: &str) -> Option<u64> {
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 
 impl Plain for bool {
+    fn keyword_for(text: &str) -> Option<&'static str> {
+        VALUES.find(text, &["true", "false"])
+    }
     fn what() -> String {
         "`true` or `false`".to_owned()
     }
@@ -218,6 +225,20 @@ impl Plain for bool {
 }
 
 impl Plain for Generation {
+    fn keyword_for(text: &str) -> Option<&'static str> {
+        let around = [
+            "microsoft",
+            "windows",
+            "server",
+            "ws",
+            "datacenter",
+            "standard",
+        ];
+        let rest = around
+            .iter()
+            .fold(text.to_lowercase(), |rest, it| rest.replace(it, ""));
+        VALUES.find(&rest, &generation_keywords())
+    }
     fn what() -> String {
         format!("one of {}", generation_keywords().join(", "))
     }

@@ -16,6 +16,10 @@ pub(crate) struct Pairs<T> {
 }
 
 impl<T: Decode> Decode for Pairs<T> {
+    fn respell(node: &mut Node) {
+        node.entries_mut().for_each(|it| T::respell(&mut it.1));
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let mut entries: Vec<Entry<T>> = Vec::new();
         let mut names = BTreeSet::new();

@@ -58,12 +58,12 @@ fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
         .find(|c: char| !c.is_ascii_digit() && c != '.')
         .unwrap_or(text.len());
     let (number, unit) = text.split_at_checked(split).unwrap_or((text, ""));
-    let unit_millis: u64 = match unit {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
+    let unit_millis: u64 = match unit.trim_start().to_lowercase().as_str() {
+        "ms" | "millisecond" | "milliseconds" => 1,
+        "s" | "sec" | "secs" | "second" | "seconds" => 1_000,
+        "m" | "min" | "mins" | "minute" | "minutes" => 60_000,
+        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
+        "d" | "day" | "days" => 86_400_000,
         "" => {
             return Err(bad_duration(
                 text,
@@ -152,12 +152,12 @@ text_form!(
 const BYTES_MAX: u64 = 256 << 40;
 
 fn unit_bytes(unit: &str) -> Option<u64> {
-    Some(match unit {
+    Some(match unit.trim_start().to_uppercase().as_str() {
         "B" => 1,
-        "KiB" => 1 << 10,
-        "MiB" => 1 << 20,
-        "GiB" => 1 << 30,
-        "TiB" => 1 << 40,
+        "KIB" => 1 << 10,
+        "MIB" => 1 << 20,
+        "GIB" => 1 << 30,
+        "TIB" => 1 << 40,
         "KB" => 1_000,
         "MB" => 1_000_000,
         "GB" => 1_000_000_000,
@@ -255,7 +255,7 @@ text_form!(
     "Period",
     "a duration such as 0s, 500ms, 3m or 1h",
     r"^(forever|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?)$",
-    |text| match text {
+    |text| match text.to_lowercase().as_str() {
         "forever" => Ok(Self(Self::FOREVER)),
         _ => read_duration_or_zero(text).map(Self),
     }
@@ -304,7 +304,7 @@ text_form!(
     "Retry",
     "a duration such as 1h, or never",
     r"^(never|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d))$",
-    |text| match text {
+    |text| match text.to_lowercase().as_str() {
         "never" => Ok(Self(None)),
         _ => read_duration_or_zero(text).map(|duration| Self(Some(duration))),
     }
@@ -338,6 +338,7 @@ mod tests {
     fn durations_have_a_unit_and_up_to_three_places() {
         assert_eq!(read("500ms"), Ok(Duration::from_millis(500)));
         assert_eq!(read("1.5s"), Ok(Duration::from_millis(1_500)));
+        assert_eq!(read("3 Minutes"), Ok(Duration::from_secs(180)));
         assert_eq!(read("3m"), Ok(Duration::from_secs(180)));
         assert_eq!(read("2h"), Ok(Duration::from_secs(7_200)));
         assert_eq!(read("7d"), Ok(Duration::from_secs(604_800)));
@@ -346,7 +347,7 @@ mod tests {
     #[test]
     fn what_is_no_duration_is_refused() {
         for text in [
-            "", "s", "10", "10 s", "1.s", ".5s", "1.2345s", "-1s", "1e3s", "10sec", "1S",
+            "", "s", "10", "1 0s", "1.s", ".5s", "1.2345s", "-1s", "1e3s", "1w",
         ] {
             assert_eq!(read::<Duration>(text), Err(Rule::BadDuration), "{text}");
         }
@@ -360,10 +361,11 @@ mod tests {
     #[test]
     fn sizes_count_by_1024_with_an_i_and_by_1000_without() {
         assert_eq!(read("1KiB"), Ok(ByteSize(1_024)));
+        assert_eq!(read("1 kib"), Ok(ByteSize(1_024)));
         assert_eq!(read("1KB"), Ok(ByteSize(1_000)));
         assert_eq!(read("1.5GiB"), Ok(ByteSize(1_610_612_736)));
         assert_eq!(read::<ByteSize>("0GiB"), Err(Rule::ZeroSize));
-        for text in ["1", "1Gib", "1 GiB", "-1GiB", "999999TiB", "GiB"] {
+        for text in ["1", "1Gbit", "1G", "-1GiB", "999999TiB", "GiB"] {
             assert_eq!(read::<ByteSize>(text), Err(Rule::BadSize), "{text}");
         }
     }

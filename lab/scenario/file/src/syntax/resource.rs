@@ -57,7 +57,8 @@ record! {
         optional command: At<Text>,
         /// For generic-application: where it starts. Windows: CurrentDirectory.
         optional directory: At<Text>,
-        /// For generic-service: the name of a service of the node. Windows: ServiceName.
+        /// For generic-service: the name of the service; `local` and `docker` need it among the
+        /// node's `services`. Windows: ServiceName.
         optional service: At<Text>,
         /// For generic-script: an executable that is called with the name of the entry point.
         /// Windows: ScriptFilepath.

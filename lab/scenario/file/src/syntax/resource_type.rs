@@ -14,7 +14,7 @@ use super::schemas::keywords_schema;
 use super::{At, Decode, Decoder, Pairs, Plain, PollSpec, Problem, Scalar, Text};
 use crate::diagnostic::Diagnostic;
 use crate::source::Span;
-use crate::spelling::AGENT;
+use crate::spelling::{AGENT, VALUES};
 use crate::yaml::{Node, Value};
 
 const SHARED_VOLUME: &str = "cluster-shared-volume";
@@ -178,6 +178,11 @@ impl Decode for TypeName {
         // the decoder's registered types.
         let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
+        let known = Vec::from_iter(allowed.iter().rev().map(|it| it.0).chain(LATER));
+        // Decoding the word itself ends the recursion, with or without an error.
+        if let Some(word) = VALUES.find(&name, &known).filter(|it| *it != name) {
+            return Self::decode(&node.with_text(word), decoder);
+        }
         let problem = Problem::unknown_keyword(&name, &allowed);
         let error = Diagnostic::error(problem.rule, span, problem.message);
         decoder.sink.report(error.maybe_hint(problem.hint));
@@ -196,6 +201,10 @@ impl JsonSchema for TypeName {
 }
 
 impl Decode for ResourceTypes {
+    fn respell(node: &mut Node) {
+        Pairs::<ResourceTypeSpec>::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         // Record invalid declarations too, so that the error is reported once and not at every use.
         if let Value::Map(entries) = &node.value {

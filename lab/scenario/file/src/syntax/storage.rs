@@ -22,6 +22,8 @@ use crate::yaml::{Node, Value};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ArrayKind {
     Iscsi,
+    /// Fibre Channel or SAS, which have no timers of iSCSI.
+    HostAdapter,
     SpacesDirect,
 }
 
@@ -29,6 +31,8 @@ keywords! {
     /// The way in which nodes reach an array.
     ArrayKind {
         "iscsi" => Self::Iscsi, "iSCSI.";
+        "fibre-channel" => Self::HostAdapter, "Fibre Channel; emulated as iSCSI with MPIO.";
+        "sas" => Self::HostAdapter, "Shared SAS; emulated as iSCSI with MPIO.";
         "spaces-direct" => Self::SpacesDirect,
             "A pool of Storage Spaces Direct on the drives of the members (2016 and later).";
     }
@@ -52,7 +56,8 @@ record! {
         /// Whether a node's I/O waits while a disk is out of reach; default true, before `lab: 6`
         /// only with `mpio` or a timer.
         optional hold_io: At<bool>,
-        /// Whether the nodes use MPIO; default true with several portals or a timer of MPIO.
+        /// Whether the nodes use MPIO; default true with several portals, a timer of MPIO, Fibre
+        /// Channel or SAS.
         optional mpio: At<bool>,
         /// With MPIO: how long I/O waits after the last path has failed; default 20 s.
         optional pdo_remove_period as "PDORemovePeriod": At<Seconds>,
@@ -203,6 +208,10 @@ pub(crate) struct LunSpec {
 }
 
 impl Decode for LunSpec {
+    fn respell(node: &mut Node) {
+        LunMap::respell(node);
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         if let Value::Scalar { .. } = node.value {
             return Some(Self {

@@ -31,7 +31,7 @@ fn skipped_expectations_are_inconclusive_from_version_2_unless_the_file_says_oth
     assert_eq!(strict.skipped, Skipped::Inconclusive);
     assert_eq!(lab(2, "skipped: pass").skipped, Skipped::Pass);
     assert_eq!(broken(0, ""), [Rule::BadNumber]);
-    assert_eq!(broken(6, ""), [Rule::BadNumber]);
+    assert_eq!(broken(7, ""), [Rule::BadNumber]);
 }
 
 #[test]
@@ -154,5 +154,5 @@ fn an_action_is_waited_for_from_version_3_unless_its_step_says_otherwise() {
     for keys in [", fails: true, wait: false", ", fails: 5, refused: 5"] {
         assert_eq!(broken(3, &step(keys)), [Rule::BadStep]);
     }
-    assert_eq!(broken(3, &step(", fails: yes")), [Rule::WrongType]);
+    assert_eq!(broken(3, &step(", fails: later")), [Rule::WrongType]);
 }

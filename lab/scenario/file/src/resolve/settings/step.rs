@@ -14,6 +14,7 @@ use crate::properties::{Table, Unit, value_of};
 use crate::resolve::Selecting;
 use crate::rule::Rule;
 use crate::source::Span;
+use crate::spelling::{KEYS, letters};
 use crate::syntax::{Decoder, StepSpec};
 
 /// Validates a step that sets a property, if the step expects the cluster to accept it. From schema
@@ -43,7 +44,22 @@ pub(in crate::resolve) fn of_step(
         return;
     };
     let span = |key| spec.act.get(key).map_or(spec.span, |it| it.span);
+    if let (Kind::Type, Some(name)) = (target.kind, &mut target.name)
+        && !decoder.resource_types.contains(name)
+        && let Some(kind) = ResourceKind::ALL
+            .iter()
+            .find(|it| letters(it.label()) == letters(name))
+    {
+        kind.label().clone_into(name);
+    }
     let (owner, known) = (owner(target.kind), properties_of(target, cx));
+    let names = Vec::from_iter(known.iter().map(|it| it.name));
+    if let Some(own) = KEYS
+        .find(name, &names)
+        .filter(|it| !it.eq_ignore_ascii_case(name))
+    {
+        own.clone_into(name);
+    }
     let mut validator = Validator::new(cx.lab, decoder);
     let rows: Vec<_> = known
         .iter()
@@ -147,6 +163,9 @@ fn properties_of(target: &Target, cx: &Selecting<'_>) -> Vec<&'static Property> 
     let may_rise = cx.scope.does("update-functional-level");
     let private = types_of(target, cx).into_iter();
     let private = private.flat_map(|it| it.descriptor().properties);
+    let of_type = target.name.as_deref().filter(|_| target.kind == Kind::Type);
+    let of_type = of_type.and_then(ResourceKind::from_label).into_iter();
+    let private = private.chain(of_type.flat_map(|it| it.descriptor().type_properties));
     let all = owner(target.kind).declared().chain(private);
     all.filter(|it| it.listed && (it.is_in(release) || may_rise && it.since > release))
         .collect()
