@@ -89,12 +89,7 @@ fn the_cluster_has_each_property_as_the_file_gives_it() {
 fn owners_and_the_window_of_failback_are_taken() {
     let entries = "PreferredOwners: [n2], AutoFailbackType: 1, FailbackWindowStart: 22, \
                    failbackwindowend: 3";
-    let (_, found) = checked(&text(&[("role", entries)]));
-    assert!(found.contains("unknown key `failbackwindowend`"), "{found}");
-    let lab = lab(&text(&[(
-        "role",
-        &entries.replace("failbackw", "FailbackW"),
-    )]));
+    let lab = lab(&text(&[("role", entries)]));
     let group = &lab.cluster.groups[0];
     assert_eq!(group.owners.preferred, ["n2"]);
     let (from_hour, to_hour) = (22, 3);
@@ -131,7 +126,7 @@ fn mistakes_get_what_to_write() {
     ];
     let steps = [
         (
-            "{ do: Move-ClusterGroup, role: web }",
+            "{ do: Move-ClusterGroup web }",
             "`{ do: move, role: …, to: … }`",
         ),
         ("suspend-clusternode n1 -Drain", "`{ do: drain, node: … }`"),
@@ -157,29 +152,25 @@ fn assert_hints(in_lab: &[(&str, &str, &str)], steps: &[(&str, &str)]) {
 #[test]
 fn words_of_other_tools_get_ours() {
     let in_lab = [
-        ("cluster", "samesubnetdelay: 2s", "mean `SameSubnetDelay`"),
-        ("cluster", "nodes: [n1]", "mean `members`"),
-        ("cluster", "StaticAddress: 10.0.0.9", "mean `address`"),
-        ("cluster", "release: Server 2012 R2", "mean `2012r2`"),
+        ("cluster", "servers: [n1]", "mean `members`"),
+        ("cluster", "ClusterAddress: 10.0.0.9", "mean `address`"),
         ("cluster", "witness: cloud", "{ cloud: ENDPOINT }"),
-        ("cluster", "witness: { SharePath: w }", "mean `share`"),
+        ("cluster", "witness: { UNC: w }", "mean `share`"),
         ("cluster", r#"witness: "\\FS01\w""#, "single quotes"),
         ("cluster", r#"witness: "\\FS01\votes""#, "double quotes"),
-        ("cluster", "quorum: NodeMajority", "its keys: model"),
-        ("resource", "DependsOn: ip", "mean `depends`"),
+        ("cluster", "heartbeat: 5s", "its keys: same-subnet"),
+        ("resource", "Requires: ip", "mean `depends`"),
         ("resource", "EmbeddedFailureAction: 1", "do: set"),
     ];
     let steps = [
         ("{ do: reboot, node: n1 }", "fault: { node: …, do: reboot }"),
         ("fault: { node: n1, do: drain }", "{ do: drain, node: … }"),
         ("drain: n1", "{ do: drain, node: … }"),
-        ("fault: { node: n1, do: bsod }", "mean `crash`"),
         ("Start-Sleep 5", "`run: 30s`"),
         ("wait: 5m", "`run: 5m`"),
-        ("do: Switch-SqlAvailabilityGroup", "do: failover"),
-        ("expect: { role: web, state: online }", "mean `is`"),
-        ("expect: { role: web, OwnerNode: n1 }", "mean `node`"),
-        ("expect: { role: web, is: Running }", "mean `online`"),
+        ("do: Switch-SqlAvailabilityGroup AG1", "do: failover"),
+        ("expect: { role: web, Host: n1 }", "mean `node`"),
+        ("expect: { role: web, is: Started }", "mean `online`"),
     ];
     assert_hints(&in_lab, &steps);
 }
@@ -215,7 +206,7 @@ fn an_included_file_is_overridden_in_any_spelling() {
     ]);
     let upper = "include: lower
 nodes: { n2: { NodeWeight: 0 } }
-cluster: { heartbeat: { same-subnet: { missed: 7 } }, groups: { web: { Priority: 3000 } } }";
+Cluster: { heartbeat: { SameSubnet: { missed: 7 } }, groups: { web: { Priority: 3000 } } }";
     let checked = file::check_among("upper", &[("upper", upper), ("lower", &lower)]);
     let lab = checked.lab.unwrap();
     assert_eq!(lab.cluster.heartbeat.same_subnet.missed, Some(7));
@@ -367,4 +358,63 @@ fn a_planned_failover_waits_for_a_replica_that_catches_up() {
     );
     let at_once = "{ do: failover, role: AG1, to: SQL02, wait: false }";
     assert_eq!(with(at_once), Verdict::Failed);
+}
+
+#[test]
+fn first_attempts_in_the_words_of_windows_pass() {
+    let folder = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../fixtures/labs/first-attempts"
+    );
+    let files = Vec::from_iter(
+        std::fs::read_dir(folder)
+            .unwrap()
+            .map(|it| it.unwrap().path()),
+    );
+    assert!(files.len() >= 12);
+    for path in files {
+        let text = std::fs::read_to_string(&path).unwrap();
+        assert_eq!(verdict(&text), Verdict::Passed, "{}", path.display());
+    }
+}
+
+#[test]
+fn a_word_with_another_possible_meaning_is_refused() {
+    let in_lab = [
+        ("cluster", "StaticAddress: 10.0.0.9", "appears twice"),
+        ("cluster", "PreferredSite: east", "there is no site `east`"),
+    ];
+    let steps = [
+        (
+            "{ do: Set-ClusterOwnerNode, resource: prog, node: n1 }",
+            "do: own",
+        ),
+        (
+            "{ do: move, role: web, node: n1 }",
+            "`node` does not go with",
+        ),
+        (
+            "expect: { role: web, is: '!online' }",
+            "not a known keyword",
+        ),
+    ];
+    assert_hints(&in_lab, &steps);
+}
+
+#[test]
+fn a_service_that_no_node_declares_is_only_for_the_simulator() {
+    let with = |entries| {
+        text(entries).replace(
+            "Application, CommandLine: sleep 9",
+            "Service, service: Billing",
+        )
+    };
+    assert!(lab(&with(&[])).only_simulated().is_some());
+    assert!(
+        lab(&with(&[("node", "services: { Billing: run }")]))
+            .only_simulated()
+            .is_none()
+    );
+    let (_, found) = checked(&with(&[("node", "services: { Biling: run }")]));
+    assert!(found.contains("did you mean `Biling`"), "{found}");
 }
