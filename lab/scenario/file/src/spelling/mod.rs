@@ -25,7 +25,7 @@ pub(crate) use references::{complete_volumes, respell_references};
 pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};
 pub(crate) use standalone::declare_empty_cluster;
 pub(crate) use steps::{instead_of_cmdlet, instead_of_verb, verb};
-pub(crate) use vocabulary::{KEYS, VALUES};
+pub(crate) use vocabulary::{KEYS, VALUES, by_initials};
 
 use crate::source::Span;
 use crate::syntax::{Decode, LabFile};

@@ -24,6 +24,23 @@ impl Vocabulary {
     }
 }
 
+/// Returns the one `known` keyword of several words whose initials `word` is, as in `CSV`.
+pub(crate) fn by_initials<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
+    let typed = word.to_lowercase();
+    let fits = |it: &&str| {
+        it.split('-')
+            .filter_map(|it| it.chars().next())
+            .eq(typed.chars())
+    };
+    only(
+        known
+            .iter()
+            .copied()
+            .filter(|it| it.contains('-'))
+            .filter(fits),
+    )
+}
+
 /// Returns the word of a list that has no other.
 pub(super) fn only<'k>(mut words: impl Iterator<Item = &'k str>) -> Option<&'k str> {
     let first = words.next()?;
@@ -85,7 +102,6 @@ pub(crate) const VALUES: Vocabulary = Vocabulary(&[
     ("asynchronous", &["asynchronouscommit", "async"]),
     ("cloud-blob", &["cloudwitness"]),
     ("cluster", &["clusteronly", "internal"]),
-    ("cluster-shared-volume", &["csv"]),
     ("controller", &["domaincontroller", "dc"]),
     ("csvfs", &["csvfsntfs"]),
     ("dhcp-service", &["dhcpserver"]),
@@ -111,7 +127,6 @@ pub(crate) const VALUES: Vocabulary = Vocabulary(&[
     ("synchronous", &["synchronouscommit", "sync"]),
     ("true", &["yes", "on", "enabled"]),
     ("up", &["online", "running"]),
-    ("virtual-machine", &["vm"]),
 ]);
 
 /// The values of `do`, besides the cmdlets that the help of each step names.

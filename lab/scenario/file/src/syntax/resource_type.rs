@@ -14,7 +14,7 @@ use super::schemas::keywords_schema;
 use super::{At, Decode, Decoder, Pairs, Plain, PollSpec, Problem, Scalar, Text};
 use crate::diagnostic::Diagnostic;
 use crate::source::Span;
-use crate::spelling::{AGENT, VALUES};
+use crate::spelling::{AGENT, VALUES, by_initials};
 use crate::yaml::{Node, Value};
 
 const SHARED_VOLUME: &str = "cluster-shared-volume";
@@ -179,8 +179,11 @@ impl Decode for TypeName {
         let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
         let known = Vec::from_iter(allowed.iter().rev().map(|it| it.0).chain(LATER));
+        let word = VALUES
+            .find(&name, &known)
+            .or_else(|| by_initials(&name, &known));
         // Decoding the word itself ends the recursion, with or without an error.
-        if let Some(word) = VALUES.find(&name, &known).filter(|it| *it != name) {
+        if let Some(word) = word.filter(|it| *it != name) {
             return Self::decode(&node.with_text(word), decoder);
         }
         let problem = Problem::unknown_keyword(&name, &allowed);

@@ -44,22 +44,8 @@ pub(in crate::resolve) fn of_step(
         return;
     };
     let span = |key| spec.act.get(key).map_or(spec.span, |it| it.span);
-    if let (Kind::Type, Some(name)) = (target.kind, &mut target.name)
-        && !decoder.resource_types.contains(name)
-        && let Some(kind) = ResourceKind::ALL
-            .iter()
-            .find(|it| letters(it.label()) == letters(name))
-    {
-        kind.label().clone_into(name);
-    }
+    respell(target, name, cx, decoder);
     let (owner, known) = (owner(target.kind), properties_of(target, cx));
-    let names = Vec::from_iter(known.iter().map(|it| it.name));
-    if let Some(own) = KEYS
-        .find(name, &names)
-        .filter(|it| !it.eq_ignore_ascii_case(name))
-    {
-        own.clone_into(name);
-    }
     let mut validator = Validator::new(cx.lab, decoder);
     let rows: Vec<_> = known
         .iter()
@@ -97,6 +83,26 @@ pub(in crate::resolve) fn of_step(
         .all(|it| it.is_only_stored || owner.only_keeps(it.name))
     {
         validator.without_effect(first.name, span("property"), REMOVE);
+    }
+}
+
+/// Gives the names of a resource type and of a property their documented spacing.
+fn respell(target: &mut Target, name: &mut String, cx: &Selecting<'_>, decoder: &Decoder<'_>) {
+    if let (Kind::Type, Some(name)) = (target.kind, &mut target.name)
+        && !decoder.resource_types.contains(name)
+        && let Some(kind) = ResourceKind::ALL
+            .iter()
+            .find(|it| letters(it.label()) == letters(name))
+    {
+        kind.label().clone_into(name);
+    }
+    let known = properties_of(target, cx);
+    let names = Vec::from_iter(known.iter().map(|it| it.name));
+    if let Some(own) = KEYS
+        .find(name, &names)
+        .filter(|it| !it.eq_ignore_ascii_case(name))
+    {
+        own.clone_into(name);
     }
 }
 
