@@ -19,7 +19,6 @@ use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::restype::Runner;
 
 use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, log_failure};
-use crate::checkers::Change;
 use crate::log::WorldEvent;
 use crate::{io_hold, machines};
 
@@ -79,23 +78,13 @@ pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Un
         Fault::FirstFileCorrupted(share, disk) => {
             contents::corrupt_first_file(lab, id, share, disk)?
         }
-        Fault::Preempt(by, disk) => unreserve(lab, disk, FaultCommand::Preempt(by, disk))?,
-        Fault::ClearReservations(disk) => {
-            unreserve(lab, disk, FaultCommand::ClearReservations(disk))?
-        }
+        Fault::Preempt(by, disk) => lab.apply(FaultCommand::Preempt(by, disk))?,
+        Fault::ClearReservations(disk) => lab.apply(FaultCommand::ClearReservations(disk))?,
         Fault::ArrayPower(place) => lab.apply(FaultCommand::CycleArray(place))?,
         Fault::ShareRemoved(resource) => lab.apply(FaultCommand::RemoveShare(resource))?,
         Fault::Lost(resource, check) => lab.apply(FaultCommand::Lose(resource, check))?,
     }
     Ok(())
-}
-
-/// Applies a fault that takes a disk's reservation from its holder without a challenge.
-fn unreserve(lab: &mut dyn Backend, disk: DiskId, fault: FaultCommand<'_>) -> Result<(), Unable> {
-    if let Some(node) = lab.holder(disk) {
-        lab.check(&Change::ReservationRemoved { node, disk });
-    }
-    lab.apply(fault)
 }
 
 /// Injects many network faults at once.

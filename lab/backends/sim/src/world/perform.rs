@@ -115,14 +115,7 @@ impl World {
             command,
         };
         match is_stuck {
-            true => {
-                self.stuck_io.push(arrival);
-                self.check(&Change::CommandStuck {
-                    node,
-                    disk,
-                    is_stuck,
-                });
-            }
+            true => self.stuck_io.push(arrival),
             false => self.queue.push(self.now + PATH_DELAY, arrival),
         }
     }
@@ -137,15 +130,7 @@ impl World {
                 Happening::Scsi { node, disk, .. } if self.is_stuck(node, disk) => {
                     self.stuck_io.push(held);
                 }
-                Happening::Scsi { node, disk, .. } => {
-                    self.queue.push(self.now + PATH_DELAY, held);
-                    self.check(&Change::CommandStuck {
-                        node,
-                        disk,
-                        is_stuck: false,
-                    });
-                }
-                _ => {}
+                _ => self.queue.push(self.now + PATH_DELAY, held),
             }
         }
     }

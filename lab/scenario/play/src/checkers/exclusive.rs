@@ -123,28 +123,17 @@ impl Exclusive {
 
     /// Returns the lost owners in an overlap that are within their stop deadlines, most recently
     /// lost first. Empty if survivors wait for lost owners, or a disk should have prevented the
-    /// overlap, which it cannot if a fault has just removed its reservation.
+    /// overlap.
     fn lost_owners(&self, scene: &Scene<'_>, shared: &Shared) -> Vec<(NodeId, Reason)> {
         let plan = scene.plan;
         let is_on_disk = shared
             .resource
             .is_some_and(|it| plan.model.is_fenced_by_disk(it));
-        let is_unfenced = |node: &NodeId| {
-            let mut disks = shared.resource.iter().flat_map(|it| data_disks(plan, *it));
-            match is_on_disk {
-                true => {
-                    disks.any(|it| self.grace.displaced.lacks_reservation(scene.now, *node, it))
-                }
-                false => !plan.settings.regroup.awaits_lost_owner,
-            }
-        };
+        if is_on_disk || plan.settings.regroup.awaits_lost_owner {
+            return Vec::new();
+        }
         let since = |node| Some((self.deadlines.lost_since(node, scene.now)?, node));
-        let mut lost: Vec<_> = shared
-            .nodes
-            .iter()
-            .filter(is_unfenced)
-            .filter_map(since)
-            .collect();
+        let mut lost: Vec<_> = shared.nodes.iter().filter_map(since).collect();
         lost.sort_unstable();
         let latest_first = lost.into_iter().rev();
         latest_first

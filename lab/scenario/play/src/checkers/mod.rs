@@ -131,22 +131,6 @@ pub enum Change<'a> {
         /// The new holder; none if the disk is free.
         holder: Option<NodeId>,
     },
-    /// A fault clears or preempts the reservation of a disk.
-    ReservationRemoved {
-        /// The node that has held it.
-        node: NodeId,
-        /// The disk.
-        disk: DiskId,
-    },
-    /// A read or write of a node's disk driver, which has one command in flight, is stuck or free.
-    CommandStuck {
-        /// The node.
-        node: NodeId,
-        /// The disk.
-        disk: DiskId,
-        /// Whether it is stuck from now on.
-        is_stuck: bool,
-    },
     /// A node began or ceased to hold the I/O of a disk.
     IoHold {
         /// The node.
