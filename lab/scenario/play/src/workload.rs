@@ -123,6 +123,7 @@ pub(crate) struct Record {
     outages: Vec<(Timestamp, Duration)>,
     /// Each change of the reason for which its requests got no answer.
     obstacles: Vec<(Timestamp, Obstacle)>,
+    obstacle_found_at: Timestamp,
     last: Timestamp,
     /// The scenario is over, and the client has yet to begin its final write and read.
     is_finishing: bool,
@@ -182,6 +183,7 @@ impl Record {
             silent_since: None,
             outages: Vec::new(),
             obstacles: Vec::new(),
+            obstacle_found_at: Timestamp::ZERO,
             last: Timestamp::ZERO,
             is_finishing: false,
             writes: None,

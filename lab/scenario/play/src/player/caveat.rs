@@ -44,7 +44,8 @@ impl Player<'_> {
         let text = match caveat {
             Caveat::HeavyLoss if timing.always => {
                 "packet loss is high enough to remove a node at any time, \
-                so the cluster does not settle; say how long to watch, such as `run: 1h` after the fault"
+                so the cluster does not settle; say how long to watch, such as `run: 1h` after \
+                the fault"
             }
             Caveat::HeavyLoss => NEVER_SETTLES,
             Caveat::AwaitedReturn => {

@@ -228,8 +228,8 @@ fn clock_note(early: &Early, timing: Timing, player: &Player<'_>) -> Option<Stri
             ),
             _ if !is_early || !matches!(early.progress, Progress::Decided(..)) => return None,
             (ClockStart::Step, _) => format!(
-                "; `{key}` covers the fault, action and `run` of its step; to begin after them, make \
-             it the next step"
+                "; `{key}` covers the fault, action and `run` of its step; to begin after them, \
+                 make it the next step"
             ),
             _ => format!("; `{key}` begins together with the expectations before it; {restart}"),
         },

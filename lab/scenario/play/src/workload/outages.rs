@@ -12,6 +12,9 @@ use crate::assumed::assumed_part;
 use crate::backend::Backend;
 use crate::report::{Millis, Outage, WorkloadSeen};
 
+/// How often the reason for an outage is looked up, which costs more than a request.
+const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
+
 impl Record {
     pub(super) fn see(&mut self, (at, answers): Look) {
         self.last = self.last.max(at);
@@ -32,6 +35,12 @@ impl Record {
 
     /// Records why a modelled client has had no answer at a time.
     pub(super) fn note_obstacle(&mut self, at: Timestamp, backend: &dyn Backend) {
+        if (self.silent_since.is_some() || !self.answered)
+            && at < self.obstacle_found_at + OBSTACLE_EVERY
+        {
+            return;
+        }
+        self.obstacle_found_at = at;
         let obstacle = match &self.worker {
             Worker::Probing(it) => it.path.obstacle(backend),
             Worker::Writing(it) => it.path.obstacle(backend),

@@ -107,8 +107,9 @@ impl Player<'_> {
                 let warning = self.rows[limit.row].warning.get_or_insert_default();
                 let separator = if warning.is_empty() { "" } else { "; " };
                 *warning += &format!(
-                    "{separator}{} had a longer outage that no limit covers: {:.1} s from {:.1} s on; to \
-                     cover the whole run, put a limit before the first fault or action",
+                    "{separator}{} had a longer outage that no limit covers: {:.1} s from \
+                     {:.1} s on; to cover the whole run, put a limit before the first fault or \
+                     action",
                     client.name(),
                     length(&outage).as_secs_f64(),
                     outage.start.since(Timestamp::ZERO).as_secs_f64()
