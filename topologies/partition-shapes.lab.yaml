@@ -36,8 +36,10 @@ invariants:
     expect:
       - { cluster: quorate }
       - { role: fs1, is: online, within: 60s }
-      - { role: fs1, owners: { at-most: 1 }, always: true }
-    then: { expect: { node: all, is: up, within: 5m, for: 30s } }
+    then:
+      expect:
+        - { role: fs1, owners: { at-most: 1 }, always: true }
+        - { node: all, is: up, within: 5m, for: 30s }
     explain: >-
       The node in between reaches everybody, but a view has only members that all reach each other:
       it goes with one half, and these three go on.
