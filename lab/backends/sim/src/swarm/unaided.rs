@@ -1,12 +1,13 @@
 //! The first stage of the liveness phase: all faults have ended, and nobody helps. Every node and
 //! role has to come back, unless a rule of [`play::down`] keeps it down.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::Timestamp;
 use plan::Plan;
 use play::Backend;
-use play::down::{self, Down, Object};
+use play::down::{self, Down, Object, Rule};
 use play::report::FailureKind;
 
 use super::Failure;
@@ -24,17 +25,32 @@ const STEADY: Duration = Duration::from_secs(30);
 const MARGIN: Duration = Duration::from_secs(5 * 60);
 /// Retry periods and quarantines are waited out if they end within this time.
 const HORIZON: Duration = Duration::from_secs(3 * 3_600);
+/// How many retry periods a resource may need. With more, it fails again after each good start.
+const RETRIES_MAX: usize = 2;
 
 impl Run<'_> {
     /// Runs until everything is up, or is kept down by a rule that does not end by itself.
     pub(super) fn recover_unaided(&mut self) -> Result<(), Failure> {
         let (healed_at, allowed) = (self.world().now(), reaction_time(&self.world().plan));
         let (mut deadline, mut busy_at) = (healed_at + allowed, healed_at);
+        let mut retries: BTreeMap<Object, BTreeSet<Timestamp>> = BTreeMap::new();
         while !self.stopped {
             let now = self.world().now();
             let all = down::all(self.session.world(), &mut self.history);
             let calm_at = healed_at.max(self.history.hung_until);
-            let unexcused = all.iter().find(|it| !is_excused(it, calm_at + MARGIN));
+            for down in &all {
+                if let Some(Rule::RetryPeriod(end)) = down.rule {
+                    retries.entry(down.object).or_default().insert(end);
+                }
+            }
+            let keeps_failing = |it: &Down| {
+                retries
+                    .get(&it.object)
+                    .is_some_and(|it| it.len() > RETRIES_MAX)
+            };
+            let unexcused = all
+                .iter()
+                .find(|it| !is_excused(it, calm_at + MARGIN) || keeps_failing(it));
             let ends = all.iter().filter_map(|it| it.rule?.ends_at());
             let next_end = ends.filter(|it| *it < healed_at + HORIZON).min();
             deadline = deadline.max(next_end.unwrap_or(calm_at) + allowed);

@@ -42,7 +42,8 @@ pub struct History {
     pub(super) tags: BTreeMap<NodeId, PaxosTag>,
     /// Each node's latest view, and whether that view has won the witness.
     views: BTreeMap<NodeId, (NodeSet, bool)>,
-    /// The latest view of each node that lacked votes even with the witness, since the last join.
+    /// The latest view of each node that lacked votes even with the witness, or that the witness
+    /// has refused as outdated, since the last join.
     pub(super) short_with_witness: BTreeMap<NodeId, NodeSet>,
     pub(super) failures: BTreeMap<(NodeId, ResourceId), Failures>,
     /// The roles that needed a manual start when they came to a node.
@@ -118,6 +119,12 @@ impl History {
             } => {
                 let short = self.views.get(&node).filter(|it| it.1 || have + 1 < needed);
                 self.short_with_witness.extend(short.map(|it| (node, it.0)));
+            }
+            Notice::OfService {
+                event: base::ServiceEvent::ConfigurationOutdated,
+            } => {
+                let view = self.views.get(&node);
+                self.short_with_witness.extend(view.map(|it| (node, it.0)));
             }
             Notice::Joined { .. } => self.short_with_witness.clear(),
             _ => {}
