@@ -1,6 +1,6 @@
 //! Finds the part of an outage that rests on the lab's assumed start times, not on the cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -27,12 +27,12 @@ pub(crate) fn among<'e>(
 ) -> Duration {
     let (times, mut periods) = (plan.times, Vec::new());
     let mut boots: BTreeMap<NodeId, Timestamp> = BTreeMap::new();
-    let mut starting = BTreeSet::new();
+    let mut starting = BTreeMap::new();
     let own = |id| plan.model.resources.get(id).filter(|it| it.group == role);
     for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
         if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
             match to {
-                ResourceState::OnlinePending => starting.insert(*resource),
+                ResourceState::OnlinePending => starting.insert(*resource, entry.at),
                 _ => starting.remove(resource),
             };
         }
@@ -60,8 +60,12 @@ pub(crate) fn among<'e>(
                 let memory = plan.memory.get(resource).copied();
                 match event {
                     ProductEvent::GuestSaved => times.save(memory),
-                    // A guest also resumes after a pause, but then its resource is not starting.
-                    ProductEvent::GuestResumed if starting.contains(resource) => {
+                    // A guest also resumes after a pause, but then its resource has not waited.
+                    ProductEvent::GuestResumed
+                        if starting
+                            .get(resource)
+                            .is_some_and(|it| entry.at.since(*it) >= times.restore(memory)) =>
+                    {
                         times.restore(memory)
                     }
                     _ => warm_up(*event, plan),

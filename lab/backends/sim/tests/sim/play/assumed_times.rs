@@ -50,3 +50,11 @@ fn the_start_of_addresses_and_names_is_settable_and_counts_as_assumed() {
     let times = "times: { address-start: 4s, name-start: 6s }";
     assert_eq!(outage(&(text(6, "", steps) + times), 0), (10, 10));
 }
+
+#[test]
+fn a_guest_that_was_only_paused_is_not_restored() {
+    let steps = "
+  - fault: { network: all, do: down, for: 2m }
+    expect: { vm: vm, is: running, boots: 1, within: 20m }";
+    assert_eq!(outage(&text(6, "", steps), 1).1, 0);
+}

@@ -16,6 +16,8 @@ pub(super) struct Products {
     primaries: BTreeMap<ResourceId, NodeId>,
     /// The synchronized secondary replicas, which a primary's commits wait for.
     synchronized: BTreeSet<(NodeId, ResourceId)>,
+    /// The guests whose memory is on disk. Any other resumes from a pause, which takes no time.
+    saved: BTreeSet<ResourceId>,
 }
 
 impl Products {
@@ -97,7 +99,13 @@ impl Products {
             ProductEvent::GuestResumed | ProductEvent::GuestSaved | ProductEvent::GuestBooted => {
                 timers.end(here, Early);
                 timers.end(anywhere, Early);
-                memory_copied(timers, (node, resource), event, plan);
+                let is_copied = match event {
+                    ProductEvent::GuestSaved => self.saved.insert(resource),
+                    _ => self.saved.remove(&resource),
+                };
+                if is_copied {
+                    memory_copied(timers, (node, resource), event, plan);
+                }
             }
             ProductEvent::LiveMigrationStarted => timers.begin(anywhere, reasons::MIGRATION),
             ProductEvent::SpaceInService => timers.begin(anywhere, reasons::REPAIR),
