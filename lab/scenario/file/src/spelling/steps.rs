@@ -5,7 +5,7 @@ use super::{letters, preferred};
 use crate::resolve::{Actions, NodeFaults};
 use crate::syntax::fields::KeySpec;
 use crate::syntax::forms::{Form, Forms};
-use crate::yaml::Node;
+use crate::yaml::{Node, Value};
 
 /// Returns the keyword of these forms that a word or cmdlet stands for.
 pub(crate) fn verb(word: &str, forms: &[Form]) -> Option<&'static str> {
@@ -36,6 +36,7 @@ fn of_cmdlet<'f>(word: &str, forms: &'f [Form]) -> impl Iterator<Item = &'f Form
 
 /// Respells the `do` of a step, and the keys whose meaning depends on it.
 pub(super) fn respell_action(step: &mut Node) {
+    take_switches(step);
     let Some(word) = step.child("do").and_then(Node::text) else {
         return;
     };
@@ -70,6 +71,29 @@ pub(super) fn respell_action(step: &mut Node) {
         if is_by_policy {
             step.add(&["by-policy"], yes.span, yes);
         }
+    }
+}
+
+/// Moves the switches that make a cmdlet another action, such as `Drain: $true`, into its `do`.
+fn take_switches(step: &mut Node) {
+    let Some(mut cmdlet) = step.child("do").and_then(Node::text).map(str::to_owned) else {
+        return;
+    };
+    if of_cmdlet(&cmdlet, Actions::forms()).next().is_none() {
+        return;
+    }
+    if let Value::Map(entries) = &mut step.value {
+        entries.retain(|(key, value)| {
+            let with = format!("{cmdlet} -{}", key.text);
+            let is_switch = of_cmdlet(&with, Actions::forms()).next().is_some();
+            if is_switch && value.is_word("true") {
+                cmdlet = with;
+            }
+            !(is_switch && (value.is_word("true") || value.is_word("false")))
+        });
+    }
+    if let Some(node) = step.child_mut("do") {
+        *node = node.with_text(&cmdlet);
     }
 }
 
