@@ -205,6 +205,13 @@ fn line(step: &Step) -> String {
     for target in step.targets.iter().filter(|it| it.hit) {
         let _ = writeln!(text, "  {:<14} {target}", "");
     }
+    if let Some(after) = step.true_after.filter(|_| step.until != step.at) {
+        let _ = writeln!(
+            text,
+            "  {:<14} true after {:.3} ms, and from then on",
+            "", after.0
+        );
+    }
     for detail in step.detail.iter().flat_map(|it| it.lines()) {
         let _ = writeln!(text, "  {:<14} {detail}", "");
     }

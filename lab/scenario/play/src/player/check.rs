@@ -159,6 +159,9 @@ impl Check {
                     player.note_check(self.watch.has_seen_effect());
                     player.await_answer(self.row, self.watch.expectation());
                 }
+                if timing.mode == Mode::Settled {
+                    player.rows[self.row].true_after = self.watch.true_after().map(Into::into);
+                }
                 if let Some(warning) = self.clock_warning(player) {
                     player.rows[self.row].warning = Some(warning);
                 }

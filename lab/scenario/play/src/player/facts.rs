@@ -70,7 +70,7 @@ pub(super) fn check_pause(
     let pause = client.longest_in(period);
     let pause = pause.ok_or_else(|| format!("{name} has had no answer at all"))?;
     let wanted = match most.filter(|it| pause > *it) {
-        Some(most) => format!("{:.3}", most.as_secs_f64()),
+        Some(most) => format!("at most {:.3}", most.as_secs_f64()),
         None if pause < least => format!("at least {:.3}", least.as_secs_f64()),
         None => return Ok(()),
     };

@@ -51,6 +51,7 @@ impl Player<'_> {
             verdict: Verdict::Inconclusive,
             at: now,
             until: now,
+            true_after: None,
             detail: None,
             warning: None,
             targets: Vec::new(),

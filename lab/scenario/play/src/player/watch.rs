@@ -126,6 +126,15 @@ impl Watch {
         }
     }
 
+    /// Returns how much of its `within` the claim took to come true.
+    pub(super) fn true_after(&self) -> Option<Duration> {
+        let since = self.holds_since().filter(|it| *it <= self.first_by())?;
+        self.expectation
+            .timing
+            .within?
+            .checked_sub(self.first_by().since(since))
+    }
+
     /// Returns whether the expectation would have passed by now, had the cluster settled.
     pub(super) fn only_awaits_settling(&self) -> bool {
         matches!(self.evidence, Evidence::Provisional(Some(_)))

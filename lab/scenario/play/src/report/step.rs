@@ -63,6 +63,9 @@ pub struct Step {
     pub at: Millis,
     /// When its verdict was known.
     pub until: Millis,
+    /// For a state that has met its `within`: when it was found true, counted like that deadline.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub true_after: Option<Millis>,
     /// The reason for the verdict, if there is one to give.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,

@@ -2,15 +2,23 @@
 
 use std::fmt;
 
+use base::ResourceId;
+use file::model::GuestState;
+
 use super::super::route::{Route, resource_at, server_at};
 use super::{Path, serves};
 use crate::backend::Backend;
+use crate::serving::data_disks;
 
 /// The reason why a request gets no answer in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Obstacle {
     /// The service, or its address, works on no node.
     NotServing,
+    /// The service's node holds its I/O.
+    HeldIo,
+    /// The guest is paused or saved.
+    GuestNotReady,
     /// DNS has the working address, and the client's cache has not.
     CachedRecord,
     /// The client tries its addresses in turn, and waits for one that is offline.
@@ -34,6 +42,8 @@ impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::NotServing => "its service did not work on any node",
+            Self::HeldIo => "its server held I/O for a disk that was out of reach",
+            Self::GuestNotReady => "its guest was paused, or being saved or restored",
             Self::CachedRecord => "its cached DNS record had the old address (HostRecordTTL)",
             Self::OfflineAddress => {
                 "it waited for an offline address from DNS (MultiSubnetFailover)"
@@ -49,7 +59,8 @@ impl Path {
     /// Returns why the request that has just been sent got no answer.
     pub(in crate::workload) fn obstacle(&self, backend: &dyn Backend) -> Obstacle {
         if !self.has_service(backend) {
-            return Obstacle::NotServing;
+            let own = self.services.iter().find_map(|it| of_service(backend, *it));
+            return own.unwrap_or(Obstacle::NotServing);
         }
         if self.clone().server(backend).is_some() {
             return Obstacle::NotCompleted;
@@ -79,4 +90,31 @@ impl Path {
             () => Obstacle::NotServing,
         }
     }
+}
+
+/// Returns what a service waits for that has not failed.
+fn of_service(backend: &dyn Backend, service: ResourceId) -> Option<Obstacle> {
+    let volume = backend
+        .plan
+        .products
+        .machines
+        .get(&service)
+        .and_then(|it| it.volume);
+    let hosts = Vec::from_iter(
+        backend
+            .outside
+            .runs(service)
+            .iter()
+            .filter(|it| backend.awake().contains(*it)),
+    );
+    let mut disks = data_disks(&backend.plan, service).chain(volume);
+    if disks.any(|disk| hosts.iter().any(|it| backend.io_holds.has(*it, disk))) {
+        return Some(Obstacle::HeldIo);
+    }
+    let guest = backend.outside.products().guest(service)?;
+    let is_waiting = matches!(
+        guest.state(),
+        GuestState::Saved | GuestState::PausedCritical
+    ) || guest.is_saving();
+    is_waiting.then_some(Obstacle::GuestNotReady)
 }

@@ -39,6 +39,16 @@ fn a_deadline_counts_from_the_fault_however_the_steps_are_nested() {
 }
 
 #[test]
+fn a_step_that_outlasts_its_deadline_says_when_it_came_true() {
+    let report = super::run(
+        6,
+        &format!("- {LOSS}\n- expect: {{ role: app, node: n2, within: 1m }}"),
+    );
+    let after = report.steps.last().unwrap().true_after.unwrap();
+    assert!((20..25).contains(&after.duration().as_secs()), "{after:?}");
+}
+
+#[test]
 fn a_wait_restarts_the_clock() {
     for wait in [
         "run: 250s",
@@ -155,6 +165,13 @@ fn a_failed_limit_reports_the_whole_outage_and_its_cause() {
     let steps =
         |more| format!("- {{ fault: {{ nic: cli/lan, do: down{more} }}, {limit} }}{CLIENT}");
     ends(6, Failed, &steps(", for: 5m"), "for 300.");
+    let pause = "fault: { path: { array: san }, do: drop, for: 30s }";
+    ends(
+        6,
+        Failed,
+        &format!("- {{ {pause}, {limit} }}{CLIENT}"),
+        "held I/O",
+    );
     ends(
         6,
         Failed,
