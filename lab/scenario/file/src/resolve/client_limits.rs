@@ -3,7 +3,7 @@
 use crate::model::{Backends, Claim, Expectation, ExpectationClock, Step, StepKind};
 
 /// Returns whether an expectation limits the outages of a client, other than for the whole run.
-fn is_limit(expectation: &Expectation) -> bool {
+pub(super) fn is_limit(expectation: &Expectation) -> bool {
     matches!(expectation.claim, Claim::Workload { .. }) && !expectation.timing.always
 }
 

@@ -1,7 +1,7 @@
 //! Resolves the steps of a scenario.
 
 use super::action::action;
-use super::mode::Beside;
+use super::mode::{Beside, ExpectationRules};
 use super::selector::Selecting;
 use super::{
     Scope, ask, backends, client_limits, ending, expectation, fault, length, patterns, settings,
@@ -75,10 +75,12 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }
     if let Some(kind) = group_of_steps(spec, selecting, decoder) {
+        let below = checks_below(spec, &mut parts, &kind, selecting.lab, decoder);
         parts.push(frame(spec.span, kind, decoder));
         if selecting.lab.checks_when_settled {
             client_limits::move_to_end(&mut parts);
         }
+        parts.extend(below);
     }
     if let Some(then) = &spec.then {
         parts.extend(list(&then.items, selecting, decoder));
@@ -86,6 +88,50 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     let question = spec.ask.as_ref();
     let question = question.and_then(|ask| ask::question(ask, selecting, decoder));
     assemble_step(spec, conditions, question, parts, decoder)
+}
+
+/// Takes from `parts` the expectations that are written below `nested` faults or actions, and so
+/// are about those. An older file checks them first, and gets a warning.
+fn checks_below(
+    spec: &StepSpec,
+    parts: &mut Vec<Step>,
+    nested: &StepKind,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Option<Step> {
+    let random = spec.random.as_ref().map(|it| decoder.position(it.span));
+    let first = random.or(nested.inner().first().map(|it| it.position))?;
+    let Step {
+        kind: StepKind::Expect(all),
+        position,
+        ..
+    } = parts.last_mut()?
+    else {
+        return None;
+    };
+    if !nested.disturbs() || (position.line, position.column) < (first.line, first.column) {
+        return None;
+    }
+    if lab.expectation_rules >= ExpectationRules::OneClock {
+        for it in all {
+            it.clock = lab.expectation_rules.clock(it, Beside::Action);
+        }
+        return parts.pop();
+    }
+    if all
+        .iter()
+        .any(|it| !it.timing.always && !client_limits::is_limit(it))
+    {
+        let (span, message) = (
+            spec.expect.as_ref()?.span,
+            "this is checked before the steps above it",
+        );
+        let warning = Diagnostic::warning(Rule::VacuousExpectation, span, message);
+        decoder
+            .sink
+            .report(warning.hint("put it under `then`, or write `lab: 6`"));
+    }
+    None
 }
 
 /// Returns one part of a step.

@@ -49,6 +49,21 @@ fn a_step_that_outlasts_its_deadline_says_when_it_came_true() {
 }
 
 #[test]
+fn an_expectation_below_nested_actions_has_one_deadline_for_all() {
+    let moves = "steps: [{ do: migrate, role: web, to: n2 }, { do: migrate, role: web, to: n1 }]";
+    let back = |time| format!("expect: {{ role: web, node: n1, within: {time} }}");
+    ends(
+        6,
+        Failed,
+        &format!("- {{ {moves}, {} }}", back("15s")),
+        "start of the step",
+    );
+    ends(6, Passed, &format!("- {{ {moves}, {} }}", back("30s")), "");
+    ends(6, Passed, &format!("- {{ {}, {moves} }}", back("15s")), "");
+    ends(5, Passed, &format!("- {{ {moves}, {} }}", back("15s")), "");
+}
+
+#[test]
 fn a_wait_restarts_the_clock() {
     for wait in [
         "run: 250s",
