@@ -43,7 +43,12 @@ pub(super) fn respell_action(step: &mut Node) {
     let Some(keyword) = verb(word, Actions::forms()) else {
         return;
     };
-    if keyword != word
+    if letters(word).ends_with("vm") {
+        // Hyper-V's cmdlets name the guest, which is also the name of its role.
+        for key in ["vm", "vmname", "group", "name"] {
+            step.rename(key, "role");
+        }
+    } else if keyword != word
         && let Some(form) = of_cmdlet(word, Actions::forms()).next()
     {
         use_parameters(step, form);
@@ -60,7 +65,7 @@ pub(super) fn respell_action(step: &mut Node) {
     if let Some(node) = step.child_mut("do").filter(|it| !it.is_text(keyword)) {
         *node = node.with_text(keyword);
     }
-    if keyword == "migrate" {
+    if matches!(keyword, "migrate" | "move" | "online" | "offline") {
         step.rename("vm", "role");
     }
     if let Some(failback) = step.child_mut("failback") {

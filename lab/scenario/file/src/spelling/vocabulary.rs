@@ -79,7 +79,7 @@ pub(crate) const KEYS: Vocabulary = Vocabulary(&[
     ("release", &["os", "operatingsystem", "version"]),
     ("required-secondaries", &["requiredsynchronizedsecondariestocommit"]),
     ("share", &["sharepath", "fileshare", "filesharewitness"]),
-    ("to", &["targetnode", "destination"]),
+    ("to", &["targetnode", "destination", "destinationhost"]),
     ("type", &["kind", "migrationtype", "faultdomaintype"]),
     ("vm", &["virtualmachine"]),
     ("volume", &["csv", "clustersharedvolume"]),
@@ -137,8 +137,8 @@ pub(super) const VERBS: Vocabulary = Vocabulary(&[
     ("down", &["offline", "disable", "disconnect", "unplug", "disablenetadapter"]),
     ("drain", &["drainroles", "pausedrainroles"]),
     ("fail", &["simulatefailure"]),
-    ("offline", &["takeoffline", "stoprole"]),
-    ("online", &["bringonline", "startrole"]),
+    ("offline", &["takeoffline", "stoprole", "savevm"]),
+    ("online", &["bringonline", "startrole", "startvm"]),
     ("power-off", &["turnoff"]),
     ("power-on", &["turnon"]),
     ("reboot", &["restart"]),
@@ -148,7 +148,7 @@ pub(super) const VERBS: Vocabulary = Vocabulary(&[
     ("stop-service", &["stopclusterservice"]),
     ("unreachable", &["offline", "down"]),
     ("up", &["online", "enable", "connect", "enablenetadapter"]),
-    ("migrate", &["livemigration", "livemigrate"]),
+    ("migrate", &["livemigration", "livemigrate", "movevm"]),
 ]);
 
 #[cfg(test)]

@@ -58,3 +58,13 @@ fn a_guest_that_was_only_paused_is_not_restored() {
     expect: { vm: vm, is: running, boots: 1, within: 20m }";
     assert_eq!(outage(&text(6, "", steps), 1).1, 0);
 }
+
+#[test]
+fn the_cmdlets_of_hyper_v_save_start_and_move_a_guest() {
+    let steps = "
+  - { do: Save-VM, Name: vm, expect: { vm: vm, is: saved } }
+  - { do: Start-VM, VMName: vm }
+  - { do: Move-VM, VM: vm, DestinationHost: n1 }
+  - expect: [{ vm: vm, is: running, boots: 1 }, { role: vm, node: n1 }]";
+    passed(&text(6, "", steps));
+}
