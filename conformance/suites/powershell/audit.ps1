@@ -69,7 +69,9 @@ it 'collects the timers of the storage drivers that are in use' {
         "$($pause.timer) $($pause.seconds) $($pause.'silent-seconds') $($pause.assumed)"
     } }
     Pop-Location
-    same "$found" 'PDORemovePeriod 90 65 False MaxRequestHoldTime 50 65 False'
+    # A pool of Storage Spaces Direct has no such timers.
+    if ((Get-Cluster).S2DEnabled) { same "$found".Trim() '' }
+    else { same "$found" 'PDORemovePeriod 90 65 False MaxRequestHoldTime 50 65 False' }
 }
 it 'reads tables that were wrapped' {
     $nouns | ForEach-Object {
