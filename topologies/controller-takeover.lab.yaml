@@ -63,5 +63,6 @@ scenario:
     expect:
       - { event: 1038 }
       - { role: db, is: online, node: n2 }
+      - { workload: app, pause: { at-least: "${var.hold}" } }
     explain: >-
       The same timer delays a failover that is needed: the disk fails only when it has expired.

@@ -313,7 +313,9 @@ fn disks(
     for (disk, holder) in &seen.holders {
         let serves = seen.nodes.keys().any(|node| world.serves(*node, *disk));
         // An unreachable disk may still have a reservation, but its holder cannot use it.
-        holders.insert(names.of_disk(*disk), holder.filter(|_| serves).map(name));
+        // Neither can a holder that has given up waiting for its own paths.
+        let holder = holder.filter(|it| serves && !world.io_holds.has_expired(*it, *disk));
+        holders.insert(names.of_disk(*disk), holder.map(name));
         dead.insert(names.of_disk(*disk), !serves);
     }
     if let Some(share) = world.share() {
