@@ -4,6 +4,7 @@ use base::{NodeId, NodeSet, NodeStanding, Notice, Outbox};
 
 use super::{Gossip, Membership, Message, Output};
 use crate::Context;
+use crate::resilience::is_due_for_quarantine;
 
 impl Membership {
     /// Returns whether quarantine keeps the node `from` out. If so, and this node is the leader of
@@ -18,9 +19,12 @@ impl Membership {
         gossip: &Gossip,
         out: &mut Outbox<Output>,
     ) -> bool {
-        let quarantined = cx.facts.objects.standing(from) == NodeStanding::Quarantined;
-        if !quarantined || gossip.active || !self.active {
+        if gossip.active || !self.active {
             return false;
+        }
+        if cx.facts.objects.standing(from) != NodeStanding::Quarantined {
+            // The update that quarantines it is under way, and must not meet it as a member.
+            return self.is_settled(cx) && is_due_for_quarantine(cx, from);
         }
         if !self.leads(cx) {
             return true;
@@ -40,8 +44,8 @@ impl Membership {
         true
     }
 
-    /// Returns `members` without the nodes that restarted since the current view, if the others
-    /// have quorum.
+    /// Returns `members` without the nodes that restarted since the current view or are due for
+    /// quarantine, if the others have quorum.
     ///
     /// Only a node outside a view can be quarantined. So a node that returns during the regroup
     /// that removes it must wait for the next regroup to join.
@@ -49,7 +53,9 @@ impl Membership {
         let settings = &cx.facts.settings;
         let has_restarted = |node: &NodeId| {
             let gossip = self.gossip.get(node);
-            gossip.is_some_and(|it| !it.active && self.is_new_incarnation(cx, *node, it))
+            gossip.filter(|it| !it.active).is_some_and(|it| {
+                self.is_new_incarnation(cx, *node, it) || is_due_for_quarantine(cx, *node)
+            })
         };
         let others = members.difference(members.iter().filter(has_restarted).collect());
         let quarantines = self.active && settings.resiliency.quarantine_threshold > 0;

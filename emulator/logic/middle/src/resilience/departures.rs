@@ -26,9 +26,7 @@ impl Count {
 
     /// Returns how often a node has left within the last hour.
     pub(super) fn of(&self, node: NodeId, now: Timestamp) -> usize {
-        let all = self.0.iter();
-        all.filter(|(who, until)| who.0 == node && now < **until)
-            .count()
+        count(&self.0, node, now)
     }
 
     /// Adds a departure that has just happened.
@@ -65,4 +63,10 @@ impl Count {
             self.0.insert(who, until);
         }
     }
+}
+
+/// Returns how many departures of a node still count.
+pub(super) fn count(all: &Departures<Timestamp>, node: NodeId, now: Timestamp) -> usize {
+    let of_node = all.iter().filter(|(who, _)| who.0 == node);
+    of_node.filter(|(_, until)| now < **until).count()
 }

@@ -174,7 +174,7 @@ impl Resilience {
         if !leads || !facts.ready || self.proposed {
             return;
         }
-        let mut room = self.room(facts);
+        let mut room = room(facts);
         let configured = facts.settings.nodes.keys().copied();
         let known = facts.objects.standings.keys().copied();
         let nodes: NodeSet = configured.chain(known).collect();
@@ -198,10 +198,8 @@ impl Resilience {
         let lasts = |table: &BTreeMap<NodeId, Timestamp>| {
             table.get(&node).is_some_and(|until| now < *until)
         };
-        let threshold = facts.settings.resiliency.quarantine_threshold;
         let absent = !members(facts).contains(node);
-        let count = self.departures.of(node, now);
-        let often = threshold > 0 && u32::try_from(count).is_ok_and(|count| count >= threshold);
+        let often = reaches_threshold(facts, self.departures.of(node, now));
         if !facts.settings.nodes.contains_key(&node) {
             NodeStanding::Normal
         } else if facts.objects.standing(node) == NodeStanding::Quarantined {
@@ -217,14 +215,6 @@ impl Resilience {
         } else {
             NodeStanding::Normal
         }
-    }
-
-    /// Returns how many more nodes may be quarantined.
-    fn room(&self, facts: &Facts) -> usize {
-        let most = (facts.settings.nodes.len() / QUARANTINED_SHARE).max(1);
-        let standings = facts.objects.standings.values();
-        let now = standings.filter(|it| **it == NodeStanding::Quarantined);
-        most.saturating_sub(now.count())
     }
 
     fn arm(&mut self) {
@@ -292,6 +282,28 @@ fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
         NodeStanding::Quarantined => Some(Notice::NodeQuarantined { node }),
     };
     ended.into_iter().chain(begun).collect()
+}
+
+/// Returns whether a node outside the view is quarantined, or will be by the leader's next update.
+pub(crate) fn is_due_for_quarantine(cx: &Context<'_>, node: NodeId) -> bool {
+    let facts = cx.facts;
+    let count = departures::count(&facts.departures, node, cx.now.mono);
+    let is_due = reaches_threshold(facts, count) && room(facts) > 0;
+    let is_quarantined = facts.objects.standing(node) == NodeStanding::Quarantined;
+    !members(facts).contains(node) && (is_due || is_quarantined)
+}
+
+fn reaches_threshold(facts: &Facts, departures: usize) -> bool {
+    let threshold = facts.settings.resiliency.quarantine_threshold;
+    threshold > 0 && u32::try_from(departures).is_ok_and(|count| count >= threshold)
+}
+
+/// Returns how many more nodes may be quarantined.
+fn room(facts: &Facts) -> usize {
+    let most = (facts.settings.nodes.len() / QUARANTINED_SHARE).max(1);
+    let standings = facts.objects.standings.values();
+    let now = standings.filter(|it| **it == NodeStanding::Quarantined);
+    most.saturating_sub(now.count())
 }
 
 /// Returns whether a node owns a group with a virtual machine.

@@ -3,32 +3,45 @@
 use play::report::Verdict;
 use sim::{Options, play};
 
-/// The service of n5 dies three times, and is restarted after so many seconds.
-fn lab(restart: u32) -> String {
+/// The service of n5 dies three times, and is restarted after so many milliseconds. `first` is a
+/// step before that.
+fn lab(restart: u32, first: &str) -> String {
     format!(
         "lab: 2
 name: flapping
 networks: {{ lan: {{ subnet: 10.10.1.0/24 }} }}
 nodes: {{ \"n[1-5]\": {{ networks: [lan] }} }}
-cluster: {{ name: CLU1, address: 10.10.1.100, service-restart: {restart}s }}
+cluster: {{ name: CLU1, address: 10.10.1.100, service-restart: {restart}ms }}
 scenario:
+  - {first}
   - repeat:
       times: 3
       steps:
         - expect: {{ node: all, is: up, within: 60s }}
         - fault: {{ node: n5, do: kill-service }}
         - run: 60s
-  - expect: {{ node: n5, is: quarantined }}
+  - expect: [{{ node: n5, is: quarantined }}, {{ event: 1676, node: n5 }}]
 "
     )
+}
+
+fn is_kept_out(restart: u32, first: &str) -> bool {
+    let lab = file::check("x.lab.yaml", lab(restart, first).as_bytes()).lab;
+    play(&lab.unwrap(), Options::new(1)).unwrap().verdict == Verdict::Passed
 }
 
 #[test]
 fn a_node_that_returns_during_the_regroup_that_removes_it_is_quarantined() {
     // The others notice after 20 s, and regroup for some seconds.
-    for restart in 19..=25 {
-        let lab = file::check("x.lab.yaml", lab(restart).as_bytes()).lab;
-        let report = play(&lab.unwrap(), Options::new(1)).unwrap();
-        assert_eq!(report.verdict, Verdict::Passed, "back after {restart} s");
+    for restart in (19_000..=25_000).step_by(1000) {
+        assert!(is_kept_out(restart, "run: 0s"), "back after {restart} ms");
+    }
+}
+
+#[test]
+fn a_node_does_not_join_while_the_update_that_quarantines_it_is_under_way() {
+    let slow = "fault: { network: lan, impair: { delay: 100ms } }";
+    for restart in (19_000..=25_000).step_by(250) {
+        assert!(is_kept_out(restart, slow), "back after {restart} ms");
     }
 }
