@@ -93,6 +93,8 @@ pub(super) struct Disk {
     /// A read or write that ended while a check of the reservation was due. Its result is handled
     /// after the check, so that a slow disk cannot delay the check.
     pub(super) deferred: Option<(Flight, Outcome)>,
+    /// A read or write that is stuck, and that checks of the reservation no longer wait for.
+    pub(super) overtaken: Option<Flight>,
     pub(super) waiting: VecDeque<Request>,
     /// Reads and writes that were queued when the release was requested. Each is refused after the
     /// release, because its sender expects exactly one reply.
@@ -125,6 +127,7 @@ impl Disk {
             file_system: None,
             flight: None,
             deferred: None,
+            overtaken: None,
             waiting: VecDeque::new(),
             dropped: Vec::new(),
             requests: Vec::new(),
@@ -149,8 +152,11 @@ impl Disk {
     }
 
     pub(super) fn deadline(&self) -> Option<Timestamp> {
-        if self.flight.is_some() {
+        if self.has_stuck_release() {
             return None;
+        }
+        if self.flight.is_some() {
+            return self.overtake_at();
         }
         match self.phase {
             Phase::Challenging { until }
@@ -162,6 +168,9 @@ impl Disk {
     }
 
     pub(super) fn expire(&mut self, now: Timestamp) {
+        if self.overtake_at().is_some() {
+            self.overtaken = self.flight.take();
+        }
         match self.phase {
             Phase::Attached { until } if until <= now => self.look_attached(now),
             Phase::Held if self.defend_at <= now => self.prove(now),
@@ -217,7 +226,7 @@ impl Disk {
     /// Starts the next queued request, unless a command is in flight or an arbitration is in
     /// progress.
     pub(super) fn pump(&mut self) {
-        while self.flight.is_none() && self.deferred.is_none() {
+        while self.flight.is_none() && self.deferred.is_none() && self.overtaken.is_none() {
             let free = matches!(
                 self.phase,
                 Phase::Idle | Phase::Held | Phase::Attached { .. }

@@ -19,6 +19,7 @@ mod disk;
 mod file_system;
 mod messages;
 mod mount;
+mod overtake;
 mod request;
 mod reserve;
 mod resume;
@@ -198,7 +199,11 @@ impl Manager for Clusdisk {
             }
             Input::Done { io, outcome } => {
                 if let Some(id) = self.flights.remove(&io) {
-                    self.with_disk(id, out, |disk| disk.done(now, outcome));
+                    let has_older = self.flights.range(..io).any(|(_, it)| *it == id);
+                    self.with_disk(id, out, |disk| match has_older {
+                        true => disk.done(now, outcome),
+                        false => disk.oldest_done(now, outcome),
+                    });
                 }
             }
         }
