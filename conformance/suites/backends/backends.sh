@@ -1,9 +1,9 @@
 #!/bin/sh
 # Plays every shipped lab and lesson on `local` and on `docker`, and compares each verdict with the
 # simulator's, which has to be "passed". A lab that a backend refuses to build is named with the
-# reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend, the longest
-# first. Faster clocks cost CPU time, so a lab gets the lowest speed, up to 10, at which it takes
-# less than five minutes.
+# reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend. Faster clocks
+# cost CPU time, so a lab gets the lowest speed, up to 10, at which it takes less than five minutes,
+# and only two workers begin with the longest labs.
 #
 # Usage: backends.sh LOOKSALIVE [BACKEND [LAB-FILE...]]
 set -eu
@@ -72,14 +72,14 @@ compare() {
     : >"$folder/$name.done"
 }
 
-# Takes labs from the queue until none is left; mkdir lets one worker have each.
+# work QUEUE: takes labs from it until none is left; mkdir lets one worker have each.
 work() {
     while read -r seconds lab; do
         [ ! -e "$folder/stopping" ] || return 0
         if mkdir "$folder/$(basename "$lab").taken" 2>/dev/null; then
             compare "$seconds" "$lab" </dev/null
         fi
-    done <"$folder/queue"
+    done <"$1"
 }
 
 # Labs take themselves down on TERM, for which they need their engine.
@@ -101,12 +101,14 @@ for lab in "$@"; do
         fail "$(basename "$lab" .lab.yaml)" "it does not pass on sim" "$folder/sim"
     fi
 done
-sort -rn "$folder/lengths" >"$folder/queue"
+sort -rn "$folder/lengths" >"$folder/longest"
+sort -n "$folder/lengths" >"$folder/shortest"
 
 workers=
 trap stop INT TERM
-for _ in $(seq "${JOBS:-6}"); do
-    work &
+for worker in $(seq "${JOBS:-6}"); do
+    if [ "$worker" -le 2 ]; then queue=longest; else queue=shortest; fi
+    work "$folder/$queue" &
     workers="$workers $!"
 done
 for one in $workers; do wait "$one"; done
