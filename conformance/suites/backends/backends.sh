@@ -1,9 +1,9 @@
 #!/bin/sh
 # Plays every shipped lab and lesson on `local` and on `docker`, and compares each verdict with the
 # simulator's, which has to be "passed". A lab that a backend refuses to build is named with the
-# reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend. Faster clocks
-# cost CPU time, so a lab gets the lowest speed, up to 10, at which it takes less than five minutes,
-# and only two workers begin with the longest labs.
+# reason. Labs mostly sleep, so JOBS of them (default 6) run at a time on each backend. Faster
+# clocks cost CPU time, so a lab gets the lowest speed, up to 10, at which it takes less than five
+# minutes, and only two workers begin with the longest labs.
 #
 # Usage: backends.sh LOOKSALIVE [BACKEND [LAB-FILE...]]
 set -eu

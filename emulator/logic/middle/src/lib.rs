@@ -12,6 +12,7 @@ pub mod host;
 pub mod membership;
 pub mod messaging;
 pub mod object;
+mod quarantine;
 pub mod quorum;
 pub mod resilience;
 pub mod settings;

@@ -3,8 +3,7 @@
 use base::{NodeId, NodeSet, NodeStanding, Notice, Outbox};
 
 use super::{Gossip, Membership, Message, Output};
-use crate::Context;
-use crate::resilience::is_due_for_quarantine;
+use crate::{Context, quarantine};
 
 impl Membership {
     /// Returns whether quarantine keeps the node `from` out. If so, and this node is the leader of
@@ -24,7 +23,7 @@ impl Membership {
         }
         if cx.facts.objects.standing(from) != NodeStanding::Quarantined {
             // The update that quarantines it is under way, and must not meet it as a member.
-            return self.is_settled(cx) && is_due_for_quarantine(cx, from);
+            return self.is_settled(cx) && quarantine::is_due(cx.facts, from, cx.now.mono);
         }
         if !self.leads(cx) {
             return true;
@@ -54,7 +53,8 @@ impl Membership {
         let has_restarted = |node: &NodeId| {
             let gossip = self.gossip.get(node);
             gossip.filter(|it| !it.active).is_some_and(|it| {
-                self.is_new_incarnation(cx, *node, it) || is_due_for_quarantine(cx, *node)
+                self.is_new_incarnation(cx, *node, it)
+                    || quarantine::is_due(cx.facts, *node, cx.now.mono)
             })
         };
         let others = members.difference(members.iter().filter(has_restarted).collect());

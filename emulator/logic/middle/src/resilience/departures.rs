@@ -8,6 +8,7 @@ use std::time::Duration;
 use base::{Incarnation, NodeId, Timestamp};
 
 use crate::membership::{Departures, View};
+use crate::quarantine::departures_of;
 
 /// The period within which departures count towards the QuarantineThreshold property.
 const WITHIN: Duration = Duration::from_secs(3_600);
@@ -26,7 +27,7 @@ impl Count {
 
     /// Returns how often a node has left within the last hour.
     pub(super) fn of(&self, node: NodeId, now: Timestamp) -> usize {
-        count(&self.0, node, now)
+        departures_of(&self.0, node, now)
     }
 
     /// Adds a departure that has just happened.
@@ -63,10 +64,4 @@ impl Count {
             self.0.insert(who, until);
         }
     }
-}
-
-/// Returns how many departures of a node still count.
-pub(super) fn count(all: &Departures<Timestamp>, node: NodeId, now: Timestamp) -> usize {
-    let of_node = all.iter().filter(|(who, _)| who.0 == node);
-    of_node.filter(|(_, until)| now < **until).count()
 }

@@ -29,11 +29,9 @@ pub use messages::{Input, Output};
 
 use crate::database::{Change, Hive};
 use crate::object::StateChange;
+use crate::quarantine::{reaches_threshold, room};
 use crate::{Context, Facts};
 
-/// One in this many nodes may be quarantined at once. Only secondary sources state it, so it is not
-/// asserted.
-const QUARANTINED_SHARE: usize = 4;
 /// The group property for how long a lost node keeps the group's virtual machines, in seconds.
 const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
@@ -198,7 +196,7 @@ impl Resilience {
         let lasts = |table: &BTreeMap<NodeId, Timestamp>| {
             table.get(&node).is_some_and(|until| now < *until)
         };
-        let absent = !members(facts).contains(node);
+        let absent = !facts.members().contains(node);
         let often = reaches_threshold(facts, self.departures.of(node, now));
         if !facts.settings.nodes.contains_key(&node) {
             NodeStanding::Normal
@@ -284,28 +282,6 @@ fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
     ended.into_iter().chain(begun).collect()
 }
 
-/// Returns whether a node outside the view is quarantined, or will be by the leader's next update.
-pub(crate) fn is_due_for_quarantine(cx: &Context<'_>, node: NodeId) -> bool {
-    let facts = cx.facts;
-    let count = departures::count(&facts.departures, node, cx.now.mono);
-    let is_due = reaches_threshold(facts, count) && room(facts) > 0;
-    let is_quarantined = facts.objects.standing(node) == NodeStanding::Quarantined;
-    !members(facts).contains(node) && (is_due || is_quarantined)
-}
-
-fn reaches_threshold(facts: &Facts, departures: usize) -> bool {
-    let threshold = facts.settings.resiliency.quarantine_threshold;
-    threshold > 0 && u32::try_from(departures).is_ok_and(|count| count >= threshold)
-}
-
-/// Returns how many more nodes may be quarantined.
-fn room(facts: &Facts) -> usize {
-    let most = (facts.settings.nodes.len() / QUARANTINED_SHARE).max(1);
-    let standings = facts.objects.standings.values();
-    let now = standings.filter(|it| **it == NodeStanding::Quarantined);
-    most.saturating_sub(now.count())
-}
-
 /// Returns whether a node owns a group with a virtual machine.
 fn runs_machines(facts: &Facts, node: NodeId) -> bool {
     groups_of_machines(facts, node).next().is_some()
@@ -355,9 +331,4 @@ pub fn longest_period(facts: &Facts, node: NodeId) -> Duration {
 fn is_machine(hive: &Hive, key: &str) -> bool {
     let kind = hive.text(key, "Type").and_then(ResourceKind::from_label);
     kind.is_some_and(ResourceKind::is_machine)
-}
-
-fn members(facts: &Facts) -> NodeSet {
-    let view = facts.view.as_ref();
-    view.map_or(NodeSet::EMPTY, |view| view.members)
 }
