@@ -1,11 +1,13 @@
 //! Block disks, and the byte-stream view of a partition that the file system reads and writes.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::rc::Rc;
+
+use crate::cache::Cache;
 
 /// A disk that is read and written in whole blocks.
 pub trait BlockDisk: Send {
@@ -111,152 +113,50 @@ pub fn lay_out_blank(disk: &mut dyn BlockDisk, label: &str) -> io::Result<()> {
 /// The disk signature in the partition tables that this module writes.
 const SIGNATURE: u32 = 0x1005_a11e;
 
-/// The number of blocks to read ahead, because directories are read entry by entry.
-const AHEAD_BLOCKS: u64 = 64;
+/// A cache that is shared between the file system and the code that writes it out.
+pub(crate) type SharedCache = Rc<RefCell<Cache>>;
 
-/// A disk that is shared between the file system and the code that syncs it.
-pub(crate) type SharedDisk = Rc<RefCell<Box<dyn BlockDisk>>>;
-
-/// The part of a disk that a volume is on. Writes go through to the disk.
+/// The part of a disk that a volume is on, as a stream of bytes.
 pub(crate) struct Window {
-    disk: SharedDisk,
-    block_bytes: u32,
-    /// The first block of the volume, and its number of blocks.
-    start: u64,
-    blocks: u64,
+    cache: SharedCache,
+    size: u64,
     at: u64,
-    /// The read-ahead buffer: its first block number and its data.
-    ahead: (u64, Vec<u8>),
-    /// Set to have the next read go to the disk.
-    stale: Rc<Cell<bool>>,
 }
 
 impl Window {
-    pub(crate) fn new(disk: SharedDisk, start: u64, blocks: u64) -> Self {
-        let block_bytes = disk.borrow().block_bytes();
-        Self {
-            disk,
-            block_bytes,
-            start,
-            blocks,
-            at: 0,
-            ahead: (0, Vec::new()),
-            stale: Rc::default(),
-        }
+    pub(crate) fn new(cache: SharedCache) -> Self {
+        let size = cache.borrow().size();
+        Self { cache, size, at: 0 }
     }
 
-    /// Returns a flag that makes the next read bypass the read-ahead buffer. The flag stays usable
-    /// after the window has been moved into the file system.
-    pub(crate) fn stale_flag(&self) -> Rc<Cell<bool>> {
-        Rc::clone(&self.stale)
-    }
-
-    fn block_bytes(&self) -> u64 {
-        u64::from(self.block_bytes)
-    }
-
-    fn size(&self) -> u64 {
-        self.blocks * self.block_bytes()
-    }
-
-    /// Returns the current block, the offset within it, and the bytes left in the volume.
-    fn place(&self) -> (u64, usize, u64) {
-        let within = usize::try_from(self.at % self.block_bytes()).unwrap_or_default();
-        let left = self.size().saturating_sub(self.at);
-        (self.at / self.block_bytes(), within, left)
-    }
-
-    /// Returns the read-ahead data from the current position on.
-    fn ahead(&self) -> &[u8] {
-        let (first, bytes) = &self.ahead;
-        let begin = first * self.block_bytes();
-        let offset = self.at.checked_sub(begin);
-        let offset = offset.and_then(|it| usize::try_from(it).ok());
-        offset.and_then(|it| bytes.get(it..)).unwrap_or_default()
-    }
-
-    fn read_ahead(&mut self, block: u64) -> io::Result<()> {
-        let count = AHEAD_BLOCKS.min(self.blocks.saturating_sub(block));
-        let mut bytes = self.room(count)?;
-        self.ahead = (0, Vec::new());
-        self.disk
-            .borrow_mut()
-            .read(self.start + block, &mut bytes)?;
-        self.ahead = (block, bytes);
-        Ok(())
-    }
-
-    fn room(&self, blocks: u64) -> io::Result<Vec<u8>> {
-        let bytes = usize::try_from(blocks * self.block_bytes());
-        Ok(vec![0; bytes.map_err(io::Error::other)?])
-    }
-
-    /// Writes whole blocks, and updates or discards the read-ahead buffer.
-    fn put(&mut self, block: u64, bytes: &[u8]) -> io::Result<()> {
-        let (first, ahead) = &mut self.ahead;
-        let size = u64::from(self.block_bytes);
-        let offset = block.checked_sub(*first).map(|it| it * size);
-        let offset = offset.and_then(|it| usize::try_from(it).ok());
-        let place = offset.and_then(|it| ahead.get_mut(it..it + bytes.len()));
-        match place {
-            Some(place) => place.copy_from_slice(bytes),
-            None => self.ahead = (0, Vec::new()),
-        }
-        let written = self.disk.borrow_mut().write(self.start + block, bytes);
-        if written.is_err() {
-            self.ahead = (0, Vec::new());
-        }
-        written
+    /// Transfers as many of `wanted` bytes as the volume has from the current position on.
+    fn transfer(
+        &mut self,
+        wanted: usize,
+        transfer: impl FnOnce(&mut Cache, u64, usize) -> io::Result<usize>,
+    ) -> io::Result<usize> {
+        let left = usize::try_from(self.size.saturating_sub(self.at));
+        let count = match wanted.min(left.unwrap_or(usize::MAX)) {
+            0 => 0,
+            count => transfer(&mut self.cache.borrow_mut(), self.at, count)?,
+        };
+        self.at += count as u64;
+        Ok(count)
     }
 }
 
 impl Read for Window {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let (block, _, left) = self.place();
-        if left == 0 || into.is_empty() {
-            return Ok(0);
-        }
-        if self.stale.take() || self.ahead().is_empty() {
-            self.read_ahead(block)?;
-        }
-        let ahead = self.ahead();
-        let count = ahead.len().min(into.len());
-        into[..count].copy_from_slice(&ahead[..count]);
-        self.at += count as u64;
-        Ok(count)
+        self.transfer(into.len(), |it, at, count| it.read(at, &mut into[..count]))
     }
 }
 
 impl Write for Window {
     fn write(&mut self, from: &[u8]) -> io::Result<usize> {
-        let (block, within, left) = self.place();
-        let size = usize::try_from(self.block_bytes()).map_err(io::Error::other)?;
-        let left = usize::try_from(left).unwrap_or(usize::MAX);
-        let count = from.len().min(left);
-        if count == 0 {
-            return Ok(0);
-        }
-        let count = if within == 0 && count >= size {
-            let whole = count - count % size;
-            self.put(block, &from[..whole])?;
-            whole
-        } else {
-            let count = count.min(size - within);
-            let mut bytes = self.room(1)?;
-            let begin = block * self.block_bytes();
-            let at = std::mem::replace(&mut self.at, begin);
-            let read = self.read_exact(&mut bytes);
-            self.at = at;
-            read?;
-            bytes[within..within + count].copy_from_slice(&from[..count]);
-            self.put(block, &bytes)?;
-            count
-        };
-        self.at += count as u64;
-        Ok(count)
+        self.transfer(from.len(), |it, at, count| it.write(at, &from[..count]))
     }
 
-    /// Does nothing: writes go straight to the disk, and the volume's owner syncs it.
+    /// Does nothing: the volume's thread writes the cache out at the end of each request.
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
     }
@@ -264,7 +164,7 @@ impl Write for Window {
 
 impl Seek for Window {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
-        self.at = volume::position(to, self.at, self.size())?;
+        self.at = volume::position(to, self.at, self.size)?;
         Ok(self.at)
     }
 }

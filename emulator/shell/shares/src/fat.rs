@@ -80,8 +80,8 @@ fn below(path: &SmbPath, folder: &SmbPath) -> Option<Vec<String>> {
 }
 
 /// Opens or creates a file or folder. Runs on the volume's thread.
-fn open(mounted: &Mounted, path: &SmbPath, options: OpenOptions) -> SmbResult<OpenAction> {
-    let there = match volume::stat(&mounted.files, path) {
+fn open(mounted: &Mounted<'_>, path: &SmbPath, options: OpenOptions) -> SmbResult<OpenAction> {
+    let there = match volume::stat(mounted.files(), path) {
         Ok(stat) => Some(stat.info),
         Err(SmbError::NotFound) => None,
         Err(error) => return Err(error),
@@ -89,7 +89,7 @@ fn open(mounted: &Mounted, path: &SmbPath, options: OpenOptions) -> SmbResult<Op
     let Some(there) = there else {
         return match options.intent {
             OpenIntent::Open | OpenIntent::Truncate => Err(SmbError::NotFound),
-            _ => volume::create(&mounted.files, path, options.directory)
+            _ => volume::create(mounted.files(), path, options.directory)
                 .map(|()| OpenAction::Created),
         };
     };
@@ -105,7 +105,7 @@ fn open(mounted: &Mounted, path: &SmbPath, options: OpenOptions) -> SmbResult<Op
             Err(SmbError::IsDirectory)
         }
         OpenIntent::Truncate | OpenIntent::OverwriteOrCreate => {
-            volume::truncate(&mounted.files, path, 0).map(|()| OpenAction::Overwritten)
+            volume::truncate(mounted.files(), path, 0).map(|()| OpenAction::Overwritten)
         }
         _ if there.read_only && options.write => Err(SmbError::AccessDenied),
         _ => Ok(OpenAction::Opened),
@@ -127,8 +127,8 @@ impl ShareBackend for Fat {
 
     async fn unlink(&self, path: &SmbPath) -> SmbResult<()> {
         let path = self.place(path)?;
-        let remove = move |it: &Mounted| {
-            volume::remove(&it.files, &path)?;
+        let remove = move |it: &Mounted<'_>| {
+            volume::remove(it.files(), &path)?;
             it.sync()
         };
         self.volume.run(remove).await
@@ -137,8 +137,8 @@ impl ShareBackend for Fat {
     async fn rename(&self, from: &SmbPath, to: &SmbPath, replace_if_exists: bool) -> SmbResult<()> {
         let (from, to) = (self.place(from)?, self.place(to)?);
         let (source, target) = (from.clone(), to.clone());
-        let rename = move |it: &Mounted| {
-            volume::rename(&it.files, &source, &target, replace_if_exists)?;
+        let rename = move |it: &Mounted<'_>| {
+            volume::rename(it.files(), &source, &target, replace_if_exists)?;
             it.sync()
         };
         self.volume.run(rename).await?;
@@ -151,7 +151,7 @@ impl ShareBackend for Fat {
     }
 
     async fn volume_info(&self) -> SmbResult<VolumeInfo> {
-        let clusters = |it: &Mounted| volume::clusters(&it.files);
+        let clusters = |it: &Mounted<'_>| volume::clusters(it.files());
         let (all, free, cluster_bytes) = self.volume.run(clusters).await?;
         let mut info = VolumeInfo::default();
         info.total_allocation_units = all;
@@ -175,7 +175,7 @@ impl FatHandle {
     /// Runs `work` on the volume's thread, with the file's current path.
     async fn run<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Mounted, &SmbPath) -> SmbResult<T> + Send + 'static,
+        work: impl FnOnce(&Mounted<'_>, &SmbPath) -> SmbResult<T> + Send + 'static,
     ) -> SmbResult<T> {
         let path = self.place.lock().clone();
         self.volume.run(move |it| work(it, &path)).await
@@ -185,7 +185,7 @@ impl FatHandle {
 #[async_trait]
 impl Handle for FatHandle {
     async fn read(&self, offset: u64, len: u32) -> SmbResult<Bytes> {
-        let read = move |it: &Mounted, path: &SmbPath| volume::read(&it.files, path, offset, len);
+        let read = move |it: &Mounted<'_>, path: &SmbPath| it.read(path, offset, len);
         self.run(read).await.map(Bytes::from)
     }
 
@@ -194,7 +194,7 @@ impl Handle for FatHandle {
     }
 
     async fn write_owned(&self, offset: u64, data: Vec<u8>) -> SmbResult<u32> {
-        self.run(move |it, path| volume::write(&it.files, path, offset, &data))
+        self.run(move |it, path| it.write(path, offset, &data))
             .await
     }
 
@@ -203,14 +203,14 @@ impl Handle for FatHandle {
     }
 
     async fn stat(&self) -> SmbResult<FileInfo> {
-        self.run(|it, path| volume::stat(&it.files, path))
+        self.run(|it, path| volume::stat(it.files(), path))
             .await
             .map(|it| it.info)
     }
 
     async fn set_times(&self, times: FileTimes) -> SmbResult<()> {
         let (created, written) = (times.creation_time, times.last_write_time);
-        self.run(move |it, path| volume::set_times(&it.files, path, created, written))
+        self.run(move |it, path| volume::set_times(it.files(), path, created, written))
             .await
     }
 
@@ -222,19 +222,19 @@ impl Handle for FatHandle {
     }
 
     async fn truncate(&self, len: u64) -> SmbResult<()> {
-        self.run(move |it, path| volume::truncate(&it.files, path, len))
+        self.run(move |it, path| volume::truncate(it.files(), path, len))
             .await
     }
 
     async fn list_dir(&self, pattern: Option<&str>) -> SmbResult<Vec<DirEntry>> {
-        let stats = self.run(|it, path| volume::list(&it.files, path)).await?;
+        let stats = self.run(|it, path| volume::list(it.files(), path)).await?;
         let all = stats.into_iter().map(|it| it.info);
         let matching = all.filter(|it| pattern.is_none_or(|pattern| matches(pattern, &it.name)));
         Ok(matching.map(|info| DirEntry { info }).collect())
     }
 
     async fn close(self: Box<Self>) -> SmbResult<()> {
-        self.run(|it, _| it.sync()).await
+        self.run(|it, _| it.sync_changes()).await
     }
 }
 

@@ -11,6 +11,7 @@
 
 mod access;
 mod admission;
+mod cache;
 mod disk;
 mod fat;
 mod listener;

@@ -39,9 +39,9 @@ impl Mount {
         let Ok(path) = root_of(path) else {
             return false;
         };
-        let stat = move |it: &Mounted| {
+        let stat = move |it: &Mounted<'_>| {
             it.drop_cache();
-            volume::stat(&it.files, &path)
+            volume::stat(it.files(), &path)
         };
         self.volume
             .run(stat)
@@ -54,14 +54,14 @@ impl Mount {
         let Ok(path) = root_of(path) else {
             return false;
         };
-        let open = move |it: &Mounted| {
+        let open = move |it: &Mounted<'_>| {
             it.drop_cache();
-            let files = volume::list(&it.files, &path)?;
+            let files = volume::list(it.files(), &path)?;
             let Some(first) = files.into_iter().find(|it| !it.info.is_directory) else {
                 return Ok(());
             };
             let first = path.join(&first.info.name)?;
-            volume::read(&it.files, &first, 0, 1).map(drop)
+            it.read(&first, 0, 1).map(drop)
         };
         self.volume.run(open).await.is_ok()
     }
@@ -70,7 +70,7 @@ impl Mount {
     pub(crate) async fn folder(&self, path: &str) -> SmbResult<SmbPath> {
         let whole = root_of(path)?;
         let made = whole.clone();
-        let make = move |it: &Mounted| make_folders(it, &made);
+        let make = move |it: &Mounted<'_>| make_folders(it, &made);
         self.volume.run(make).await?;
         Ok(whole)
     }
@@ -88,16 +88,16 @@ impl Mount {
     }
 }
 
-fn make_folders(mounted: &Mounted, path: &SmbPath) -> SmbResult<()> {
+fn make_folders(mounted: &Mounted<'_>, path: &SmbPath) -> SmbResult<()> {
     let mut at = SmbPath::root();
     let mut is_new = false;
     for name in path.components() {
         at = at.join(name)?;
-        match volume::stat(&mounted.files, &at) {
+        match volume::stat(mounted.files(), &at) {
             Ok(there) if there.info.is_directory => {}
             Ok(_) => return Err(SmbError::NotADirectory),
             Err(SmbError::NotFound) => {
-                volume::create(&mounted.files, &at, true)?;
+                volume::create(mounted.files(), &at, true)?;
                 is_new = true;
             }
             Err(error) => return Err(error),

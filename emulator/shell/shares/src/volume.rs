@@ -1,19 +1,21 @@
 //! The FAT volume of a disk. One dedicated thread does all work on it, because the file system
 //! library has no locks and the disk may be slow.
 //!
-//! Every change is written to the disk at once and is durable when its file is closed or flushed,
-//! so the disk's next owner finds the change even if this node crashes.
+//! The changes of a request are written to the disk before its answer, and are durable when their
+//! file is closed or flushed. So the disk's next owner finds them even if this node crashes.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::rc::Rc;
 use std::thread;
+use std::time::{Duration, Instant};
 
 use fatfs::{Dir, DirEntry, FileSystem, FsOptions};
 use smb_server::{FileInfo, SmbError, SmbPath, SmbResult};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::disk::{BlockDisk, SharedDisk, Window};
+use crate::cache::Cache;
+use crate::disk::{BlockDisk, SharedCache, Window};
 use crate::moment::{Clock, from_ticks, ticks};
 
 /// The maximum number of queued requests.
@@ -22,30 +24,119 @@ const WAITING_MAX: usize = 64;
 const ZEROS: usize = 4096;
 /// The longest file of a FAT volume, in bytes.
 const FILE_BYTES_MAX: u64 = u32::MAX as u64;
+/// The pause in requests, and the age, after which the cache is dropped. Clients must soon meet a
+/// fault that has damaged the disk or cut it off.
+const CACHE_IDLE: Duration = Duration::from_millis(50);
+const CACHE_AGE: Duration = Duration::from_secs(1);
 
 static CLOCK: Clock = Clock;
 
 /// The file system on its window of the disk.
 pub(crate) type Files = FileSystem<Window>;
 
-type Job = Box<dyn FnOnce(&Mounted) + Send>;
+type Job = Box<dyn FnOnce(&Mounted<'_>) + Send>;
 
 /// The mounted file system, which the volume's thread owns.
-pub(crate) struct Mounted {
-    pub(crate) files: Files,
-    disk: SharedDisk,
-    stale: Rc<Cell<bool>>,
+pub(crate) struct Mounted<'a> {
+    files: &'a Files,
+    cache: SharedCache,
+    /// The file of the last read or write. Opening it again would search its folder, and a seek
+    /// follows its chain of clusters from the start.
+    recent: RefCell<Option<OpenFile<'a>>>,
 }
 
-impl Mounted {
-    /// Drops the read-ahead buffer, so that a health check reads from the disk.
+struct OpenFile<'a> {
+    path: SmbPath,
+    file: fatfs::File<'a, Window>,
+    size: u64,
+}
+
+impl<'a> Mounted<'a> {
+    /// Returns the file system, for a request that may change any file.
+    pub(crate) fn files(&self) -> &'a Files {
+        self.recent.take();
+        self.files
+    }
+
+    /// Drops what has been read, so that the next request reads from the disk.
     pub(crate) fn drop_cache(&self) {
-        self.stale.set(true);
+        self.recent.take();
+        self.cache.borrow_mut().clear();
     }
 
     /// Makes all writes durable. Fails if this node has lost the disk.
     pub(crate) fn sync(&self) -> SmbResult<()> {
-        self.disk.borrow_mut().sync().map_err(SmbError::Io)
+        self.cache.borrow_mut().sync().map_err(SmbError::Io)
+    }
+
+    /// Makes all writes durable, if there have been any since the last sync.
+    pub(crate) fn sync_changes(&self) -> SmbResult<()> {
+        let is_synced = self.cache.borrow().is_synced();
+        if is_synced { Ok(()) } else { self.sync() }
+    }
+
+    /// Writes out the changes of a request that has this result.
+    fn finish<T>(&self, result: SmbResult<T>) -> SmbResult<T> {
+        let written = self.cache.borrow_mut().write_out().map_err(SmbError::Io);
+        let result = result.and_then(|it| written.map(|()| it));
+        result.inspect_err(|_| drop(self.recent.take()))
+    }
+
+    fn with_file<T>(
+        &self,
+        path: &SmbPath,
+        work: impl FnOnce(&mut OpenFile<'a>) -> SmbResult<T>,
+    ) -> SmbResult<T> {
+        let recent = self.recent.take();
+        let mut open = match recent.filter(|it| it.path.components() == path.components()) {
+            Some(open) => open,
+            None => {
+                let (folder, name) = parent(self.files, path)?;
+                let mut file = folder.open_file(name).map_err(failure)?;
+                let size = file.seek(SeekFrom::End(0)).map_err(failure)?;
+                let path = path.clone();
+                OpenFile { path, file, size }
+            }
+        };
+        let done = work(&mut open)?;
+        self.recent.replace(Some(open));
+        Ok(done)
+    }
+
+    pub(crate) fn read(&self, path: &SmbPath, offset: u64, len: u32) -> SmbResult<Vec<u8>> {
+        self.with_file(path, |OpenFile { file, size, .. }| {
+            if offset >= *size {
+                // The FAT library treats the end of a file's cluster chain as the end of the file,
+                // so detect a chain that is too short here.
+                if stat(self.files, path)?.info.end_of_file > *size {
+                    let why = "the file is corrupt: it has fewer clusters than its size needs";
+                    return Err(SmbError::Io(io::Error::new(ErrorKind::InvalidData, why)));
+                }
+                return Ok(Vec::new());
+            }
+            file.seek(SeekFrom::Start(offset)).map_err(failure)?;
+            let count = usize::try_from((*size - offset).min(len.into())).unwrap_or_default();
+            let mut data = vec![0; count];
+            file.read_exact(&mut data).map_err(failure)?;
+            Ok(data)
+        })
+    }
+
+    pub(crate) fn write(&self, path: &SmbPath, offset: u64, data: &[u8]) -> SmbResult<u32> {
+        let end = offset.saturating_add(data.len() as u64);
+        if end > FILE_BYTES_MAX {
+            return Err(SmbError::DiskFull);
+        }
+        self.with_file(path, |OpenFile { file, size, .. }| {
+            if offset > *size {
+                grow(file, offset).map_err(failure)?;
+            }
+            file.seek(SeekFrom::Start(offset)).map_err(failure)?;
+            file.write_all(data).map_err(failure)?;
+            file.flush().map_err(failure)?;
+            *size = end.max(*size);
+            Ok(u32::try_from(data.len()).unwrap_or(u32::MAX))
+        })
     }
 }
 
@@ -90,11 +181,11 @@ impl Volume {
     /// Runs `work` on the volume's thread.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Mounted) -> SmbResult<T> + Send + 'static,
+        work: impl FnOnce(&Mounted<'_>) -> SmbResult<T> + Send + 'static,
     ) -> SmbResult<T> {
         let (answer, result) = oneshot::channel();
         let job: Job = Box::new(move |mounted| {
-            let _nobody_waits = answer.send(work(mounted));
+            let _nobody_waits = answer.send(mounted.finish(work(mounted)));
         });
         let gone = || SmbError::Io(ErrorKind::BrokenPipe.into());
         self.jobs.send(job).await.map_err(|_| gone())?;
@@ -107,8 +198,8 @@ fn serve(
     mounted: oneshot::Sender<Result<(), MountError>>,
     mut waiting: mpsc::Receiver<Job>,
 ) {
-    let volume = match open(disk) {
-        Ok(volume) => volume,
+    let (files, cache) = match open(disk) {
+        Ok(opened) => opened,
         Err(error) => {
             let _nobody_waits = mounted.send(Err(error));
             return;
@@ -117,15 +208,28 @@ fn serve(
     if mounted.send(Ok(())).is_err() {
         return;
     }
+    let volume = Mounted {
+        files: &files,
+        cache: Rc::clone(&cache),
+        recent: RefCell::default(),
+    };
+    let (mut emptied, mut used) = (Instant::now(), Instant::now());
     while let Some(job) = waiting.blocking_recv() {
+        if used.elapsed() >= CACHE_IDLE || emptied.elapsed() >= CACHE_AGE {
+            volume.drop_cache();
+            emptied = Instant::now();
+        }
         job(&volume);
+        used = Instant::now();
     }
+    volume.drop_cache();
+    drop(volume);
     // If another node owns the disk by now, these writes are refused, as they should be.
-    let _refused = volume.files.unmount();
-    let _refused = volume.disk.borrow_mut().sync();
+    let _refused = files.unmount();
+    let _refused = cache.borrow_mut().sync();
 }
 
-fn open(mut disk: Box<dyn BlockDisk>) -> Result<Mounted, MountError> {
+fn open(mut disk: Box<dyn BlockDisk>) -> Result<(Files, SharedCache), MountError> {
     let size = usize::try_from(disk.block_bytes()).map_err(io::Error::other)?;
     let mut table = vec![0; size];
     disk.read(0, &mut table)?;
@@ -135,11 +239,9 @@ fn open(mut disk: Box<dyn BlockDisk>) -> Result<Mounted, MountError> {
         return Err(MountError::NoVolume);
     }
     let options = FsOptions::new().time_provider(&CLOCK);
-    let disk = Rc::new(RefCell::new(disk));
-    let window = Window::new(Rc::clone(&disk), start, blocks);
-    let stale = window.stale_flag();
-    let files = FileSystem::new(window, options)?;
-    Ok(Mounted { files, disk, stale })
+    let cache = Rc::new(RefCell::new(Cache::new(disk, start..start + blocks)));
+    let files = FileSystem::new(Window::new(Rc::clone(&cache)), options)?;
+    Ok((files, cache))
 }
 
 /// The metadata of a file or folder.
@@ -217,41 +319,6 @@ pub(crate) fn create(files: &Files, path: &SmbPath, is_directory: bool) -> SmbRe
         file.flush().map_err(failure)?;
     }
     Ok(())
-}
-
-pub(crate) fn read(files: &Files, path: &SmbPath, offset: u64, len: u32) -> SmbResult<Vec<u8>> {
-    let (folder, name) = parent(files, path)?;
-    let mut file = folder.open_file(name).map_err(failure)?;
-    let size = file.seek(SeekFrom::End(0)).map_err(failure)?;
-    if offset >= size {
-        // The FAT library treats the end of a file's cluster chain as the end of the file, so
-        // detect a chain that is too short here.
-        if find(&folder, name)?.is_some_and(|entry| entry.len() > size) {
-            let why = "the file is corrupt: it has fewer clusters than its size needs";
-            return Err(SmbError::Io(io::Error::new(ErrorKind::InvalidData, why)));
-        }
-        return Ok(Vec::new());
-    }
-    file.seek(SeekFrom::Start(offset)).map_err(failure)?;
-    let mut data = Vec::new();
-    file.take(u64::from(len))
-        .read_to_end(&mut data)
-        .map_err(failure)?;
-    Ok(data)
-}
-
-pub(crate) fn write(files: &Files, path: &SmbPath, offset: u64, data: &[u8]) -> SmbResult<u32> {
-    let end = offset.saturating_add(data.len() as u64);
-    if end > FILE_BYTES_MAX {
-        return Err(SmbError::DiskFull);
-    }
-    let (folder, name) = parent(files, path)?;
-    let mut file = folder.open_file(name).map_err(failure)?;
-    grow(&mut file, offset).map_err(failure)?;
-    file.seek(SeekFrom::Start(offset)).map_err(failure)?;
-    file.write_all(data).map_err(failure)?;
-    file.flush().map_err(failure)?;
-    Ok(u32::try_from(data.len()).unwrap_or(u32::MAX))
 }
 
 pub(crate) fn truncate(files: &Files, path: &SmbPath, len: u64) -> SmbResult<()> {

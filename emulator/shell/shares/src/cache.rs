@@ -1,0 +1,287 @@
+//! A cache of a partition's blocks, which turns the small reads and writes of the file system into
+//! few large commands.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+
+use crate::disk::BlockDisk;
+
+/// The number of blocks in a chunk, which has a bit for each.
+const CHUNK_BLOCKS: u64 = u128::BITS as u64;
+/// The size above which the cache is written out and emptied, in bytes.
+const BYTES_MAX: usize = 32 << 20;
+/// The most chunks that one read takes ahead, once reads have followed each other.
+const AHEAD_MAX: u64 = 16;
+
+struct Chunk {
+    bytes: Vec<u8>,
+    /// The blocks that have been read or written.
+    valid: u128,
+}
+
+/// The cache. Writes reach the disk at [`Self::write_out`].
+pub(crate) struct Cache {
+    disk: Box<dyn BlockDisk>,
+    block_bytes: usize,
+    /// The blocks of the partition on the disk. All other block numbers count from its start.
+    partition: Range<u64>,
+    chunks: BTreeMap<u64, Chunk>,
+    /// The runs of changed blocks by their start, each with its end and the number of its last
+    /// change.
+    changed: BTreeMap<u64, (u64, u64)>,
+    changes: u64,
+    /// The blocks of the last read from the disk.
+    last_read: Range<u64>,
+    is_synced: bool,
+}
+
+impl Cache {
+    pub(crate) fn new(disk: Box<dyn BlockDisk>, partition: Range<u64>) -> Self {
+        Self {
+            block_bytes: disk.block_bytes() as usize,
+            disk,
+            partition,
+            chunks: BTreeMap::new(),
+            changed: BTreeMap::new(),
+            changes: 0,
+            last_read: 0..0,
+            is_synced: true,
+        }
+    }
+
+    /// Returns the size of the partition in bytes.
+    pub(crate) fn size(&self) -> u64 {
+        self.blocks() * self.block_bytes as u64
+    }
+
+    fn blocks(&self) -> u64 {
+        self.partition.end - self.partition.start
+    }
+
+    /// Returns the block at a byte offset, and the offset within its chunk.
+    fn locate(&self, at: u64) -> (u64, usize) {
+        let block_bytes = self.block_bytes as u64;
+        let within = at % (CHUNK_BLOCKS * block_bytes);
+        (
+            at / block_bytes,
+            usize::try_from(within).unwrap_or_default(),
+        )
+    }
+
+    fn valid_chunk(&self, block: u64) -> Option<&Chunk> {
+        let chunk = self.chunks.get(&(block / CHUNK_BLOCKS))?;
+        (chunk.valid >> (block % CHUNK_BLOCKS) & 1 == 1).then_some(chunk)
+    }
+
+    /// Reads from a byte offset within the partition; returns how many bytes were read.
+    pub(crate) fn read(&mut self, at: u64, into: &mut [u8]) -> io::Result<usize> {
+        let (block, within) = self.locate(at);
+        let Some(chunk) = self.valid_chunk(block) else {
+            self.fetch(block)?;
+            return self.read(at, into);
+        };
+        let blocks = (chunk.valid >> (block % CHUNK_BLOCKS)).trailing_ones() as usize;
+        let count = (blocks * self.block_bytes - within % self.block_bytes).min(into.len());
+        into[..count].copy_from_slice(&chunk.bytes[within..within + count]);
+        Ok(count)
+    }
+
+    /// Writes at a byte offset within the partition; returns how many bytes were written.
+    pub(crate) fn write(&mut self, at: u64, from: &[u8]) -> io::Result<usize> {
+        self.make_room()?;
+        let ((block, within), size) = (self.locate(at), self.block_bytes);
+        let (count, blocks) = if within % size == 0 && from.len() >= size {
+            let blocks = ((from.len() / size) as u64).min(CHUNK_BLOCKS - block % CHUNK_BLOCKS);
+            (usize::try_from(blocks).unwrap_or_default() * size, blocks)
+        } else {
+            if self.valid_chunk(block).is_none() {
+                self.fetch(block)?;
+            }
+            (from.len().min(size - within % size), 1)
+        };
+        let chunk = self.chunk(block);
+        chunk.bytes[within..within + count].copy_from_slice(&from[..count]);
+        chunk.valid |= u128::MAX >> (CHUNK_BLOCKS - blocks) << (block % CHUNK_BLOCKS);
+        self.note_change(block..block + blocks);
+        Ok(count)
+    }
+
+    fn chunk(&mut self, block: u64) -> &mut Chunk {
+        let bytes = u128::BITS as usize * self.block_bytes;
+        let empty = || Chunk {
+            bytes: vec![0; bytes],
+            valid: 0,
+        };
+        let entry = self.chunks.entry(block / CHUNK_BLOCKS);
+        entry.or_insert_with(empty)
+    }
+
+    fn note_change(&mut self, mut blocks: Range<u64>) {
+        while let Some((&start, &(end, _))) = self.changed.range(..=blocks.end).next_back()
+            && end >= blocks.start
+        {
+            self.changed.remove(&start);
+            blocks = start.min(blocks.start)..end.max(blocks.end);
+        }
+        self.changes += 1;
+        let run = (blocks.end, self.changes);
+        self.changed.insert(blocks.start, run);
+    }
+
+    fn make_room(&mut self) -> io::Result<()> {
+        if self.chunks.len() * u128::BITS as usize * self.block_bytes >= BYTES_MAX {
+            self.write_out()?;
+            self.clear();
+        }
+        Ok(())
+    }
+
+    /// Reads a block with the rest of its chunk, and more if it follows the last read.
+    fn fetch(&mut self, first: u64) -> io::Result<()> {
+        self.make_room()?;
+        let chunks = match first == self.last_read.end {
+            true => (first - self.last_read.start).div_ceil(CHUNK_BLOCKS) * 2,
+            false => 1,
+        };
+        let end = (first / CHUNK_BLOCKS + chunks.clamp(1, AHEAD_MAX)) * CHUNK_BLOCKS;
+        let (blocks, size) = (first..end.min(self.blocks()), self.block_bytes);
+        if blocks.is_empty() {
+            return Err(ErrorKind::UnexpectedEof.into());
+        }
+        let mut bytes = vec![0; blocks.clone().count() * size];
+        self.disk.read(self.partition.start + first, &mut bytes)?;
+        for (block, bytes) in blocks.clone().zip(bytes.chunks(size)) {
+            let (within, bit) = (self.locate(block * size as u64).1, block % CHUNK_BLOCKS);
+            let chunk = self.chunk(block);
+            if chunk.valid >> bit & 1 == 0 {
+                chunk.bytes[within..within + size].copy_from_slice(bytes);
+                chunk.valid |= 1 << bit;
+            }
+        }
+        self.last_read = blocks;
+        Ok(())
+    }
+
+    /// Writes the changed blocks in the order of their last change, so that a directory entry
+    /// follows the data that it names. After an error all changes are dropped.
+    pub(crate) fn write_out(&mut self) -> io::Result<()> {
+        let mut runs = Vec::from_iter(std::mem::take(&mut self.changed));
+        runs.sort_by_key(|(_, (_, change))| *change);
+        let written = runs.into_iter().try_for_each(|(start, (end, _))| {
+            let mut bytes = vec![0; (start..end).count() * self.block_bytes];
+            let mut done = 0;
+            while done < bytes.len() {
+                let at = start * self.block_bytes as u64 + done as u64;
+                done += self.read(at, &mut bytes[done..])?;
+            }
+            self.is_synced = false;
+            self.disk.write(self.partition.start + start, &bytes)
+        });
+        written.inspect_err(|_| self.clear())
+    }
+
+    /// Makes all writes durable. Fails if this node has lost the disk.
+    pub(crate) fn sync(&mut self) -> io::Result<()> {
+        self.write_out()?;
+        self.disk.sync()?;
+        self.is_synced = true;
+        Ok(())
+    }
+
+    /// Returns whether all writes are durable.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.is_synced && self.changed.is_empty()
+    }
+
+    /// Drops all blocks, with changes that were not written out.
+    pub(crate) fn clear(&mut self) {
+        self.chunks.clear();
+        self.changed.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use parking_lot::Mutex;
+
+    use super::*;
+
+    /// The bytes of a disk, and the first block of each write.
+    #[derive(Clone)]
+    struct Memory(Arc<Mutex<(Vec<u8>, Vec<u64>)>>);
+
+    impl BlockDisk for Memory {
+        fn block_bytes(&self) -> u32 {
+            512
+        }
+        fn blocks(&self) -> u64 {
+            1_000
+        }
+        fn read(&mut self, lba: u64, into: &mut [u8]) -> io::Result<()> {
+            let at = usize::try_from(lba).unwrap() * 512;
+            into.copy_from_slice(&self.0.lock().0[at..][..into.len()]);
+            Ok(())
+        }
+        fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
+            let (at, mut disk) = (usize::try_from(lba).unwrap() * 512, self.0.lock());
+            disk.0[at..][..from.len()].copy_from_slice(from);
+            disk.1.push(lba);
+            Ok(())
+        }
+        fn sync(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    fn cache() -> (Cache, Memory) {
+        let disk = Memory(Arc::new(Mutex::new((vec![7; 512_000], Vec::new()))));
+        (Cache::new(Box::new(disk.clone()), 10..1_000), disk)
+    }
+
+    fn write_all(cache: &mut Cache, at: usize, bytes: &[u8]) {
+        let mut done = 0;
+        while done < bytes.len() {
+            done += cache.write((at + done) as u64, &bytes[done..]).unwrap();
+        }
+    }
+
+    #[test]
+    fn neighbours_are_written_together_and_the_latest_change_last() {
+        let (mut cache, disk) = cache();
+        write_all(&mut cache, 3, &[1]);
+        for cluster in 0..40 {
+            write_all(&mut cache, 51_200 + cluster * 4_096, &[2; 4_096]);
+        }
+        write_all(&mut cache, 4, &[1]);
+        cache.write_out().unwrap();
+        assert_eq!(disk.0.lock().1, [110, 10]);
+    }
+
+    #[test]
+    fn any_reads_and_writes_agree_with_a_plain_array() {
+        let ((mut cache, disk), mut random) = (cache(), base::Rng::new(1, 1));
+        let mut expected = vec![7; 990 * 512];
+        let mut below = |end: usize| usize::try_from(random.below(end as u64)).unwrap();
+        for round in 0..600_usize {
+            let at = below(expected.len());
+            let count = 1 + below([600, 90_000][round % 2].min(expected.len() - at));
+            if below(2) == 0 {
+                expected[at..at + count].fill(round.to_le_bytes()[0]);
+                write_all(&mut cache, at, &expected[at..at + count]);
+            } else {
+                let mut found = vec![0; count];
+                let count = cache.read(at as u64, &mut found).unwrap();
+                assert!(count > 0 && found[..count] == expected[at..at + count]);
+            }
+            if below(20) == 0 {
+                cache.write_out().unwrap();
+                cache.clear();
+            }
+        }
+        cache.sync().unwrap();
+        assert!(disk.0.lock().0[5_120..] == expected);
+    }
+}
