@@ -13,6 +13,7 @@ pub mod names;
 pub mod overlay;
 pub mod remote;
 pub mod shutdown;
+mod streams;
 mod supervisor;
 mod terminal;
 mod user;
@@ -78,6 +79,9 @@ pub struct Launch {
     /// The command gets a terminal of its own in its container.
     #[serde(default)]
     pub has_terminal: bool,
+    /// The signal that the command gets in place of SIGTERM, as in a Dockerfile's STOPSIGNAL.
+    #[serde(default)]
+    pub stop_signal: Option<String>,
 }
 
 impl Launch {

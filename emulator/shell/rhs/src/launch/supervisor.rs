@@ -22,6 +22,7 @@ use rustix::process::{
 };
 use rustix::{stdio, thread};
 
+use super::streams::{self, Relay};
 use super::{Launch, NOT_STARTED, enter, exit_code};
 use crate::family;
 
@@ -62,6 +63,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     drop(near);
     family::adopt();
     let parent = getpid();
+    let relays = streams::open_to_all()?;
     let Some(command) = fork()? else {
         handled.thread_unblock()?;
         if let Err(error) = enter::execute(launch, parent) {
@@ -74,6 +76,8 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     let supervisor = Supervisor {
         running: Some((command, far)),
         signals,
+        relays,
+        stop_signal: launch.stop_signal.as_deref().and_then(signal_named),
     };
     supervisor.run(launch.owner)?;
     exit(0)
@@ -93,7 +97,7 @@ fn fork() -> io::Result<Option<Pid>> {
 fn proxy(supervisor: Pid, mut line: &UnixStream, signals: &SignalFd) -> io::Result<u8> {
     close_streams()?;
     while !wait_for(&[line.as_fd(), signals.as_fd()], None)[0] {
-        pass_on(signals, Some(supervisor));
+        pass_on(signals, Some(supervisor), None);
     }
     let mut report = [KILLED, 0];
     // If no report arrives, the supervisor was killed and the command with it; keep `KILLED`.
@@ -109,6 +113,8 @@ struct Supervisor {
     /// The command's PID and the socket to the proxy, until the command has exited.
     running: Option<(Pid, UnixStream)>,
     signals: SignalFd,
+    relays: Vec<Relay>,
+    stop_signal: Option<Signal>,
 }
 
 impl Supervisor {
@@ -122,12 +128,15 @@ impl Supervisor {
             let mut watched = vec![self.signals.as_fd()];
             watched.extend(owner_fd.as_ref().map(AsFd::as_fd));
             watched.extend(self.running.as_ref().map(|it| it.1.as_fd()));
-            let has_ended = wait_for(&watched, timeout)[1..].contains(&true);
+            let ends = 1..watched.len();
+            watched.extend(self.relays.iter().map(AsFd::as_fd));
+            let has_ended = wait_for(&watched, timeout)[ends].contains(&true);
             if has_ended || (owner_fd.is_none() && family::is_ending(owner)) {
                 self.kill();
                 break;
             }
-            pass_on(&self.signals, self.running.as_ref().map(|it| it.0));
+            let command = self.running.as_ref().map(|it| it.0);
+            pass_on(&self.signals, command, self.stop_signal);
         }
         Ok(())
     }
@@ -145,6 +154,8 @@ impl Supervisor {
                 Err(_) => break false,
             }
         };
+        // The caller reads the last output as soon as it has the exit code.
+        self.relays.retain_mut(Relay::copy);
         if let Some(code) = code
             && let Some((_, mut line)) = self.running.take()
         {
@@ -175,15 +186,24 @@ pub(super) fn wait_for(
 }
 
 /// Forwards to `to` the pending signals that other processes have sent. Signals from a terminal are
-/// not forwarded, because they reach the command directly.
-fn pass_on(signals: &SignalFd, to: Option<Pid>) {
+/// not forwarded, because they reach the command directly. `stop` replaces SIGTERM.
+fn pass_on(signals: &SignalFd, to: Option<Pid>, stop: Option<Signal>) {
     while let Ok(Some(info)) = signals.read_signal() {
         let number = i32::try_from(info.ssi_signo).ok();
         let signal = number.and_then(Signal::from_named_raw);
+        let signal = stop.filter(|_| signal == Some(Signal::TERM)).or(signal);
         if let Some((to, signal)) = to.zip(signal).filter(|_| info.ssi_code <= 0) {
             let _ended = kill_process(to, signal);
         }
     }
+}
+
+/// Parses `SIGINT`, `INT` or `2`.
+fn signal_named(name: &str) -> Option<Signal> {
+    let name = name.to_uppercase();
+    let whole = format!("SIG{}", name.trim_start_matches("SIG"));
+    let by_name = whole.parse::<Blocked>().map(|it| it as i32);
+    Signal::from_named_raw(name.parse().ok().or(by_name.ok())?)
 }
 
 /// Redirects the standard streams to `/dev/null`, so readers see EOF when the command closes them.
