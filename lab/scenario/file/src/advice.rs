@@ -102,7 +102,7 @@ impl Checked {
 }
 
 /// Returns the keys for the user's own software that the lab sets and the backend ignores.
-fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 16] {
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 19] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
@@ -112,6 +112,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 16] {
     let mut resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
     let has_ports =
         node(|it| !it.ports.is_empty()) || lab.cluster.groups.iter().any(|it| !it.ports.is_empty());
+    let restarts = |it: &Software| it.boot.restart != crate::model::RestartWhen::Never;
     let has_mount = resources.any(|it| it.mount.is_some());
     let keys = [
         (
@@ -150,6 +151,9 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 16] {
             "healthcheck",
             no_programs && node(|it| it.boot.healthcheck.is_some()),
         ),
+        ("tmpfs", no_containers && node(|it| !it.tmpfs.is_empty())),
+        ("aliases", no_programs && node(|it| !it.aliases.is_empty())),
+        ("restart-policy", no_programs && node(restarts)),
         ("mount", no_programs && has_mount),
         ("env", no_programs && has_env),
         ("user", no_programs && has_user),

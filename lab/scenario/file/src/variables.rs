@@ -199,8 +199,10 @@ struct Filler<'d, 's> {
 impl<'d, 's> Filler<'d, 's> {
     /// Creates a filler for the variables that a lab file declares.
     fn of(lab: &Node, decoder: &'d mut Decoder<'s>) -> Self {
+        let values = declared(lab, decoder);
+        decoder.is_filled = true;
         Self {
-            values: declared(lab, decoder),
+            values,
             decoder,
             used: 0,
         }
@@ -234,9 +236,17 @@ impl<'d, 's> Filler<'d, 's> {
         let mut filled = String::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once("${") {
-            let (name, tail) = after.split_once('}').unwrap_or((after, ""));
             filled.push_str(before);
-            filled.push_str(&self.value(name, span)?);
+            // `$${` leaves `${` to a shell. Other pairs of dollar signs stay, as in `Pa$$w0rd`.
+            if before.ends_with('$') && !after.starts_with("var.") {
+                filled.push('{');
+                rest = after;
+                continue;
+            }
+            let (name, tail) = after.split_once('}').unwrap_or((after, ""));
+            let value = self.value(name, span);
+            self.decoder.is_filled &= value.is_some();
+            filled.push_str(&value?);
             rest = tail;
         }
         filled.push_str(rest);
@@ -257,6 +267,10 @@ impl<'d, 's> Filler<'d, 's> {
         let near = nearest(name, self.values.keys().map(String::as_str));
         let hint = match near {
             Some(near) => format!("did you mean `${{var.{near}}}`?"),
+            None if name.is_empty() => {
+                "write `${var.name}` for a variable of `vars:`, or `$${` to pass `${` on to a shell"
+                    .to_owned()
+            }
             None => "declare it under `vars:` and write `${var.name}`".to_owned(),
         };
         let message = format!("there is no variable `${{{reference}}}`");

@@ -308,8 +308,13 @@ impl Plan {
                 | AdminCommand::OfflineResource { .. }
         );
         if command.changes_objects() || sets_property {
-            self.followed.get_or_insert_default();
+            self.expect_any_change();
         }
+    }
+
+    /// Enables [`Self::follow`], for a cluster database that may differ from the lab file.
+    pub fn expect_any_change(&mut self) {
+        self.followed.get_or_insert_default();
     }
 
     /// Updates groups, resources and settings from an active member's cluster database, to reflect

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use base::restype::Hosted;
 use base::{LAB_DIRECTORY, ResourceId};
-use file::model::{Boot, CrashStates, DrillStep, Lab, Port, WorkingDirectory};
+use file::model::{Boot, CrashStates, DrillStep, Lab, Node, NodeKind, Port, WorkingDirectory};
 use top::rcm::model::ResourceSettings;
 
 use crate::Plan;
@@ -40,6 +40,10 @@ pub struct Programs {
     pub exposes_missing_syncs: bool,
     /// Whether containers run their image's command, and programs start in its WORKDIR.
     pub has_whole_machines: bool,
+    /// Whether the lab has a `drill` step.
+    pub has_drill: bool,
+    /// The machines whose image only provides programs, so that its own command may fail.
+    pub with_optional_command: BTreeSet<String>,
     /// The machines that may keep a verified workload's data. Their directories lose unsynced
     /// writes at a power-off.
     pub data_machines: BTreeSet<String>,
@@ -92,6 +96,8 @@ impl Programs {
             }),
             exposes_missing_syncs: lab.checks_durability,
             has_whole_machines: lab.has_whole_machines,
+            has_drill: lab.drill_steps().next().is_some(),
+            with_optional_command: with_optional_command(lab),
             role_ports: lab
                 .cluster
                 .groups
@@ -100,6 +106,26 @@ impl Programs {
                 .collect(),
         }
     }
+}
+
+/// Returns the machines without a command or check of their own that run a client or the domain,
+/// or share a member's image.
+fn with_optional_command(lab: &Lab) -> BTreeSet<String> {
+    let is_member = |name: &String| lab.cluster.members.contains(name);
+    let members = lab.nodes.iter().filter(|it| is_member(&it.name));
+    let images = BTreeSet::from_iter(members.map(|it| &it.software.image));
+    let clients = BTreeSet::from_iter(lab.client_lines().map(|it| it.0));
+    let is_optional = |it: &&Node| {
+        let boot = &it.software.boot;
+        let lends_programs = it.kind == NodeKind::Controller
+            || clients.contains(it.name.as_str())
+            || images.contains(&it.software.image);
+        boot.healthcheck.is_none()
+            && boot.command().is_empty()
+            && (lends_programs || !lab.needs_image_commands)
+    };
+    let optional = lab.nodes.iter().filter(is_optional);
+    optional.map(|it| it.name.clone()).collect()
 }
 
 fn data_machines(lab: &Lab) -> BTreeSet<String> {

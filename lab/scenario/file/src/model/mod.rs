@@ -77,7 +77,7 @@ pub use scenario::{Answer, Means, Question, Start, Step, StepKind};
 pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};
-pub use software::{Bind, Boot, Build, Healthcheck, Port, Software};
+pub use software::{Bind, Boot, Build, Healthcheck, Port, RestartWhen, Software};
 pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
@@ -165,6 +165,10 @@ pub struct Lab {
     /// From `lab: 5`: containers have virtual NICs, their image's command and its WORKDIR, and a
     /// node's own disk loses what was not synced.
     pub has_whole_machines: bool,
+    /// From `lab: 6`: `up` keeps the lab's data until `down`, and recognises the lab.
+    pub is_kept: bool,
+    /// From `lab: 6`: a lab is not ready if the command of a server's image has failed.
+    pub needs_image_commands: bool,
     /// The state of the cluster at the first step.
     pub start: Start,
     /// The start times that the simulator assumes.

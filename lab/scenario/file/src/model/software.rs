@@ -33,6 +33,10 @@ pub struct Software {
     pub boot: Boot,
     /// The absolute paths of directories that lose unsynced writes at a power-off.
     pub own_disk: Vec<PathBuf>,
+    /// The directories of its container that are in memory, each with its mount options.
+    pub tmpfs: BTreeMap<String, String>,
+    /// Its further host names, in lower case.
+    pub aliases: Vec<String>,
 }
 
 /// A host file or directory that is mounted into a machine.
@@ -86,6 +90,20 @@ pub struct Boot {
     pub exec: Vec<Vec<String>>,
     /// Replaces the image's HEALTHCHECK.
     pub healthcheck: Option<Healthcheck>,
+    /// When the main command is started again.
+    pub restart: RestartWhen,
+}
+
+/// The ends of a machine's main command after which it is started again.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum RestartWhen {
+    /// None.
+    #[default]
+    Never,
+    /// Those with an exit code other than 0.
+    Failed,
+    /// All.
+    Ended,
 }
 
 impl Boot {

@@ -153,6 +153,8 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         has_whole_client_path: defaults.has_whole_client_path,
         needs_clearing: defaults.needs_clearing,
         has_whole_machines: defaults.has_whole_machines,
+        is_kept: defaults.is_kept,
+        needs_image_commands: defaults.needs_image_commands,
         start: file.start.as_ref().map_or(defaults.start, |it| it.value),
         times: times::assumed(file, decoder),
         report: report(file),

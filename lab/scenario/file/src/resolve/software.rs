@@ -36,6 +36,9 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
         software.user = user.or(software.user);
         add_binds(&mut software.binds, layer, decoder);
         add_own_disk(&mut software, layer, decoder);
+        add_tmpfs(&mut software, layer, decoder);
+        let aliases = items(&layer.aliases).map(|it| it.value.0.to_lowercase());
+        software.aliases.extend(aliases);
         let variables = variables(layer.env.as_ref(), decoder);
         software.environment.extend(variables);
         if layer.ports.is_some() {
@@ -53,23 +56,45 @@ fn add_own_disk(software: &mut Software, layer: &NodeSpec, decoder: &mut Decoder
     for given in items(&layer.own_disk) {
         let path = Path::new(&given.value.0);
         software.own_disk.retain(|it| it != path);
-        let message =
-            if !path.has_root() || path.parent().is_none() || path.iter().any(|it| it == "..") {
-                "this must be the absolute path of a directory, such as /var/lib/app"
-            } else if software
-                .own_disk
-                .iter()
-                .any(|it| it.starts_with(path) || path.starts_with(it))
-            {
-                "directories of `own-disk` cannot be nested; name the outer one"
-            } else if software.binds.iter().any(|it| it.target.starts_with(path)) {
-                "this directory would hide one of `binds`; choose another target for that"
-            } else {
-                software.own_disk.push(path.to_owned());
-                continue;
-            };
+        let message = if !is_directory_path(path) {
+            "this must be the absolute path of a directory, such as /var/lib/app"
+        } else if software
+            .own_disk
+            .iter()
+            .any(|it| it.starts_with(path) || path.starts_with(it))
+        {
+            "directories of `own-disk` cannot be nested; name the outer one"
+        } else if software.binds.iter().any(|it| it.target.starts_with(path)) {
+            "this directory would hide one of `binds`; choose another target for that"
+        } else {
+            software.own_disk.push(path.to_owned());
+            continue;
+        };
         decoder.sink.error(Rule::BadValue, given.span, message);
     }
+}
+
+fn add_tmpfs(software: &mut Software, layer: &NodeSpec, decoder: &mut Decoder<'_>) {
+    for given in items(&layer.tmpfs) {
+        let text = given.value.0.as_str();
+        let (path, options) = text.split_once(':').unwrap_or((text, ""));
+        let hides = |it: &Path| it.starts_with(path);
+        let message = if !is_directory_path(Path::new(path)) {
+            "this must be the absolute path of a directory, such as /run or /run:size=64m"
+        } else if software.binds.iter().any(|it| hides(&it.target))
+            || software.own_disk.iter().any(|it| hides(it))
+        {
+            "`binds` and `own-disk` cannot be in a directory of `tmpfs`"
+        } else {
+            software.tmpfs.insert(path.to_owned(), options.to_owned());
+            continue;
+        };
+        decoder.sink.error(Rule::BadValue, given.span, message);
+    }
+}
+
+fn is_directory_path(path: &Path) -> bool {
+    path.has_root() && path.parent().is_some() && path.iter().all(|it| it != "..")
 }
 
 fn build(layer: &NodeSpec) -> Option<Build> {
@@ -95,6 +120,9 @@ fn add_boot(boot: &mut Boot, layer: &NodeSpec, decoder: &mut Decoder<'_>) {
     }
     boot.exec
         .extend(items(&layer.exec).map(|it| words(it, decoder)));
+    if let Some(policy) = &layer.restart_policy {
+        boot.restart = policy.value;
+    }
     if let Some(spec) = &layer.healthcheck {
         let test = Vec::from_iter(items(&spec.test).map(|it| it.value.0.clone()));
         let times = [&spec.interval, &spec.timeout, &spec.start_period]

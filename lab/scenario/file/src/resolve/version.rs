@@ -41,6 +41,8 @@ pub(super) struct Defaults {
     pub(super) has_whole_client_path: bool,
     pub(super) needs_clearing: bool,
     pub(super) has_whole_machines: bool,
+    pub(super) is_kept: bool,
+    pub(super) needs_image_commands: bool,
     pub(super) start: Start,
     pub(super) times: AssumedTimes,
     /// If set, Windows releases after the one in this field use its default `SameSubnetThreshold`
@@ -67,6 +69,8 @@ const VERSION_1: Defaults = Defaults {
     has_whole_client_path: false,
     needs_clearing: false,
     has_whole_machines: false,
+    is_kept: false,
+    needs_image_commands: false,
     start: Start::Cold,
     times: AssumedTimes::only_boot(Duration::from_secs(20)),
     threshold_until: Some(Generation::V2016),
@@ -116,6 +120,8 @@ const VERSION_5: Defaults = Defaults {
 const VERSION_6: Defaults = Defaults {
     expectations: ExpectationRules::OneClock,
     holds_io: true,
+    is_kept: true,
+    needs_image_commands: true,
     times: AssumedTimes::TYPICAL,
     ..VERSION_5
 };

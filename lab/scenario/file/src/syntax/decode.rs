@@ -25,6 +25,8 @@ pub(crate) struct Decoder<'s> {
     pub(crate) networks_incomplete: bool,
     /// Whether the file mentions the group Available Storage, so that this group must be created.
     pub(crate) has_available_storage: bool,
+    /// Whether all variables were substituted, so that `${` in a text comes from `$${`.
+    pub(crate) is_filled: bool,
     /// The names of the resource types that the lab registers.
     pub(crate) resource_types: Vec<String>,
     /// Whether the file's version drops leading zeros in name ranges.
@@ -52,6 +54,7 @@ impl<'s> Decoder<'s> {
             expanded: 0,
             networks_incomplete: false,
             has_available_storage: false,
+            is_filled: false,
             resource_types: Vec::new(),
             drops_zeros: false,
             witness_servers: Vec::new(),
@@ -177,7 +180,7 @@ impl<T: Plain> Decode for At<T> {
             decoder.wrong_type(node, &T::what());
             return None;
         }
-        if text.contains("${") {
+        if !decoder.is_filled && text.contains("${") {
             // An undeclared variable, which was already reported during substitution.
             decoder.sink.note_repetition();
             return None;

@@ -13,7 +13,7 @@ use super::plain::{AnyScalar, Name, ObjectName, RackName};
 use super::quantity::ByteSize;
 use super::software::{Capability, ImageName, UserName};
 use super::{At, ImpairmentSpec, OneOrMany, Pairs, SelectorSpec, ServicesSpec, Text};
-use crate::model::{Bind, HealthProbe, NetworkRole, NodeKind, Port, Subnet};
+use crate::model::{Bind, HealthProbe, NetworkRole, NodeKind, Port, RestartWhen, Subnet};
 
 record! {
     /// A fault domain.
@@ -135,6 +135,13 @@ record! {
         optional sysctls: Pairs<At<AnyScalar>>,
         /// The size of /dev/shm in its container, on backend `docker`.
         optional shm_size: At<ShmSize>,
+        /// Directories of its container that are in memory and empty after a power-off, such as
+        /// `/run:size=64m`. Added to those of the profile.
+        optional tmpfs: OneOrMany<At<Text>>,
+        /// Further host names by which the lab's machines find it.
+        optional aliases: OneOrMany<At<Name>>,
+        /// When its `cmd` or its image's command is started again; default `no`.
+        optional restart_policy: At<RestartWhen>,
         /// Directories that start empty and lose unsynced writes at a power-off, such as
         /// `/var/lib/etcd`. Needs root. Added to those of the profile.
         optional own_disk: OneOrMany<At<Text>>,
@@ -199,6 +206,17 @@ keywords! {
     HealthProbe {
         "service" => Self::Service, "Its cluster service runs, the default.";
         "power" => Self::Power, "It has power.";
+    }
+    later {}
+}
+
+keywords! {
+    /// When the command of a machine is started again.
+    RestartWhen {
+        "no" => Self::Never, "Never, the default.";
+        "on-failure" => Self::Failed, "After it has ended with an error.";
+        "always" => Self::Ended, "Whenever it has ended.";
+        "unless-stopped" => Self::Ended, "The same as `always`.";
     }
     later {}
 }

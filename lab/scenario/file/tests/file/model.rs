@@ -326,3 +326,32 @@ scenario: [{step}, {{ expect: {{ role: g, is: online, within: 1m }} }}]
         ));
     }
 }
+
+fn with_node(keys: &str) -> String {
+    format!(
+        "lab: 6\nname: one\nvars: {{ x: {{ default: 7 }} }}\n\
+         networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}\n\
+         nodes:\n  a: {{ networks: [lan], {keys} }}\n"
+    )
+}
+
+#[test]
+fn only_a_doubled_dollar_before_a_brace_is_an_escape() {
+    let text = with_node("cmd: [echo, '$${A:-b} Pa$$w0rd $${var.x} ${var.x}']");
+    let command = lab(&text).nodes[0].software.boot.command();
+    assert_eq!(command, ["echo", "${A:-b} Pa$$w0rd $7 7"]);
+    let unknown = with_node("cmd: [echo, '$${A} ${B}']");
+    assert_eq!(check("x", unknown.as_bytes()).diagnostics.len(), 1);
+}
+
+#[test]
+fn the_keys_of_compose_resolve() {
+    let text = with_node("tmpfs: ['/run:size=1m'], aliases: Web, restart-policy: On-failure");
+    let software = lab(&text).nodes.remove(0).software;
+    assert_eq!(software.tmpfs["/run"], "size=1m");
+    assert_eq!(software.aliases, ["web"]);
+    assert_eq!(software.boot.restart, file::model::RestartWhen::Failed);
+    for keys in ["tmpfs: run", "tmpfs: /srv, own-disk: /srv/own"] {
+        assert!(!check("x", with_node(keys).as_bytes()).is_good(), "{keys}");
+    }
+}
