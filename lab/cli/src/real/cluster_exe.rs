@@ -68,12 +68,12 @@ fn run(arguments: &[String]) -> Result<(), Refusal> {
 /// Finds the lab of the shell or scenario step that called cluster.exe. That lab may be one that is
 /// playing a scenario, rather than one started by `looksalive up`.
 fn own_lab() -> Result<Folder, NotFound> {
-    let (root, id) = (lab::root(), env::var(LAB_VARIABLE).ok());
+    let id = env::var(LAB_VARIABLE).ok();
     let is_own =
         |it: &client::Found| it.is_running && id.as_deref() == Some(it.folder.uid().as_str());
-    match client::labs(&root).into_iter().find(is_own) {
+    match client::labs().into_iter().find(is_own) {
         Some(found) => Ok(found.folder),
-        None => client::find(&root, id.as_deref()),
+        None => client::find(id.as_deref()),
     }
 }
 

@@ -1,6 +1,6 @@
 //! `looksalive down` takes a lab down.
 
-use administration::access::{Folder, client, root};
+use administration::access::{Folder, client};
 use clap::Args;
 
 use crate::exit::Exit;
@@ -55,7 +55,7 @@ fn take_down(folder: &Folder, name: &str) -> anyhow::Result<()> {
 }
 
 fn take_all_down() -> Exit {
-    let (labs, mut exit) = (client::labs(&root()), Exit::Good);
+    let (labs, mut exit) = (client::labs(), Exit::Good);
     if labs.is_empty() {
         output::error("no lab is up");
     }

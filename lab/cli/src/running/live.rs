@@ -2,7 +2,7 @@
 //! the recorded frames to the page and the user's clicks to the lab.
 
 use admin::{Refusal, Request, Response, Status};
-use administration::access::{Folder, client, root};
+use administration::access::{Folder, client};
 use anyhow::{Context, bail};
 use page::live::Reel;
 use play::Session;
@@ -48,7 +48,7 @@ enum Asked {
 
 /// Returns the handler of the page's requests for the named lab, or for the only lab that is up.
 pub(crate) fn watched(name: Option<&str>) -> anyhow::Result<Watched> {
-    let folder = client::find(&root(), name)?;
+    let folder = client::find(name)?;
     Ok(Box::new(move |body| answer(&folder, body)))
 }
 
@@ -93,11 +93,11 @@ fn request_of(step: &str) -> anyhow::Result<Request> {
 
 /// Returns the names of the labs that are up.
 pub(crate) fn names() -> Vec<String> {
-    let labs = client::labs(&root()).into_iter();
+    let labs = client::labs().into_iter();
     labs.filter(|it| it.answers).map(|it| it.name).collect()
 }
 
 /// Returns the status of the named lab, or of the only lab that is up.
 pub(crate) fn status(name: Option<&str>) -> Option<Status> {
-    requests::status(&client::find(&root(), name).ok()?).ok()
+    requests::status(&client::find(name).ok()?).ok()
 }

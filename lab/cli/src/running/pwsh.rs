@@ -61,7 +61,7 @@ impl Pwsh {
             let tried = system::attempt(&modules, None).inspect_err(|why| eprintln!("{why}"));
             return Ok(tried.map_or(Exit::NotBuilt, |()| Exit::Good));
         }
-        let folder = match client::find(&root(), self.lab.as_deref()) {
+        let folder = match client::find(self.lab.as_deref()) {
             Ok(folder) => Some(folder),
             // Start without a lab, since New-Cluster can create one.
             Err(NotFound::None) if self.lab.is_none() && !self.downtime => None,

@@ -2,7 +2,7 @@
 
 use admin::{Request, Response, Status};
 use administration::access::client::{self, NotFound};
-use administration::access::{Folder, root};
+use administration::access::{Folder};
 use anyhow::{Context, bail};
 
 use crate::exit::Exit;
@@ -10,7 +10,7 @@ use crate::output;
 
 /// Finds the named lab, or the only lab that is up; prints why if there is none.
 pub(crate) fn find(name: Option<&str>) -> Result<Folder, Exit> {
-    client::find(&root(), name).map_err(|why: NotFound| {
+    client::find(name).map_err(|why: NotFound| {
         output::error(&why.to_string());
         Exit::Usage
     })

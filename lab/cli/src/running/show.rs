@@ -6,7 +6,7 @@ use std::time::Duration;
 use admin::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
 use admin::{GroupState, NodeState, Status};
 use administration::access::client::{self, Found};
-use administration::access::{Folder, root};
+use administration::access::{Folder};
 use clap::Args;
 use serde::Serialize;
 use serde_json::json;
@@ -53,7 +53,7 @@ struct Chap {
 
 impl Ps {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let labs: Vec<Listed> = client::labs(&root()).into_iter().map(listed).collect();
+        let labs: Vec<Listed> = client::labs().into_iter().map(listed).collect();
         match self.format {
             Format::Json => output::print(&output::json(json!({ "version": 1, "labs": labs }))?)?,
             Format::Text if labs.is_empty() => output::print_text("no lab is up\n")?,

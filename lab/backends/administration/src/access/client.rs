@@ -3,11 +3,9 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 
-use std::path::Path;
-
 use admin::{Request, Response};
 
-use super::{Folder, SOCKET, STEPS_SOCKET};
+use super::{Folder, SOCKET, STEPS_SOCKET, roots};
 
 /// A lab that was found in the root folder, which holds one folder for each lab.
 #[derive(Clone, Debug)]
@@ -22,10 +20,29 @@ pub struct Found {
     pub answers: bool,
 }
 
-/// Returns every lab that has a folder in `root`, oldest first.
+impl Found {
+    /// Returns whether `wanted` is the lab's name or the beginning of its id.
+    #[must_use]
+    pub fn is_named(&self, wanted: &str) -> bool {
+        self.name == wanted || self.folder.uid().as_str().starts_with(wanted)
+    }
+}
+
+/// Returns every lab of this user that has a folder, oldest first.
 #[must_use]
-pub fn labs(root: &Path) -> Vec<Found> {
-    Folder::all(root).into_iter().map(probe).collect()
+pub fn labs() -> Vec<Found> {
+    let mut folders = Vec::from_iter(roots().iter().flat_map(|it| Folder::all(it)));
+    folders.sort_by(|one, other| one.uid().cmp(other.uid()));
+    folders.into_iter().map(probe).collect()
+}
+
+/// Lists the names and ids of labs, for a message.
+#[must_use]
+pub fn list<'a>(labs: impl IntoIterator<Item = &'a Found>) -> String {
+    let words = labs
+        .into_iter()
+        .map(|it| format!("{} ({})", it.name, it.folder.uid()));
+    words.collect::<Vec<_>>().join(", ")
 }
 
 fn probe(folder: Folder) -> Found {
@@ -79,17 +96,9 @@ pub enum NotFound {
 ///
 /// # Errors
 /// No lab matches, or several do.
-pub fn find(root: &Path, wanted: Option<&str>) -> Result<Folder, NotFound> {
-    let labs: Vec<Found> = labs(root).into_iter().filter(|it| it.answers).collect();
-    let list = |labs: &[Found]| {
-        let words = labs
-            .iter()
-            .map(|it| format!("{} ({})", it.name, it.folder.uid()));
-        words.collect::<Vec<_>>().join(", ")
-    };
-    let fits = |lab: &&Found| {
-        wanted.is_none_or(|it| lab.name == it || lab.folder.uid().as_str().starts_with(it))
-    };
+pub fn find(wanted: Option<&str>) -> Result<Folder, NotFound> {
+    let labs: Vec<Found> = labs().into_iter().filter(|it| it.answers).collect();
+    let fits = |lab: &&Found| wanted.is_none_or(|it| lab.is_named(it));
     let fitting: Vec<Found> = labs.iter().filter(fits).cloned().collect();
     match (fitting.as_slice(), wanted) {
         ([one], _) => Ok(one.folder.clone()),

@@ -11,7 +11,7 @@ use super::Uid;
 pub const LAB_VARIABLE: &str = "LOOKSALIVE_SHELL_LAB";
 
 /// Returns the root folder of this user's labs: `LOOKSALIVE_STATE`, or a per-user folder in the
-/// system's temporary folder, since labs do not survive a reboot and socket paths must be short.
+/// system's temporary folder, which suits labs that end with their daemon and keeps paths short.
 /// The path is absolute, because a lab's processes are recognised by their paths.
 #[must_use]
 pub fn root() -> PathBuf {
@@ -19,6 +19,23 @@ pub fn root() -> PathBuf {
         Some(root) if !root.is_empty() => std::path::absolute(&root).unwrap_or(root.into()),
         _ => platform::local::runtime_folder(),
     }
+}
+
+/// Returns the root folder of labs whose data must survive a reboot: `LOOKSALIVE_STATE`, or a
+/// folder in the user's home. Without a home it is [`root`].
+#[must_use]
+pub fn kept_root() -> PathBuf {
+    let is_set = env::var_os("LOOKSALIVE_STATE").is_some_and(|it| !it.is_empty());
+    let state = platform::state_folder().filter(|it| !is_set && it.is_absolute());
+    state.map_or_else(root, |it| it.join("labs"))
+}
+
+/// Returns the different folders among [`root`] and [`kept_root`].
+#[must_use]
+pub fn roots() -> Vec<PathBuf> {
+    let mut roots = vec![root(), kept_root()];
+    roots.dedup();
+    roots
 }
 
 /// The folder of one running lab.

@@ -6,7 +6,7 @@ mod folder;
 mod socket;
 mod uid;
 
-pub use folder::{Folder, LAB_VARIABLE, root};
+pub use folder::{Folder, LAB_VARIABLE, kept_root, root, roots};
 pub use socket::listen;
 pub use uid::{NoUid, Uid};
 

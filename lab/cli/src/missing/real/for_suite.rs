@@ -1,6 +1,6 @@
 //! Stubs of the parts of `real` that the commands of `suite` use.
 
-use administration::access::{Folder, client, root};
+use administration::access::{Folder, client};
 
 use crate::backend::Backend;
 use crate::exit::Exit;
@@ -21,7 +21,7 @@ pub(crate) fn doctor(_: Option<Backend>, _: Format) -> anyhow::Result<Exit> {
 
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
     let mut removed = Vec::new();
-    for dead in client::labs(&root()).iter().filter(|it| !it.is_running) {
+    for dead in client::labs().iter().filter(|it| !it.is_running) {
         std::fs::remove_dir_all(dead.folder.path())?;
         removed.push(serde_json::json!({ "uid": dead.folder.uid().as_str() }));
     }
