@@ -1,5 +1,6 @@
 //! The files in the folder of a lab of processes or containers.
 
+use std::fs;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
@@ -50,6 +51,16 @@ impl LabFolder {
     #[must_use]
     pub fn ledger(&self) -> PathBuf {
         self.path().join("ledger.ndjson")
+    }
+
+    /// Returns the path of the record that a kept lab has.
+    pub(crate) fn record(&self) -> PathBuf {
+        self.path().join("kept.json")
+    }
+
+    /// Returns the folder that has a folder for each of the lab's snapshots.
+    pub(crate) fn snapshots(&self) -> PathBuf {
+        self.path().join("snapshots")
     }
 
     /// Returns the folder of a node's database.
@@ -166,5 +177,13 @@ impl LabFolder {
             return Err(LabError::path("listen at", &path)(error));
         }
         Ok(path)
+    }
+}
+
+/// Removes as much as it can of a folder's content, if the folder exists.
+pub(crate) fn empty(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let path = entry.path();
+        let _goes_with_the_lab = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
     }
 }

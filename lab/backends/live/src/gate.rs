@@ -37,6 +37,12 @@ impl Gate {
     }
 }
 
+/// Takes a lab down and unregisters it. A kept lab keeps its data.
+pub(crate) fn end(folder: &LabFolder) {
+    warn_if_not_removed(remove::end(folder));
+    forget(folder);
+}
+
 /// Unregisters a lab that has been taken down.
 pub(crate) fn forget(folder: &LabFolder) {
     if let Some(labs) = LABS.lock().as_mut() {
@@ -44,13 +50,13 @@ pub(crate) fn forget(folder: &LabFolder) {
     }
 }
 
-/// Takes down every lab that this process runs or is building. The process must exit afterwards,
-/// because their gates stay locked.
+/// Takes down every lab that this process runs or is building; a kept lab keeps its data. The
+/// process must exit afterwards, because their gates stay locked.
 pub fn take_all_down() {
     let labs = LABS.lock().take().unwrap_or_default();
     for (gate, folder) in labs.into_values() {
         std::mem::forget(gate.enter());
-        warn_if_not_removed(remove(&folder));
+        warn_if_not_removed(remove::end(&folder));
     }
 }
 

@@ -78,6 +78,12 @@ impl Ledger {
         Ok(Self { file, gate })
     }
 
+    /// Continues the ledger of a kept lab.
+    pub(crate) fn resume(path: &Path, gate: Gate) -> io::Result<Self> {
+        let file = ::ledger::Ledger::resume(path)?;
+        Ok(Self { file, gate })
+    }
+
     /// Writes an entry, and then runs `change`, which creates the thing that the entry describes.
     pub(crate) fn enter<T>(
         &mut self,

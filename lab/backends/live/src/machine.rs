@@ -136,7 +136,8 @@ pub(crate) trait Machine: Debug + Send {
         None
     }
 
-    /// Returns the path of its network namespace, if it has its own; waits until it has power.
+    /// Returns the path of its network namespace, if it has its own that this process can see;
+    /// waits until it has power.
     fn network(&self) -> Option<PathBuf> {
         None
     }

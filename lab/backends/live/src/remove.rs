@@ -6,11 +6,12 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use administration::access::Folder;
+use administration::access::{self, Folder};
 use rhs::family;
 
 use crate::client::is_kept;
-use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
+use crate::kept::{Kept, Record, State};
+use crate::{LabError, LabFolder, Uid, cgroup, docker, durable, ledger};
 
 /// Removes every container of a lab, ends its processes and removes its folder. It is idempotent.
 ///
@@ -22,21 +23,57 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
     }
+    end_processes(folder)?;
+    let released = crate::external::release(folder);
+    // What a kill leaves of the folder from here on must not look like a lab that can be started.
+    let _not_kept = fs::remove_file(folder.record());
+    remove_folder(folder);
+    released
+}
+
+/// Ends a lab whose daemon exits: a kept lab keeps its data, and any other is removed.
+pub(crate) fn end(folder: &LabFolder) -> Result<(), LabError> {
+    match Record::read(folder)? {
+        Some(record) if record.state != State::Building => halt(folder),
+        _ => remove(folder),
+    }
+}
+
+/// Ends everything of a kept lab but its data, and records the lab as stopped. It is idempotent.
+pub(crate) fn halt(folder: &LabFolder) -> Result<(), LabError> {
+    if ledger::has_containers(&folder.ledger()) {
+        match docker::halt(folder.uid()) {
+            // The engine may end first when this computer shuts down, and its containers with it.
+            Ok(()) | Err(LabError::NoEngine(_)) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    end_processes(folder)?;
+    for transient in [folder.sockets(), folder.injected(), folder.namespace("")] {
+        crate::folder::empty(&transient);
+    }
+    crate::shared_memory::clear(folder, "");
+    let sockets = [access::SOCKET, access::STEPS_SOCKET].map(|it| folder.socket(it));
+    for socket in sockets.into_iter().chain([folder.capture_socket()]) {
+        let _absent = fs::remove_file(socket?);
+    }
+    durable::sync_all(folder.path()).map_err(LabError::path("sync", folder.path()))?;
+    Record::update(folder, |it| {
+        (it.state, it.is_protected) = (State::Stopped, true);
+    })
+}
+
+/// Kills the processes of a lab, and unmounts its disks.
+fn end_processes(folder: &LabFolder) -> Result<(), LabError> {
     family::kill(family::LAB, folder.uid().as_str());
     if let Some(path) = ledger::cgroup(&folder.ledger()) {
         cgroup::remove(folder.uid(), &path);
     }
-    for node in fs::read_dir(folder.node(""))
-        .into_iter()
-        .flatten()
-        .flatten()
-    {
+    let nodes = fs::read_dir(folder.node("")).into_iter().flatten();
+    for node in nodes.flatten() {
         resdll::Prefix::of_node(&node.path()).remove_socket();
     }
-    crate::mounts::remove_all(folder)?;
-    let released = crate::external::release(folder);
-    remove_folder(folder);
-    released
+    crate::mounts::remove_all(folder)
 }
 
 fn remove_folder(folder: &LabFolder) {
@@ -74,6 +111,8 @@ pub struct Removed {
 pub struct Collected {
     /// The abandoned labs.
     pub labs: Vec<Removed>,
+    /// The killed labs whose data stays, because they were stopped or saved before.
+    pub stopped: Vec<Uid>,
     /// The number of unused images that were removed.
     pub images: usize,
     /// The errors of the container engine, after which something may be left.
@@ -96,13 +135,32 @@ pub fn collect(root: &Path) -> Collected {
     uids.sort();
     uids.dedup();
     let folders = uids.into_iter().map(|uid| LabFolder(Folder::of(root, uid)));
-    let mut removed = Vec::new();
+    let (mut removed, mut stopped) = (Vec::new(), Vec::new());
+    let mut errors = Vec::from_iter(found.errors.iter().map(ToString::to_string));
     for folder in folders {
         // Skip labs that are running, or that belong to another root.
         let has_folder = folder.path().exists();
         if is_still_kept(&folder) || (!has_folder && stays_elsewhere(&folder)) {
             continue;
         }
+        let _commands = match Record::read(&folder) {
+            Ok(None) => None,
+            Ok(Some(record)) => match Kept::lock(&folder) {
+                Ok(kept) if !record.is_protected => Some(kept),
+                Ok(kept) if record.state != State::Stopped => {
+                    match kept.stop() {
+                        Ok(_) => stopped.push(folder.uid().clone()),
+                        Err(error) => errors.push(error.to_string()),
+                    }
+                    continue;
+                }
+                _ => continue,
+            },
+            Err(error) => {
+                errors.push(error.to_string());
+                continue;
+            }
+        };
         let processes = family::members(family::LAB, folder.uid().as_str()).len();
         let has_containers = found.labs.contains(folder.uid());
         if !has_folder && !has_containers && processes == 0 {
@@ -120,8 +178,9 @@ pub fn collect(root: &Path) -> Collected {
     }
     Collected {
         labs: removed,
+        stopped,
         images: found.images,
-        errors: found.errors.iter().map(ToString::to_string).collect(),
+        errors,
     }
 }
 

@@ -35,12 +35,5 @@ pub(crate) fn create(lab: &LabFolder, machine: &str, needed: &[&Path]) -> io::Re
 
 /// Empties the folder of a machine whose processes have ended, if it has one.
 pub(crate) fn clear(lab: &LabFolder, machine: &str) {
-    for entry in fs::read_dir(folder(lab, machine))
-        .into_iter()
-        .flatten()
-        .flatten()
-    {
-        let path = entry.path();
-        let _goes_with_the_lab = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
-    }
+    crate::folder::empty(&folder(lab, machine));
 }

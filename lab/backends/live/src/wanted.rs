@@ -33,6 +33,8 @@ pub(crate) struct Wanted {
     pub(crate) has_users: bool,
     /// Whether it is a member of the cluster from the start.
     pub(crate) is_in_cluster: bool,
+    /// The STOPSIGNAL of its image.
+    pub(crate) stop_signal: Option<String>,
     /// The settings for starting commands on it, before the backend adds its own. No commands run
     /// on a storage array.
     pub(crate) launch: Launch,
@@ -109,6 +111,7 @@ impl Wanted {
                 || (runs_resources && !plan.programs.users.is_empty()),
             launch: launch(machine, plan, folder, options)?,
             software,
+            stop_signal: None,
         })
     }
 
@@ -122,6 +125,7 @@ impl Wanted {
             binds: Vec::new(),
             has_users: false,
             is_in_cluster: false,
+            stop_signal: None,
             launch: Launch::default(),
         }
     }

@@ -67,6 +67,13 @@ fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration) -> Res
         Ok(status) => Response::Status {
             status: Box::new(status),
         },
+        Err(NotStarted::CommandFailed(lines)) => Response::refused(format!(
+            "the lab cannot get ready and was taken down:\n{}",
+            lines.join("\n")
+        )),
+        Err(NotStarted::NotKept(why)) => {
+            Response::refused(format!("the lab cannot be kept and was taken down: {why}"))
+        }
         Err(NotStarted::NoQuorum(Some(lacks))) => Response::refused(format!(
             "the lab did not become quorate and was taken down: {lacks}"
         )),

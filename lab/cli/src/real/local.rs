@@ -70,6 +70,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         progress: output::error,
         program: std::env::current_exe().context("cannot find the looksalive executable")?,
         root: lab::root(),
+        keeps_data: false,
         seed,
         trace_polls: false,
         speed: 1,

@@ -33,6 +33,9 @@ pub(crate) struct Machine {
     /// The log to copy to standard output
     #[arg(long, value_name = "PATH")]
     log: Option<PathBuf>,
+    /// A directory to empty at a power-off
+    #[arg(long, value_name = "PATH")]
+    tmpfs: Vec<PathBuf>,
     /// The user to become
     #[arg(long, value_name = "UID:GID", value_parser = user)]
     user: Option<(u32, u32)>,
@@ -69,6 +72,7 @@ impl Machine {
             commands: self.commands,
             network: self.network,
             log: self.log,
+            tmpfs: self.tmpfs,
             user: self.user,
             beside: self.beside,
         };

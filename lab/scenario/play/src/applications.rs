@@ -21,6 +21,12 @@ pub trait Applications {
     /// Returns the last lines that the programs of a machine have printed.
     fn last_output(&self, machine: &str) -> Vec<String>;
 
+    /// Returns the machines whose main command has failed or cannot be started.
+    fn failed_machines(&self) -> Vec<String>;
+
+    /// Returns the files of own disks that have lost unsynced data, once their machines are back.
+    fn lost_files(&self) -> &[LostFile];
+
     /// Returns what has happened to the machines' own files.
     ///
     /// # Errors
@@ -58,4 +64,23 @@ pub struct PowerLoss {
     pub changed: Option<Timestamp>,
     /// Whether the machine ran a command of its own, which may be the server.
     pub had_command: bool,
+}
+
+/// A file of a machine's own disk that differs after a power loss.
+#[derive(Clone, Debug)]
+pub struct LostFile {
+    /// The machine's name.
+    pub machine: String,
+    /// The directory of `own-disk` that has the file.
+    pub disk: String,
+    /// The file's path on the machine.
+    pub path: String,
+    /// Its size in bytes before the power loss.
+    pub size_before: u64,
+    /// Its size afterwards; `None` if it is gone.
+    pub size_after: Option<u64>,
+    /// The time of its last change.
+    pub changed: Timestamp,
+    /// The time of the power loss.
+    pub lost: Timestamp,
 }

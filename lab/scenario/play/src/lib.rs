@@ -40,7 +40,7 @@ mod target;
 pub mod words;
 pub mod workload;
 
-pub use applications::{Applications, OwnFiles, PowerLoss};
+pub use applications::{Applications, LostFile, OwnFiles, PowerLoss};
 pub use assumed::assumed_part;
 pub use backend::{Asked, Backend, LabState, MachineSeen, Stop, Unable};
 pub use machine_state::MachineState;

@@ -46,7 +46,7 @@ pub struct MachineState {
     /// The service was asked to start while it was stopping, and will start once it has ended.
     pub(crate) start_after_stop: bool,
     /// The node was evicted, or never added, so its cluster service does not start by itself.
-    pub(crate) evicted: bool,
+    pub evicted: bool,
     /// The next end of the service is followed by a restart of the machine.
     pub(crate) reboots: bool,
     /// The machine does not boot again by itself once it has shut down.

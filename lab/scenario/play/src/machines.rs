@@ -291,7 +291,7 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     }
     restore_database(lab, node);
     if reboots {
-        lab.flush_own_disk(node.index());
+        lab.shut_down(node.index());
         crash(lab, node);
     } else if halted.is_none_or(HaltReason::is_unplanned) {
         start_after(lab, node, restart);
@@ -364,7 +364,7 @@ pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
         Due::ForceOff { start_request }
             if machine.start_request == start_request && machine.reboots =>
         {
-            lab.flush_own_disk(node.index());
+            lab.shut_down(node.index());
             crash(lab, node)
         }
         Due::HungTooLong { incarnation } if machine.incarnation == incarnation && machine.hung => {

@@ -34,10 +34,11 @@ pub trait Recorder {
     fn recording(&mut self, session: &Session<Live>, since: f64) -> serde_json::Value;
 }
 
-/// Serves a lab until it is taken down.
+/// Serves a lab until it is taken down or [asked to stop](crate::ask_to_stop).
 ///
 /// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
-/// `ready` gets the reason, and the lab is taken down.
+/// `ready` gets the reason, and the lab is taken down. A resumed lab keeps running even then, so
+/// that it can be repaired.
 pub fn serve(
     lab: Lab,
     live: Live,
@@ -51,15 +52,23 @@ pub fn serve(
         recorder,
         processes: processes::ProcessLister::default(),
         server: Server::default(),
+        is_down: false,
     };
-    if let Err(why) = daemon.start(startup) {
-        return ready(Err(why));
+    let started = daemon.start(startup);
+    let started = started.and_then(|()| daemon.play_scenario(startup));
+    let started = started.and_then(|()| {
+        let kept = daemon.session.world().begin_keeping();
+        kept.map_err(|why| NotStarted::NotKept(why.to_string()))
+    });
+    let goes_on = started.is_ok() || daemon.session.world().is_resumed;
+    ready(started.map(|()| status::of(&daemon.session)));
+    while goes_on && !daemon.is_over() {
+        daemon.turn(Timestamp::NEVER);
     }
-    if let Err(why) = daemon.play_scenario(startup) {
-        return ready(Err(why));
+    let live = daemon.session.world_mut();
+    if live.is_asked_to_stop && !daemon.is_down {
+        let _logged = live.stop_in_order().inspect_err(|why| eprintln!("{why}"));
     }
-    ready(Ok(status::of(&daemon.session)));
-    while !daemon.turn(Timestamp::NEVER) {}
 }
 
 struct Daemon {
@@ -67,6 +76,8 @@ struct Daemon {
     session: Session<Live>,
     recorder: Box<dyn Recorder>,
     processes: processes::ProcessLister,
+    /// Whether a client has asked to take the lab down.
+    is_down: bool,
 }
 
 impl Daemon {
@@ -84,17 +95,28 @@ impl Daemon {
             return Err(NotStarted::NoQuorum(capacity.lacks()));
         }
         tracing::info!("the lab has quorum");
-        if roles.is_some() && !self.wait(until, &capacity, startup::readiness()) {
+        if roles.is_none() {
+            return Ok(());
+        }
+        let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();
+        let mut is_ready = startup::readiness();
+        if !self.wait(until, &capacity, |it| has_failed(it) || is_ready(it)) {
             let mut lines = startup::not_ready(&self.session);
             lines.extend(capacity.lacks());
             return Err(NotStarted::NotReady(lines));
         }
-        Ok(())
+        match startup::failed_commands(self.session.world()) {
+            lines if lines.is_empty() => Ok(()),
+            lines => Err(NotStarted::CommandFailed(lines)),
+        }
     }
 
-    /// Runs until something changes and answers all clients; returns true once the lab must go
-    /// down.
-    fn turn(&mut self, limit: Timestamp) -> bool {
+    fn is_over(&self) -> bool {
+        self.is_down || self.session.world().is_asked_to_stop
+    }
+
+    /// Runs until something changes, and answers all clients.
+    fn turn(&mut self, limit: Timestamp) {
         let session = &mut self.session;
         self.server.run(session, limit);
         while let Some(call) = session.world_mut().next_call() {
@@ -102,8 +124,10 @@ impl Daemon {
             match call.request {
                 Request::Down => {
                     self.server = Server::default();
+                    live.end_keeping();
                     session.world_mut().keep_until_gone(call.responses);
-                    return true;
+                    self.is_down = true;
+                    return;
                 }
                 Request::Show => call.respond(Response::Status {
                     status: Box::new(status::of(session)),
@@ -126,7 +150,6 @@ impl Daemon {
             }
         }
         self.recorder.observe(session);
-        false
     }
 
     fn play_scenario(&mut self, startup: Startup) -> Result<(), NotStarted> {
@@ -145,7 +168,7 @@ impl Daemon {
     }
 
     /// Serves clients until `holds` is true; returns false on a timeout, if the disk is full, or if
-    /// a client asks to take the lab down.
+    /// the lab is to end.
     fn wait(
         &mut self,
         until: Timestamp,
@@ -154,10 +177,10 @@ impl Daemon {
     ) -> bool {
         while !holds(&self.session) {
             let now = self.now();
-            let is_over = now >= until || capacity.room().is_some();
-            if is_over || self.turn(until.min(now + POLL_INTERVAL)) {
+            if now >= until || capacity.room().is_some() || self.is_over() {
                 return false;
             }
+            self.turn(until.min(now + POLL_INTERVAL));
         }
         true
     }

@@ -8,7 +8,7 @@ use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState};
 use file::model::{ColdStart, Priority};
 use play::observation::Observation;
 use play::{Backend, Session};
-use top::rcm::model::ResourceSettings;
+use top::rcm::model::{self, GroupSettings, ResourceSettings};
 use top::restype::Runner;
 
 use crate::Live;
@@ -29,7 +29,7 @@ pub struct Startup {
     pub plays_scenario: bool,
 }
 
-/// The reason why a lab was taken down at its start.
+/// The reason why a lab has not started.
 #[derive(Clone, Debug)]
 pub enum NotStarted {
     /// The lab did not reach quorum. Holds advice if this computer lacks disk space or CPU time.
@@ -38,6 +38,10 @@ pub enum NotStarted {
     Scenario(Vec<String>),
     /// These nodes and roles were not ready; a line each, and their details.
     NotReady(Vec<String>),
+    /// The commands of these machines have failed; a line each, and their output.
+    CommandFailed(Vec<String>),
+    /// The lab's record cannot be written, for this reason.
+    NotKept(String),
 }
 
 /// Returns a predicate for whether all members are up, and the groups that start with the cluster
@@ -65,6 +69,17 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
         };
         ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
     }
+}
+
+/// Describes the machines whose command has failed, with their last output; empty if there is none.
+pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
+    let failed = lab.machines_with_failed_command();
+    let describe = |name: &String| {
+        let mut problems = lab.unhealthy_machines();
+        problems.retain(|it| it.split(' ').next() == Some(name));
+        [problems, log_tail(lab, name)].concat()
+    };
+    failed.iter().flat_map(describe).collect()
 }
 
 /// Describes the nodes and roles that are not ready, with their log messages.
@@ -99,15 +114,19 @@ fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSet
 }
 
 fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
-    let members = session.world().plan.members.iter();
-    let late = members.filter(|it| {
-        let seen = seen.nodes.get(&it.id);
-        it.spare.is_none() && !seen.is_some_and(|it| it.quorate && it.state == NodeState::Up)
+    let lab = session.world();
+    let late = lab.plan.members.iter().filter(|it| {
+        let seen = seen.nodes.get(&it.id).filter(|it| it.quorate);
+        let is_up = seen.is_some_and(|it| matches!(it.state, NodeState::Up | NodeState::Paused));
+        !is_up && lab.machine(it.id).is_some_and(|it| !it.evicted)
     });
     late.map(|it| it.machine.name.clone()).collect()
 }
 
 fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
+    if session.world().is_resumed {
+        return late_stored_groups(session.world(), seen);
+    }
     let names = &session.world().plan.names;
     let starting = session.lab().cluster.groups.iter().filter(|it| {
         it.start && it.priority != Priority::NoAutoStart && it.cold_start != ColdStart::DoNotStart
@@ -122,6 +141,24 @@ fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
         .chain(has_members.then_some(play::CORE_GROUP))
         .filter(is_late)
         .collect()
+}
+
+/// Returns the groups with a resource that is not online, although the cluster database says that
+/// it starts with the cluster. In a resumed lab, that database may differ from the lab file.
+fn late_stored_groups(lab: &Live, seen: &Observation) -> Vec<GroupId> {
+    let is_late = |id: &ResourceId, group: &GroupSettings| {
+        let stored = lab.plan.model.resources.get(id);
+        let state = seen.resources.get(id).and_then(|it| it.state());
+        let starts = stored.and_then(|it| it.persistent_state);
+        starts.unwrap_or(group.persistent_state) && state != Some(ResourceState::Online)
+    };
+    let late = lab.plan.model.groups.iter().filter(|(_, group)| {
+        !lab.plan.members.is_empty()
+            && group.priority != model::Priority::NoAutoStart
+            && group.cold_start != model::ColdStart::DoNotStart
+            && group.resources.iter().any(|it| is_late(it, group))
+    });
+    late.map(|(id, _)| *id).collect()
 }
 
 fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {

@@ -40,6 +40,9 @@ pub struct MachineOptions {
     pub network: Option<PathBuf>,
     /// The machine's log, which the agent copies to its output for `docker logs`.
     pub log: Option<PathBuf>,
+    /// The directories that are emptied when the machine's programs are killed. That is the
+    /// power-off of a machine outside the cluster, whose container keeps running.
+    pub tmpfs: Vec<PathBuf>,
     /// The user and group that the agent becomes, keeping its capabilities.
     pub user: Option<(u32, u32)>,
     /// The arguments with which this executable is started as a helper process that provides the
@@ -213,6 +216,10 @@ impl Agent {
         self.programs.kill();
         // Reap the orphans that this process has adopted.
         while let Ok(Some(_)) = wait(WaitOptions::NOHANG) {}
+        self.options
+            .tmpfs
+            .iter()
+            .for_each(|it| crate::folder::empty(it));
     }
 
     fn die(mut self) {

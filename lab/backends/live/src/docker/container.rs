@@ -8,6 +8,9 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rhs::family;
+use rustix::process::Pid;
+
 use super::engine::Engine;
 use super::line::Line;
 use super::protocol::AgentCommand;
@@ -31,6 +34,8 @@ const ENGINE_KILL_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub(crate) struct Container {
     name: String,
+    /// The value of [`family::NODE`] in the environment of its processes.
+    mark: String,
     engine: Engine,
     line: Arc<Line>,
     jobs: Sender<Job>,
@@ -52,15 +57,18 @@ impl Container {
     /// errors.
     pub(crate) fn new(
         name: String,
+        mark: String,
         engine: Engine,
         line: Arc<Line>,
         report: impl Fn(String) + Send + 'static,
     ) -> Self {
         let (jobs, due) = mpsc::channel();
         let (worker, container) = (engine.clone(), name.clone());
-        thread::spawn(move || work(&worker, &container, &due, &report));
+        let agent = Arc::clone(&line);
+        thread::spawn(move || work(&worker, (&container, &agent), &due, &report));
         Self {
             name,
+            mark,
             engine,
             line,
             jobs,
@@ -75,13 +83,21 @@ impl Container {
     }
 }
 
-fn work(engine: &Engine, container: &str, due: &Receiver<Job>, report: &dyn Fn(String)) {
+fn work(
+    engine: &Engine,
+    (container, agent): (&str, &Line),
+    due: &Receiver<Job>,
+    report: &dyn Fn(String),
+) {
     let mut next = due.recv().ok();
     while let Some(job) = next.take() {
         next = match job {
             Job::Start => start(engine, container, due, report),
             Job::Kill(killed) => {
-                if let Err(error) = engine.kill(container) {
+                // An engine that restarts does not answer, but has ended the container.
+                if let Err(error) = engine.kill(container)
+                    && !agent.ended(DIE_MAX)
+                {
                     report(error.to_string());
                 }
                 let _ignored = killed.send(());
@@ -214,10 +230,18 @@ impl Machine for Container {
     }
 
     fn network(&self) -> Option<PathBuf> {
-        let has_power = self.line.begun(START_MAX);
-        let process = self.engine.process(&self.name).ok().flatten();
-        let process = process.filter(|_| has_power)?;
-        Some(format!("/proc/{process}/ns/net").into())
+        self.line.begun(START_MAX).then_some(())?;
+        // The process id that the engine reports may be one of another PID namespace.
+        let is_agent = |it: &Pid| {
+            let arguments = family::arguments(*it).unwrap_or_default();
+            arguments.get(1).is_some_and(|it| it == "machine")
+        };
+        let marked = family::members(family::NODE, &self.mark);
+        let agent = marked
+            .into_iter()
+            .filter(is_agent)
+            .min_by_key(|it| it.as_raw_nonzero())?;
+        Some(format!("/proc/{}/ns/net", agent.as_raw_nonzero()).into())
     }
 }
 

@@ -164,21 +164,12 @@ impl Engine {
     /// Returns a container's writable layer and volumes, with their paths here and in it.
     pub(crate) fn private_files(&self, name: &str) -> Result<Vec<(PathBuf, PathBuf)>, LabError> {
         let shown = self.inspect(name)?;
-        let path = |it: &Value| it.as_str().map(PathBuf::from);
         let layer = path(&shown["GraphDriver"]["Data"]["UpperDir"])
             .unwrap_or_else(|| format!("/proc/{}/root", shown["State"]["Pid"]).into());
-        let volumes = shown["Mounts"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter(|it| it["Type"] == "volume");
-        Ok(volumes
-            .filter_map(|it| path(&it["Source"]).zip(path(&it["Destination"])))
-            .chain([(layer, "/".into())])
-            .collect())
+        Ok([volumes(&shown), vec![(layer, "/".into())]].concat())
     }
 
-    fn inspect(&self, name: &str) -> Result<Value, LabError> {
+    pub(super) fn inspect(&self, name: &str) -> Result<Value, LabError> {
         self.get(
             &format!("look at {name}"),
             &format!("containers/{}/json", listing::encoded(name)),
@@ -258,7 +249,7 @@ impl Engine {
         (&self.docker, &self.runtime)
     }
 
-    fn run<T>(
+    pub(super) fn run<T>(
         &self,
         what: &str,
         timeout: Duration,
@@ -281,6 +272,18 @@ impl Engine {
             why: why.to_string(),
         }
     }
+}
+
+/// Returns the volumes of an inspected container, each with its path here and in the container.
+pub(super) fn volumes(container: &Value) -> Vec<(PathBuf, PathBuf)> {
+    let mounts = container["Mounts"].as_array().into_iter().flatten();
+    let volumes = mounts.filter(|it| it["Type"] == "volume");
+    let paths = volumes.filter_map(|it| path(&it["Source"]).zip(path(&it["Destination"])));
+    paths.collect()
+}
+
+fn path(value: &Value) -> Option<PathBuf> {
+    value.as_str().map(PathBuf::from)
 }
 
 /// Returns whether the engine can limit CPUs. A rootless one refuses a container with a CPU limit

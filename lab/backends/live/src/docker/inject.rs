@@ -25,7 +25,7 @@ const LOADER: &str = "/.looksalive/ld.so";
 pub(super) fn prepare(program: &Path, directory: &Path) -> io::Result<()> {
     let here = |inside: &Path| directory.join(inside.file_name().unwrap_or_default());
     let open = |path: &Path| fs::set_permissions(path, fs::Permissions::from_mode(0o755));
-    fs::create_dir(directory)?;
+    fs::create_dir_all(directory)?;
     let mut bytes = fs::read(program)?;
     for library in libraries(program)? {
         fs::copy(&library, here(&library))?;

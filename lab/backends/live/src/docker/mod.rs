@@ -16,6 +16,7 @@ mod engine;
 mod image;
 mod image_ledger;
 mod inject;
+pub(crate) mod kept;
 mod line;
 mod listing;
 mod protocol;
@@ -23,7 +24,9 @@ mod pull;
 pub(crate) mod relay;
 mod saved;
 mod spec;
+mod start;
 mod sweep;
+mod transfer;
 mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +37,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
-use bollard::models::{ContainerCreateBody, ImageConfig};
+use bollard::models::ImageConfig;
 use plan::Plan;
 
 use crate::ledger::{Ledger, LedgerEntry};
@@ -47,10 +50,12 @@ use container::Container;
 use engine::{Engine, Nature};
 use image::Image;
 pub use image::PROGRAM;
+use kept::{Origin, Origins};
 use line::{Line, Lines};
 pub use saved::{SavedImage, image_name, saved_image};
 use spec::Spec;
-pub(crate) use sweep::{collect, remove};
+use start::Bodies;
+pub(crate) use sweep::{collect, halt, remove, remove_containers};
 
 /// Label with the lab's unique id.
 const LAB_LABEL: &str = "looksalive.lab";
@@ -152,6 +157,10 @@ pub(crate) struct DockerOptions {
     pub(crate) has_whole_machines: bool,
     /// Whether members mount disks.
     pub(crate) has_mounts: bool,
+    /// Whether machines must see file systems that the lab mounts after their start.
+    pub(crate) needs_propagation: bool,
+    /// Whether the containers outlast the lab's daemon, and so may meet a later release.
+    pub(crate) is_kept: bool,
     /// Whether machines reach the KDC at [`KDC`].
     pub(crate) relays_kdc: bool,
     /// Receives progress messages about slow steps.
@@ -213,36 +222,6 @@ impl Docker {
         Ok(name)
     }
 
-    /// Creates and starts all containers in parallel.
-    fn start_all(
-        &self,
-        containers: Vec<(String, ContainerCreateBody)>,
-        ledger: &mut Ledger,
-    ) -> Result<(), LabError> {
-        let (began, count) = (Instant::now(), containers.len());
-        let names = containers.iter().map(|(name, _)| name.clone()).collect();
-        let one = |(name, body): (String, ContainerCreateBody)| {
-            self.engine.create(&name, body)?;
-            self.engine.start(&name)
-        };
-        let all = || {
-            thread::scope(|scope| {
-                let started = containers.into_iter().map(|it| scope.spawn(|| one(it)));
-                let started: Vec<_> = started.collect();
-                let ended = started.into_iter().map(|it| match it.join() {
-                    Ok(started) => started,
-                    Err(panic) => std::panic::resume_unwind(panic),
-                });
-                Ok(ended.collect::<Result<(), LabError>>())
-            })
-        };
-        let made = ledger.enter(&LedgerEntry::Containers { names }, all);
-        made.map_err(LabError::system("cannot write the ledger"))??;
-        let seconds = began.elapsed().as_secs_f64();
-        (self.docker_options.progress)(&format!("{count} containers started in {seconds:.1} s"));
-        Ok(())
-    }
-
     /// Builds each different `build` once, and gives its machines the image.
     fn build_images(&self, lab: &LabFolder, wanted: &mut [Wanted]) -> Result<(), LabError> {
         let mut built = BTreeMap::new();
@@ -274,10 +253,6 @@ impl Docker {
         self.build_images(lab, wanted)?;
         let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
         let names: BTreeSet<&str> = names.collect();
-        if !names.is_empty() {
-            let prepared = inject::prepare(&self.docker_options.program, &lab.injected());
-            prepared.map_err(LabError::path("copy", &self.docker_options.program))?;
-        }
         let find = |name: &str| {
             Ok((
                 name.to_owned(),
@@ -287,30 +262,53 @@ impl Docker {
         names.into_iter().map(find).collect()
     }
 
-    /// Creates the files that the containers mount; returns each
-    /// container's name and configuration.
-    fn prepare(
+    /// Returns the image of each machine: that of its last start if the lab resumes, or else the
+    /// one that the lab file names now.
+    fn origins(
         &self,
         lab: &LabFolder,
         wanted: &mut [Wanted],
         ledger: &mut Ledger,
-    ) -> Result<Vec<(String, ContainerCreateBody)>, LabError> {
-        let nature = self.engine.nature()?;
-        if self.docker_options.adapters {
-            check_adapters().map_err(LabError::NoAdapters)?;
+    ) -> Result<Origins, LabError> {
+        let known = kept::read(lab.path())?;
+        if !known.is_empty() {
+            return Ok(known);
         }
-        let accounts = lab.path().join(spec::ACCOUNTS);
-        users::write_accounts(&accounts).map_err(LabError::path("write to", &accounts))?;
         let configs = self.user_images(lab, wanted)?;
         let needs_ours = wanted.iter().any(|it| it.software.image.is_none());
         let ours = needs_ours.then(|| self.image(ledger)).transpose()?;
+        let of = |machine: &Wanted| {
+            let image = machine.software.image.as_ref();
+            let origin = Origin {
+                image: image.or(ours.as_ref()).cloned().unwrap_or_default(),
+                config: image.and_then(|it| configs.get(it)).cloned(),
+                is_created: false,
+                volumes: Vec::new(),
+            };
+            (machine.name.clone(), origin)
+        };
+        Ok(wanted.iter().map(of).collect())
+    }
+
+    /// Creates the files that the containers mount, and returns their configurations.
+    fn prepare(
+        &self,
+        lab: &LabFolder,
+        wanted: &mut [Wanted],
+        origins: &Origins,
+    ) -> Result<Bodies, LabError> {
+        let (nature, program) = (self.engine.nature()?, &self.docker_options.program);
+        let accounts = lab.path().join(spec::ACCOUNTS);
+        users::write_accounts(&accounts).map_err(LabError::path("write to", &accounts))?;
+        if self.docker_options.is_kept || origins.values().any(|it| it.config.is_some()) {
+            inject::prepare(program, &lab.injected()).map_err(LabError::path("copy", program))?;
+        }
         let mut bodies = Vec::new();
         for wanted in wanted {
-            let image = wanted.software.image.as_deref();
-            let (config, boot) = (
-                image.and_then(|it| configs.get(it)),
-                &mut wanted.software.boot,
-            );
+            let unknown = || LabError::process(&wanted.name, "its image is not recorded");
+            let origin = origins.get(&wanted.name).ok_or_else(unknown)?;
+            let (config, boot) = (origin.config.as_ref(), &mut wanted.software.boot);
+            wanted.stop_signal = config.and_then(|it| it.stop_signal.clone());
             let runs_image = self.docker_options.has_whole_machines && !wanted.is_in_cluster;
             if let Some(config) = config.filter(|_| runs_image || !boot.command().is_empty()) {
                 commands::complete(boot, config);
@@ -320,13 +318,12 @@ impl Docker {
                 wanted,
                 docker_options: &self.docker_options,
                 nature: &nature,
-                image: image.or(ours.as_deref()).unwrap_or_default(),
+                image: &origin.image,
                 config,
             };
             wanted.install(lab, &spec.launch()?)?;
             create_log(&lab.log(&wanted.name))?;
-
-            bodies.push((container_name(lab.uid(), &wanted.name), spec.body()?));
+            bodies.push((wanted.name.clone(), spec.body()?));
         }
         Ok(bodies)
     }
@@ -397,13 +394,20 @@ impl Machines for Docker {
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
         self.sockets = folder.sockets();
-        let bodies = self.prepare(folder, wanted, ledger)?;
+        if self.docker_options.adapters {
+            check_adapters().map_err(LabError::NoAdapters)?;
+        }
+        let origins = self.origins(folder, wanted, ledger)?;
+        let bodies = self.prepare(folder, wanted, &origins)?;
         let line = |it: &Wanted| (it.name.clone(), (it.id, Arc::new(Line::default())));
         let lines: Lines = wanted.iter().map(line).collect();
         let socket = folder.part_socket(MACHINES)?;
         line::listen(&socket, lines.clone(), self.events.clone())
             .map_err(LabError::path("listen at", &socket))?;
-        self.start_all(bodies, ledger)?;
+        self.start_all(folder, bodies, &origins, ledger)?;
+        if self.docker_options.is_kept {
+            kept::note_created(folder, origins)?;
+        }
         self.check_users(folder, wanted, &lines)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
@@ -412,6 +416,7 @@ impl Machines for Docker {
             let report = move |why| events.send(MachineEvent::EngineError(machine.clone(), why));
             Some(Box::new(Container::new(
                 name,
+                folder.mark(&wanted.name),
                 self.engine.clone(),
                 Arc::clone(line),
                 report,
@@ -455,6 +460,21 @@ impl Machines for Docker {
 fn portal(array: usize) -> SocketAddr {
     let port = u16::try_from(array).map_or(PORTAL, |it| PORTAL.saturating_add(it));
     SocketAddr::from(([127, 0, 0, 1], port))
+}
+
+/// Calls the engine for each item at once. Returns all results, or the first error.
+fn in_parallel<T: Send, R: Send>(
+    items: impl IntoIterator<Item = T>,
+    call: impl Fn(T) -> Result<R, LabError> + Sync,
+) -> Result<Vec<R>, LabError> {
+    thread::scope(|scope| {
+        let threads = Vec::from_iter(items.into_iter().map(|it| scope.spawn(|| call(it))));
+        let ended = threads.into_iter().map(|it| match it.join() {
+            Ok(result) => result,
+            Err(panic) => std::panic::resume_unwind(panic),
+        });
+        ended.collect()
+    })
 }
 
 fn portal_socket(sockets: &Path, array: usize) -> PathBuf {

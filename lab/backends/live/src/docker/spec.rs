@@ -63,7 +63,10 @@ pub(super) struct Spec<'a> {
 
 impl Spec<'_> {
     pub(super) fn body(&self) -> Result<ContainerCreateBody, LabError> {
-        let program = self.config.map_or(image::PROGRAM, |_| inject::PROGRAM);
+        let program = match self.is_injected() {
+            true => inject::PROGRAM,
+            false => image::PROGRAM,
+        };
         Ok(ContainerCreateBody {
             hostname: Some(self.wanted.name.clone()),
             user: Some(if self.switches_user() {
@@ -82,6 +85,11 @@ impl Spec<'_> {
             host_config: Some(self.host_config()),
             ..ContainerCreateBody::default()
         })
+    }
+
+    /// Returns whether our program is mounted into the container, and is not that of its image.
+    fn is_injected(&self) -> bool {
+        self.config.is_some() || self.docker_options.is_kept
     }
 
     /// Returns whether the agent starts as root to get capabilities, and then becomes the lab's
@@ -200,7 +208,11 @@ impl Spec<'_> {
             MachineId::Array(array) => {
                 add("--offer", format!("{}={}", socket(array), portal(array)))
             }
-            MachineId::Node(_) | MachineId::Other(_) => {}
+            MachineId::Other(_) => {
+                let directories = wanted.software.tmpfs.keys();
+                directories.for_each(|it| add("--tmpfs", it.clone()));
+            }
+            MachineId::Node(_) => {}
         }
         add("--log", path(lab.log(&wanted.name)));
         if let Some(station) = wanted.station() {
@@ -273,6 +285,7 @@ impl Spec<'_> {
             // user.
             userns_mode: self.nature.is_remapped.then(|| "host".to_owned()),
             sysctls: Some(sysctls),
+            tmpfs: Some(self.wanted.software.tmpfs.clone().into_iter().collect()),
             shm_size: self
                 .wanted
                 .software
@@ -306,20 +319,18 @@ impl Spec<'_> {
         own.retain(|own| wanted.binds.iter().all(|it| it.target != own.target));
         let table = mount_table::read().unwrap_or_default();
         let binds = wanted.binds.iter();
-        let binds = binds.map(|it| mount(it, propagates(&table, &it.source)));
+        let binds = binds.map(|it| mount(it, it.source.is_dir() && propagates(&table, &it.source)));
         own.iter().map(|it| mount(it, false)).chain(binds).collect()
     }
 
     /// Returns the bind mounts for the programs that the image lacks, and for the lab file's
     /// directory.
     fn programs(&self) -> Vec<Bind> {
-        let mut binds = vec![bind(&self.lab.injected(), inject::DIRECTORY, true)];
+        let injected = || bind(&self.lab.injected(), inject::DIRECTORY, true);
+        let mut binds = Vec::from_iter(self.is_injected().then(injected));
         if self.config.is_none() {
             let shared = PROGRAMS.iter().chain(&["/etc/group"]).map(Path::new);
-            binds = shared
-                .filter(|it| it.exists())
-                .map(|it| bind(it, it, true))
-                .collect();
+            binds.extend(shared.filter(|it| it.exists()).map(|it| bind(it, it, true)));
             binds.push(bind(&self.lab.path().join(ACCOUNTS), "/etc/passwd", true));
         }
         binds.extend(self.docker_options.lab_directory.as_deref().and_then(|it| {

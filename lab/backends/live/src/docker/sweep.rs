@@ -10,43 +10,47 @@ use std::time::Duration;
 use super::engine::Engine;
 use super::image::Image;
 use super::listing::Listed;
-use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger};
+use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger, in_parallel, kept};
 use crate::ledger::{self, LedgerEntry};
 use crate::{LabError, LabFolder, Uid};
 
 /// The most rounds of listing and removing containers, since new ones may appear meanwhile.
 const ROUNDS_MAX: usize = 50;
 
-/// Removes all containers of a lab.
+/// Removes all containers of a lab, and the images of its snapshots.
 ///
 /// # Errors
 /// When the engine is not there, or refuses.
 pub(crate) fn remove(lab: &Uid) -> Result<(), LabError> {
+    remove_containers(lab)?;
+    kept::remove_images(&Engine::connect()?, lab, &[])
+}
+
+/// Kills the containers of a lab, and keeps their files.
+pub(crate) fn halt(lab: &Uid) -> Result<(), LabError> {
     let engine = Engine::connect()?;
-    let label = format!("{LAB_LABEL}={lab}");
+    in_parallel(containers(&engine, lab)?, |it| engine.kill(&it.id)).map(drop)
+}
+
+pub(super) fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabError> {
+    let mut listed = engine.containers(&format!("{LAB_LABEL}={lab}"))?;
+    listed.retain(|it| lab_of(it).is_some());
+    Ok(listed)
+}
+
+/// Removes all containers of a lab.
+pub(crate) fn remove_containers(lab: &Uid) -> Result<(), LabError> {
+    let engine = Engine::connect()?;
     for _round in 0..ROUNDS_MAX {
-        let mut left = engine.containers(&label)?;
-        left.retain(|it| lab_of(it).is_some());
+        let left = containers(&engine, lab)?;
         if left.is_empty() {
             return Ok(());
         }
-        remove_all(&engine, &left)?;
+        in_parallel(left, |it| engine.remove(&it.id))?;
         thread::sleep(Duration::from_millis(10));
     }
     let what = format!("remove the containers of lab {lab}");
     Err(engine.error(&what, "there are always more of them"))
-}
-
-fn remove_all(engine: &Engine, left: &[Listed]) -> Result<(), LabError> {
-    thread::scope(|scope| {
-        let removed = left.iter().map(|it| scope.spawn(|| engine.remove(&it.id)));
-        let removed: Vec<_> = removed.collect();
-        let removed = removed.into_iter().map(|it| match it.join() {
-            Ok(removed) => removed,
-            Err(panic) => std::panic::resume_unwind(panic),
-        });
-        removed.collect()
-    })
 }
 
 /// The result of searching an engine for the leftovers of labs.
@@ -100,16 +104,20 @@ fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     recorded.retain(|it| *it != own.name());
     let mut removed = 0;
     for listed in engine.images(IMAGE_LABEL)? {
-        // Podman lists names with their registry.
-        let mut registries = ["localhost/", "docker.io/library/"].into_iter();
-        let name = registries.find_map(|it| listed.strip_prefix(it));
-        let name = name.unwrap_or(&listed);
+        let name = without_registry(&listed);
         if recorded.iter().any(|it| it == name) && engine.remove_image(&listed)? {
             image_ledger::forget(name);
             removed += 1;
         }
     }
     Ok(removed)
+}
+
+/// Returns the name of a listed image as it was given; Podman lists names with their registry.
+pub(super) fn without_registry(listed: &str) -> &str {
+    let mut registries = ["localhost/", "docker.io/library/"].into_iter();
+    let name = registries.find_map(|it| listed.strip_prefix(it));
+    name.unwrap_or(listed)
 }
 
 /// Returns the lab that has created a container. The label alone is not enough: a user's container

@@ -10,7 +10,6 @@ use rhs::outside::Failure;
 
 use super::Live;
 use super::input::ConnectionId;
-use crate::boot::Stage;
 use crate::copy_log;
 
 /// The most distinct failures that are kept; beyond that the oldest is dropped.
@@ -91,7 +90,7 @@ impl Applications for Live {
             .and_then(|it| it.confirm(age));
         Some((
             format!("{machine} {}", stage.problem().or(unconfirmed.as_deref())?),
-            matches!(stage, Stage::Exited(_) | Stage::Broken(_)),
+            stage.has_failed(),
         ))
     }
 
@@ -100,6 +99,14 @@ impl Applications for Live {
         // Checks fail during every start; those that matter are among the failures.
         lines.retain(|it| !it.contains(": health check `"));
         lines
+    }
+
+    fn failed_machines(&self) -> Vec<String> {
+        self.machines_with_failed_command()
+    }
+
+    fn lost_files(&self) -> &[play::LostFile] {
+        &self.own_disks.lost
     }
 
     fn own_files(&self) -> Result<play::OwnFiles, String> {

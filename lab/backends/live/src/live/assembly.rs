@@ -71,6 +71,7 @@ pub(super) fn mount_log(inbox: &Sender<Input>) -> impl Fn(String) + Send + Sync 
 pub(super) fn machines(
     options: &LiveOptions,
     plan: &Plan,
+    folder: &LabFolder,
     inbox: &Sender<Input>,
 ) -> Result<Box<dyn Machines>, LabError> {
     let program = options.program.clone();
@@ -100,6 +101,8 @@ pub(super) fn machines(
         file_directory: plan.programs.file_directory.clone(),
         has_whole_machines: plan.programs.has_whole_machines,
         has_mounts: crate::mounts::disks(plan).next().is_some(),
+        needs_propagation: crate::mounts::are_any(plan, folder),
+        is_kept: options.keeps_data,
         relays_kdc: resolver::relays_kdc(plan, options),
     };
     Ok(Box::new(Docker::new(docker_options, events)?))

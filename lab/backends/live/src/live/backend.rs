@@ -202,7 +202,8 @@ impl Backend for Live {
         self.clock.speed()
     }
 
-    fn flush_own_disk(&mut self, station: usize) {
+    fn shut_down(&mut self, station: usize) {
+        self.stop_commands(std::iter::once(station));
         self.own_disks.shutting_down.insert(station);
     }
 

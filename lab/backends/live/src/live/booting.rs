@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use file::model::Boot;
+use play::Backend;
 use rhs::family;
 
 use super::Live;
@@ -17,6 +18,9 @@ use crate::wanted::Wanted;
 const POLL: Duration = Duration::from_millis(10);
 /// The interval of messages while the lab waits for a machine.
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+
+/// How long a shutdown waits for a machine's command, as `docker stop` does.
+const STOP_MAX: Duration = Duration::from_secs(10);
 
 /// The machines that have commands of their own, by station number.
 #[derive(Debug, Default)]
@@ -59,6 +63,7 @@ impl Live {
         Ok(BootCommands {
             boot: machine.software.boot.clone(),
             launch,
+            stop_signal: machine.stop_signal.clone(),
             program: self.options.program.clone(),
             log: self.folder.log(&machine.name),
             health_file: self.folder.health_file(&machine.name),
@@ -89,7 +94,8 @@ impl Live {
                 awaited = Some(machine.name.clone());
             }
         }
-        due.into_iter().for_each(|it| self.boot(it, true));
+        due.into_iter()
+            .for_each(|it| self.boot(it, !self.is_resumed));
         Ok(awaited)
     }
 
@@ -129,18 +135,47 @@ impl Live {
         })
     }
 
-    /// Describes the machines that do not work. The command of an image that only lends its
-    /// programs to a client may fail.
+    /// Sends the commands of these machines their stop signal, and waits for them to end. The lab
+    /// goes on serving the other machines meanwhile.
+    pub(super) fn stop_commands(&mut self, stations: impl Iterator<Item = usize>) {
+        let booted = stations.filter_map(|it| Some((it, self.boots.running.remove(&it)?)));
+        let mut booted = Vec::from_iter(booted);
+        booted.iter().for_each(|it| it.1.stop());
+        let until = Instant::now() + STOP_MAX;
+        while booted.iter().any(|it| it.1.runs()) && Instant::now() < until {
+            self.run(self.clock.mono() + POLL * self.clock.speed());
+        }
+        booted.retain(|it| it.1.runs());
+        for (station, _) in booted {
+            let name = self.state.plan.names.of_machine(station);
+            let limit = file::span_text(STOP_MAX);
+            self.note_step(&format!(
+                "{name} has a command that is killed {limit} after its stop signal"
+            ));
+        }
+    }
+
+    /// Iterates over the machines that do not work, each with its stage.
+    fn unhealthy(&self) -> impl Iterator<Item = (&plan::Machine, Stage)> {
+        let optional = &self.state.plan.programs.with_optional_command;
+        let stages = self.boot_stages().map(|(_, it, stage)| (it, stage));
+        stages.filter(|(it, stage)| match stage {
+            Stage::Exited(_) => !optional.contains(&it.name),
+            other => other.problem().is_some(),
+        })
+    }
+
+    /// Describes the machines that do not work.
     pub(crate) fn unhealthy_machines(&self) -> Vec<String> {
-        let counts = |it: &(usize, &plan::Machine, Stage)| {
-            let boot = &it.1.software.boot;
-            !matches!(it.2, Stage::Exited(_))
-                || boot.healthcheck.is_some()
-                || !boot.command().is_empty()
+        let describe = |(it, stage): (&plan::Machine, Stage)| {
+            Some(format!("{} {}", it.name, stage.problem()?))
         };
-        self.boot_stages()
-            .filter(counts)
-            .filter_map(|(_, it, stage)| Some(format!("{} {}", it.name, stage.problem()?)))
-            .collect()
+        self.unhealthy().filter_map(describe).collect()
+    }
+
+    /// Returns the names of the machines that will not work before their next boot.
+    pub(crate) fn machines_with_failed_command(&self) -> Vec<String> {
+        let failed = self.unhealthy().filter(|it| it.1.has_failed());
+        failed.map(|it| it.0.name.clone()).collect()
     }
 }

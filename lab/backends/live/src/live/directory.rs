@@ -128,6 +128,9 @@ fn start(
 /// domain controllers' machines, under which clients may address the controller.
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
+    for (alias, addresses) in resolver::aliases(plan) {
+        inside.add_host(&format!("{alias}.{}", directory.domain), &addresses)?;
+    }
     // Skip a machine whose name is the value of `HOST`, the domain controller's host name: the
     // domain's SRV records point to that name.
     let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));

@@ -75,6 +75,8 @@ pub(crate) enum Input {
     EngineError(String, String),
     /// A background client has made a probe.
     Looked { name: String, look: Look },
+    /// A signal asks the lab to stop in order.
+    Stop,
     /// A thread of the lab has a line for the lab's log.
     Note(String),
     /// A shell command has ended, at this time.

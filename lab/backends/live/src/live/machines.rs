@@ -30,8 +30,8 @@ impl Live {
         match command {
             MachineCommand::PowerOff => self.take_power(node),
             MachineCommand::PowerOn => {
-                let mounted = self.own_disks.power_on(node.index());
-                server.power_on();
+                let mounted = self.power_own_disk_on(node.index());
+                self.servers[node.index()].power_on();
                 mounted.unwrap_or_else(|error| self.report_error(&error));
                 self.power_nic_on(node.index());
                 self.boot(node.index(), false);
@@ -155,6 +155,7 @@ impl Live {
 
     /// Starts a new incarnation (run) of a node's cluster service.
     fn launch(&mut self, node: NodeId) -> Result<(), LabError> {
+        self.keep_release(node)?;
         let nic = self.sockets_of(node.index());
         let start = Start {
             folder: &self.folder,

@@ -23,8 +23,10 @@ mod holders;
 mod hosts;
 mod input;
 mod inspect;
+mod keeping;
 mod machines;
 pub(crate) mod nics;
+mod options;
 mod others;
 mod outside;
 mod own_disks;
@@ -45,7 +47,6 @@ mod watchers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
-use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
 
 use administration::{Call, access};
@@ -61,7 +62,7 @@ use plan::Plan;
 use play::LabState;
 use runtime::Clock;
 use server::Server;
-use setup::{begin, make_folder};
+use setup::{begin, begin_again, lock_again, make_folder};
 use targets::Target;
 
 use crate::gate::{self, Gate};
@@ -73,63 +74,11 @@ use crate::ports::Published;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, external, requirements};
 
+pub use keeping::ask_to_stop;
+pub use options::{Backend, LiveOptions};
 pub(crate) use targets::{disk_file, iqn};
 use time::Later;
 use watchers::Watcher;
-
-/// The kind of machines that a lab runs on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Backend {
-    /// Processes of this computer.
-    Local,
-    /// Containers of Docker or Podman.
-    Docker,
-}
-
-impl Backend {
-    /// Returns its name.
-    #[must_use]
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Local => "local",
-            Self::Docker => "docker",
-        }
-    }
-}
-
-/// The options of a live lab.
-#[derive(Clone, Debug)]
-pub struct LiveOptions {
-    /// The kind of its machines.
-    pub backend: Backend,
-    /// Receives progress messages about slow steps while the lab is built.
-    pub progress: fn(&str),
-    /// The `looksalive` executable, from which the lab starts its nodes, targets and helpers.
-    pub program: PathBuf,
-    /// The seed for packet loss and delay.
-    pub seed: u64,
-    /// The speed of the lab's clock, as a multiple of real time.
-    pub speed: u32,
-    /// Whether nodes log every health check.
-    pub trace_polls: bool,
-    /// Whether nodes report the frames that they send, for [`LabState::tap`] to record.
-    pub record_frames: bool,
-    /// The root folder of labs.
-    pub root: PathBuf,
-    /// Machines of backend `local` have network namespaces with adapters of their own.
-    pub expose_tun: bool,
-    /// Records the frames of those adapters.
-    pub capture: Option<crate::Capture>,
-    /// Added to the environment of nodes and targets.
-    pub environment: Vec<(&'static str, String)>,
-}
-
-impl LiveOptions {
-    /// Returns whether machines are created with their adapters, as containers are.
-    fn has_own_networks(&self) -> bool {
-        self.expose_tun && self.backend == Backend::Docker
-    }
-}
 
 /// The machine of a storage array and, if the lab does not run the array's target, that external
 /// array.
@@ -181,6 +130,9 @@ pub struct Live {
     /// Whether a daemon keeps the lab running and serves its socket; false for a lab that only
     /// plays a scenario.
     is_kept: bool,
+    /// Whether the lab continues with the data of an earlier daemon.
+    pub(crate) is_resumed: bool,
+    pub(crate) is_asked_to_stop: bool,
     /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
@@ -194,46 +146,52 @@ impl Live {
     /// # Errors
     /// This version or backend cannot build the lab, or a system call fails.
     pub fn build(mut plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
-        if let Some(what) = plan.only_simulated {
-            let backend = options.backend.label();
-            return Err(LabError::NotHere { backend, what });
-        }
-        let missing = requirements::missing(&plan, options.backend, &options.program);
-        if !missing.is_empty() {
-            return Err(LabError::Missing(missing.join("\n")));
-        }
         let folder = LabFolder::new(&options.root)?;
+        prepare(&mut plan, &options, &folder)?;
         let gate = Gate::of(&folder);
         make_folder(&folder, &gate)?;
-        rhs::family::adopt();
-        if !plan.programs.scripts.is_empty() {
-            plan.programs.lab_directory = Some(folder.path().join("scripts"));
-        }
-        let built = Self::build_in(plan, text, options, folder.clone(), gate);
-        if built.is_err() {
-            gate::warn_if_not_removed(crate::remove(&folder));
-            gate::forget(&folder);
-        }
-        built
+        let begun = begin(&plan, text, &options, &folder, gate);
+        let built = begun.and_then(|it| Self::build_in(plan, options, folder.clone(), it, false));
+        built.inspect_err(|_| gate::end(&folder))
+    }
+
+    /// Starts a kept lab again, with the data in its folder. If its last daemon was killed, its
+    /// machines start as after a power loss.
+    ///
+    /// # Errors
+    /// The lab runs already, or as for [`Self::build`]. Its data stays.
+    pub fn resume(
+        mut plan: Plan,
+        options: LiveOptions,
+        folder: LabFolder,
+    ) -> Result<Self, LabError> {
+        let lock = lock_again(&folder)?;
+        let built = begin_again(&folder, Gate::of(&folder)).and_then(|ledger| {
+            prepare(&mut plan, &options, &folder)?;
+            let lock = lock.try_clone().map_err(LabError::system("cannot lock"))?;
+            let lab = Self::build_in(plan, options, folder.clone(), (lock, ledger), true)?;
+            lab.begin_keeping().map(|()| lab)
+        });
+        built.inspect_err(|_| gate::end(&folder))
     }
 
     fn build_in(
         plan: Plan,
-        text: &str,
         options: LiveOptions,
         folder: LabFolder,
-        gate: Gate,
+        (lock, mut ledger): (fs::File, Ledger),
+        is_resumed: bool,
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
-        let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let external = external::check(&plan, &folder, options.progress)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len());
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
         let mounts = crate::mounts::start(&plan, &folder, &mut ledger, clock, mount_log(&sender))?;
-        let own_disks = own_disks::OwnDisks::create(&plan, &folder, &mut ledger)?;
-        let mut machines = machines(&options, &plan, &sender)?;
+        let own_disks =
+            own_disks::OwnDisks::create(&plan, &folder, &mut ledger, options.keeps_data)?;
+        let mut machines = machines(&options, &plan, &folder, &sender)?;
         let mut wanted = Wanted::all(&plan, &folder, &options)?;
         let mut made = machines.make(&folder, &mut wanted, &mut ledger)?;
         let mut arrays = made.split_off(plan.members.len().min(made.len()));
@@ -276,6 +234,8 @@ impl Live {
             own_disks,
             mounts,
             is_kept: false,
+            is_resumed,
+            is_asked_to_stop: false,
             _span: span,
         };
         lab.start_parts(arrays.into_iter().zip(external).collect(), &wanted)
@@ -285,6 +245,9 @@ impl Live {
     /// Starts the NICs, the Active Directory, the targets (on the machines in `arrays`) and the
     /// nodes.
     fn start_parts(&mut self, arrays: Vec<ArrayParts>, wanted: &[Wanted]) -> Result<(), LabError> {
+        if self.is_resumed {
+            self.resume_machines();
+        }
         self.own_disks.power_on_all()?;
         self.start_nics()?;
         self.start_directory()?;
@@ -362,7 +325,8 @@ impl Live {
         self.state.plan.arrays.get(disk.array).map(iqn)
     }
 
-    /// Ends everything but the nodes, and removes what the lab has created.
+    /// Ends everything but the nodes, and removes what it has created, except the data of a kept
+    /// lab.
     fn take_down(&mut self) -> Result<(), LabError> {
         self.boots.running.clear();
         self.ports.clear();
@@ -371,7 +335,7 @@ impl Live {
         self.others.clear();
         self.nics.clear();
         self.own_disks.clear();
-        crate::remove(&self.folder)
+        crate::remove::end(&self.folder)
     }
 
     fn start_targets(&mut self, machines: Vec<ArrayParts>) -> Result<(), LabError> {
@@ -391,6 +355,23 @@ impl Live {
         }
         Ok(())
     }
+}
+
+/// Checks that a lab can run here, and completes its plan.
+fn prepare(plan: &mut Plan, options: &LiveOptions, folder: &LabFolder) -> Result<(), LabError> {
+    if let Some(what) = plan.only_simulated {
+        let backend = options.backend.label();
+        return Err(LabError::NotHere { backend, what });
+    }
+    let missing = requirements::missing(plan, options.backend, &options.program);
+    if !missing.is_empty() {
+        return Err(LabError::Missing(missing.join("\n")));
+    }
+    rhs::family::adopt();
+    if !plan.programs.scripts.is_empty() {
+        plan.programs.lab_directory = Some(folder.path().join("scripts"));
+    }
+    Ok(())
 }
 
 impl Drop for Live {

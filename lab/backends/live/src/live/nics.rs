@@ -25,7 +25,7 @@ use super::fabric::STATIONS_MAX;
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::LedgerEntry;
-use crate::machine::array_machine;
+use crate::machine::{Activity, array_machine};
 use crate::{Capture, LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to create its adapters.
@@ -332,8 +332,11 @@ impl Live {
         let Some((machine, name)) = machine.zip(self.station_name(station)) else {
             return Ok(false);
         };
-        let network = machine.network();
-        let network = network.ok_or_else(|| LabError::process(name, "it has no network"))?;
+        let network = match machine.network() {
+            Some(network) => network,
+            None if machine.activity() != Activity::None => return Ok(false),
+            None => return Err(LabError::process(name, "it has no network")),
+        };
         let at = self.folder.namespace(name);
         if fs::read_link(&at).is_ok_and(|known| known == network) {
             return Ok(false);

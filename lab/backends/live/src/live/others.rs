@@ -43,7 +43,7 @@ impl Live {
             self.power_own_disk_off(station);
         }
         for station in powered {
-            errors.extend(self.own_disks.power_on(station).err());
+            errors.extend(self.power_own_disk_on(station).err());
             self.boot(station, false);
         }
         errors.iter().for_each(|it| self.report_error(it));

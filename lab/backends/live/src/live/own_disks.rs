@@ -1,25 +1,34 @@
 //! Powers the own disks of machines, and gathers the evidence that a server's data is on them.
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use base::Timestamp;
 use plan::Plan;
-use play::{OwnFiles, PowerLoss};
+use play::{LostFile, OwnFiles, PowerLoss};
 
 use super::Live;
 use crate::ledger::Ledger;
-use crate::mounts::own::{self, OwnDisk};
+use crate::mounts::OwnDiskOptions;
+use crate::mounts::own::{self, FileState, OwnDisk};
 use crate::{LabError, LabFolder, binds};
 
 /// Files here are taken for logs and settings, and not for data.
 const NOT_DATA: [&str; 2] = ["/var/log", "/etc"];
+/// Every HotSpot JVM keeps counters in a folder with this prefix, and never reads them again.
+const JVM_COUNTERS: &str = "hsperfdata_";
+/// The most lost files that are recorded.
+const LOST_MAX: usize = 10_000;
 
 #[derive(Debug)]
 pub(super) struct OwnDisks {
     /// The disk of each machine, by station number.
     disks: Vec<OwnDisk>,
     losses: Vec<PowerLoss>,
+    /// For each machine that is off after a power loss: its time, and the files at that time.
+    before_loss: BTreeMap<usize, (Timestamp, BTreeMap<PathBuf, FileState>)>,
+    pub(super) lost: Vec<LostFile>,
     /// The machines whose next power-off ends a graceful shutdown.
     pub(super) shutting_down: BTreeSet<usize>,
 }
@@ -29,13 +38,20 @@ impl OwnDisks {
         plan: &Plan,
         lab: &LabFolder,
         ledger: &mut Ledger,
+        is_kept: bool,
     ) -> Result<Self, LabError> {
+        let options = OwnDiskOptions {
+            is_kept,
+            is_drilled: plan.programs.has_drill,
+        };
         Ok(Self {
             disks: plan
                 .machines()
-                .map(|it| OwnDisk::create(plan, it, lab, ledger))
+                .map(|it| OwnDisk::create(plan, it, lab, ledger, options))
                 .collect::<Result<_, _>>()?,
             losses: Vec::new(),
+            before_loss: BTreeMap::new(),
+            lost: Vec::new(),
             shutting_down: BTreeSet::new(),
         })
     }
@@ -44,7 +60,7 @@ impl OwnDisks {
         (0..self.disks.len()).try_for_each(|it| self.power_on(it))
     }
 
-    pub(super) fn power_on(&mut self, station: usize) -> Result<(), LabError> {
+    fn power_on(&mut self, station: usize) -> Result<(), LabError> {
         self.shutting_down.remove(&station);
         self.disks[station]
             .power_on()
@@ -57,6 +73,34 @@ impl OwnDisks {
 }
 
 impl Live {
+    /// Mounts a machine's own disk, and records the files that its last power loss has damaged.
+    pub(super) fn power_own_disk_on(&mut self, station: usize) -> Result<(), LabError> {
+        self.own_disks.power_on(station)?;
+        let Some((lost, before)) = self.own_disks.before_loss.remove(&station) else {
+            return Ok(());
+        };
+        let now = self.own_disks.disks[station].files();
+        for (path, before) in before {
+            let after = now.get(&path);
+            if after.is_some_and(|it| (it.size, it.changed) == (before.size, before.changed)) {
+                continue;
+            }
+            let file = LostFile {
+                machine: self.state.plan.names.of_machine(station),
+                disk: before.disk.display().to_string(),
+                path: path.display().to_string(),
+                size_before: before.size,
+                size_after: after.map(|it| it.size),
+                changed: self.time_of(before.changed),
+                lost,
+            };
+            self.own_disks.lost.push(file);
+        }
+        let excess = self.own_disks.lost.len().saturating_sub(LOST_MAX);
+        self.own_disks.lost.drain(..excess);
+        Ok(())
+    }
+
     /// Takes the power of a machine's own disk. Its processes must have ended.
     pub(super) fn power_own_disk_off(&mut self, station: usize) {
         let shuts_down = self.own_disks.shutting_down.remove(&station);
@@ -64,6 +108,10 @@ impl Live {
             let changed = self.own_disks.disks[station]
                 .last_change()
                 .map(|it| self.time_of(it));
+            if self.state.plan.programs.has_drill {
+                let files = (self.clock.mono(), self.own_disks.disks[station].files());
+                self.own_disks.before_loss.insert(station, files);
+            }
             let had_command = self.boot_stages().any(|it| it.0 == station);
             self.own_disks.losses.push(PowerLoss {
                 at: self.clock.mono(),
@@ -119,13 +167,23 @@ impl Live {
                 .filter(|it| !it.read_only)
                 .map(|it| (it.source, it.target)),
         );
-        let is_data = |path: &PathBuf| {
-            !path.starts_with(self.folder.path()) && !NOT_DATA.iter().any(|it| path.starts_with(it))
-        };
+        let is_data = |path: &PathBuf| !path.starts_with(self.folder.path()) && may_be_data(path);
         roots
             .iter()
             .flat_map(own::file_changes)
             .filter(|it| is_data(&it.1))
             .max()
     }
+}
+
+fn may_be_data(path: &Path) -> bool {
+    let folder = path.parent().and_then(|it| it.file_name()?.to_str());
+    !NOT_DATA.iter().any(|it| path.starts_with(it))
+        && !folder.is_some_and(|it| it.starts_with(JVM_COUNTERS))
+}
+
+#[test]
+fn the_counters_of_a_jvm_are_no_data_but_other_temporary_files_may_be() {
+    assert!(!may_be_data(Path::new("/var/tmp/hsperfdata_root/1")));
+    assert!(may_be_data(Path::new("/var/tmp/zookeeper/log.1")));
 }

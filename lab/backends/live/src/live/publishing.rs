@@ -7,6 +7,7 @@ use base::{GroupId, GroupState};
 use play::observation::Observer;
 
 use super::{Backend, Live};
+use crate::kept::Record;
 use crate::ports::{Destination, Network, Published};
 use crate::{LabError, docker};
 
@@ -30,8 +31,17 @@ impl Live {
             Some((Publisher::Role(plan.names.group(name)?), name, *port))
         });
         let shares_network = self.options.backend == Backend::Local && !self.options.expose_tun;
+        let record = Record::read(&self.folder)?;
+        let mut earlier = record.iter().flat_map(|it| &it.ports);
         for (publisher, name, port) in of_machines.chain(of_roles) {
-            let published = Published::open(port, shares_network).map_err(LabError::Missing)?;
+            // A port that the system has chosen is taken again if it is still free.
+            let mut again = port;
+            again
+                .host
+                .set_port(earlier.next().map_or(port.host.port(), |it| *it));
+            let published = Published::open(again, shares_network)
+                .or_else(|_| Published::open(port, shares_network))
+                .map_err(LabError::Missing)?;
             (self.options.progress)(&format!(
                 "port {} of {name} is at {}",
                 port.machine, published.port.host

@@ -59,6 +59,10 @@ impl Live {
             Input::NicError(station, text) => self.report_error_on(&self.log_name(station), &text),
             Input::EngineError(machine, text) => self.report_error_on(&machine, &text),
             Input::Looked { name, look } => self.looked(&name, look),
+            Input::Stop => {
+                self.is_asked_to_stop = true;
+                self.note_step("the lab is asked to stop");
+            }
             Input::Note(text) => self.note_step(&text),
             Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
             Input::TargetReady { place, incarnation } => self.target_ready(place, incarnation),
@@ -77,6 +81,9 @@ impl Live {
             RecordKind::Notice(notice) => self.noticed(node, record.at, notice),
             RecordKind::NodeSnapshot(snapshot) => {
                 self.state.follow(&snapshot);
+                if self.is_resumed {
+                    self.state.outside.names_mut().resume(&self.state.plan);
+                }
                 self.check(&Change::NodeSnapshot(&snapshot));
                 // A service that has halted has no state, although its process is still exiting.
                 if self.servers[node.index()].halted.is_none() {

@@ -103,6 +103,18 @@ pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
     known.map(|(_, address)| (*address).into()).collect()
 }
 
+/// Returns the addresses of each alias. Several machines may have the same one.
+pub(super) fn aliases(plan: &Plan) -> BTreeMap<&str, Vec<IpAddr>> {
+    let mut aliases = BTreeMap::<_, Vec<_>>::new();
+    for machine in every_machine(plan) {
+        for alias in &machine.software.aliases {
+            let addresses = aliases.entry(alias.as_str()).or_default();
+            addresses.extend(addresses_of(plan, machine));
+        }
+    }
+    aliases
+}
+
 impl Live {
     /// Fills the files of all machines.
     pub(super) fn configure_resolvers(&self) -> Result<(), LabError> {
@@ -196,6 +208,10 @@ impl Live {
         for machine in every_machine(&self.state.plan).filter(is_listed) {
             let addresses = addresses_of(&self.state.plan, machine);
             addresses.iter().for_each(|it| line(it, &machine.name));
+        }
+        let aliases = aliases(&self.state.plan).into_iter();
+        for (alias, addresses) in aliases.filter(|_| self.resolver.server.is_none()) {
+            addresses.iter().for_each(|it| line(it, alias));
         }
         for (label, addresses) in &self.resolver.names {
             addresses.iter().for_each(|it| line(it, label));

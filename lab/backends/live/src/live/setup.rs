@@ -2,18 +2,25 @@
 //! remove with the lab) and its first files.
 
 use std::fs;
+use std::io::{self, Write};
+use std::time::Duration;
 
 use plan::Plan;
 
-use super::server;
+use super::{LiveOptions, server};
 use crate::gate::Gate;
+use crate::kept::{Record, Settings};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
+
+const LOCK_TRIES: u32 = 100;
+const LOCK_PAUSE: Duration = Duration::from_millis(10);
 
 /// Locks the lab's folder, creates its ledger, and writes its first files.
 pub(super) fn begin(
     plan: &Plan,
     text: &str,
+    options: &LiveOptions,
     folder: &LabFolder,
     gate: Gate,
 ) -> Result<(fs::File, Ledger), LabError> {
@@ -21,13 +28,51 @@ pub(super) fn begin(
     let lock = folder
         .claim(&plan.lab, text)
         .map_err(LabError::path("lock", &at))?;
+    if options.keeps_data {
+        let settings = Settings {
+            backend: options.backend,
+            seed: options.seed,
+            speed: options.speed,
+            has_nics: options.expose_tun,
+            file_directory: plan.programs.file_directory.clone(),
+        };
+        Record::new(settings).write(folder)?;
+    }
     let at = folder.ledger();
     let mut ledger = Ledger::create(&at, gate).map_err(LabError::path("write to", &at))?;
-    let files = || write_files(plan, folder).map_err(std::io::Error::other);
+    let files = || write_files(plan, folder).map_err(io::Error::other);
     ledger
         .enter(&LedgerEntry::Folder, files)
         .map_err(LabError::system("cannot make the lab"))?;
     Ok((lock, ledger))
+}
+
+/// Takes the lock of a kept lab that has no daemon.
+pub(super) fn lock_again(folder: &LabFolder) -> Result<fs::File, LabError> {
+    let at = folder.lock();
+    let lock = || {
+        let mut lock = fs::File::options().write(true).open(&at)?;
+        // Commands take the lock for a moment, to see whether the lab runs.
+        let is_locked = (0..LOCK_TRIES).any(|it| {
+            std::thread::sleep(LOCK_PAUSE * it.min(1));
+            lock.try_lock().is_ok()
+        });
+        if !is_locked {
+            return Err(io::Error::other("the lab is running"));
+        }
+        lock.set_len(0)?;
+        write!(lock, "{}", std::process::id()).map(|()| lock)
+    };
+    lock().map_err(LabError::path("lock", &at))
+}
+
+/// Prepares the locked folder of a kept lab for another run, and continues its ledger.
+pub(super) fn begin_again(folder: &LabFolder, gate: Gate) -> Result<Ledger, LabError> {
+    let open = gate.enter();
+    crate::kept::reopen(folder)?;
+    drop(open);
+    let at = folder.ledger();
+    Ledger::resume(&at, gate).map_err(LabError::path("write to", &at))
 }
 
 /// Creates the folder of a new lab.

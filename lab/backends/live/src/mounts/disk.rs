@@ -10,7 +10,7 @@ use plan::Plan;
 use runtime::Clock;
 
 use super::recorder::Recorder;
-use super::{MountPoint, is_root, volume_name};
+use super::{Formatted, MountPoint, is_root, volume_name};
 use crate::LabFolder;
 use crate::live::disk_file;
 
@@ -30,9 +30,7 @@ pub(super) struct Disk {
     pub(super) block_bytes: u64,
     /// The recorder of the disk's writes; present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
-    /// Whether it has been formatted. That happens once: a damaged file system must not be
-    /// replaced.
-    pub(super) is_formatted: AtomicBool,
+    pub(super) formatted: Formatted,
     /// The node that mounted the disk last, and whether that node has unsynced writes to lose.
     pub(super) mount: Mutex<Option<(NodeId, bool)>>,
     /// For a shared volume: the nodes that have lost power since the volume's coordinator node last
@@ -56,11 +54,11 @@ impl Disk {
             name: format!("{lun} at {path}"),
             image_name: format!("{}.img", lun.replace('/', ".")),
             recorder: is_recorded.then(|| Recorder::new(file.clone(), stem.clone(), clock)),
+            formatted: Formatted::of(&stem),
             file,
             stem,
             path: path.into(),
             block_bytes: disk.block_bytes.into(),
-            is_formatted: AtomicBool::new(false),
             mount: Mutex::new(None),
             powered_off: Mutex::default(),
             has_dropped_cache: AtomicBool::new(false),

@@ -19,7 +19,7 @@ mod system;
 
 use std::fs::{self, File};
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use plan::Plan;
 use runtime::Clock;
@@ -28,7 +28,7 @@ use crate::binds::Bind;
 use crate::ledger::{self, Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 pub(crate) use service::Mounts;
-pub(crate) use system::{is_root, missing};
+pub(crate) use system::{OwnDiskOptions, is_root, missing};
 
 /// The name of the service's socket.
 pub(crate) const SOCKET: &str = "mounts";
@@ -36,6 +36,12 @@ pub(crate) const SOCKET: &str = "mounts";
 /// Iterates over the disks that their owners mount.
 pub(crate) fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
     plan.disks.iter().filter(|it| it.mount.is_some())
+}
+
+/// Returns whether the lab mounts any file system for its machines.
+pub(crate) fn are_any(plan: &Plan, folder: &LabFolder) -> bool {
+    let has_own = |it| !own::binds(plan, it, folder).is_empty();
+    disks(plan).next().is_some() || (own::check().is_ok() && plan.machines().any(has_own))
 }
 
 /// Iterates over the mounted disks that are cluster shared volumes.
@@ -112,11 +118,34 @@ impl MountPoint {
         };
         let create = || -> io::Result<()> {
             fs::create_dir_all(&self.directory)?;
-            File::create(&self.loop_file)?;
+            // The image of an own disk is there already if the lab resumes.
+            File::options()
+                .create(true)
+                .append(true)
+                .open(&self.loop_file)?;
             system::prepare(&self.directory)
         };
         let created = ledger.enter(&entry, create);
         created.map_err(LabError::path("make the mount point", &self.directory))
+    }
+}
+
+/// The file which records that a disk has its file system. A disk is formatted once: a damaged file
+/// system must not be replaced.
+#[derive(Debug)]
+struct Formatted(PathBuf);
+
+impl Formatted {
+    fn of(disk: &Path) -> Self {
+        Self(disk.with_extension("formatted"))
+    }
+
+    fn is_set(&self) -> bool {
+        self.0.exists()
+    }
+
+    fn set(&self) -> io::Result<()> {
+        crate::durable::write(&self.0, b"")
     }
 }
 

@@ -1,6 +1,7 @@
 //! The own disks of machines: ext4 file systems for a machine's directory and for each path of its
 //! `own-disk`, which lose what was not synced at a power-off.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,8 +9,8 @@ use std::time::SystemTime;
 
 use plan::{Machine, Plan};
 
-use super::system::{self, Mounted};
-use super::{MountPoint, changes, image};
+use super::system::{self, Mounted, OwnDiskOptions};
+use super::{Formatted, MountPoint, changes, image};
 use crate::binds::Bind;
 use crate::ledger::Ledger;
 use crate::{LabError, LabFolder};
@@ -63,12 +64,23 @@ pub(crate) fn file_changes((source, target): &(PathBuf, PathBuf)) -> Vec<(System
         .collect()
 }
 
+/// The state of a regular file on an own disk.
+#[derive(Debug)]
+pub(crate) struct FileState {
+    /// The directory at which the machine sees the file system.
+    pub(crate) disk: PathBuf,
+    pub(crate) size: u64,
+    pub(crate) changed: SystemTime,
+}
+
 /// The own disk of one machine; it may have no file system.
 #[derive(Debug)]
 pub(crate) struct OwnDisk {
-    points: Vec<MountPoint>,
+    /// Each file system, with the directory at which the machine sees it.
+    points: Vec<(MountPoint, PathBuf)>,
     mounted: Vec<Mounted>,
-    is_formatted: bool,
+    has_lost_power: bool,
+    options: OwnDiskOptions,
     lab: String,
 }
 
@@ -80,9 +92,11 @@ impl OwnDisk {
         machine: &Machine,
         lab: &LabFolder,
         ledger: &mut Ledger,
+        options: OwnDiskOptions,
     ) -> Result<Self, LabError> {
         let mut points = Vec::new();
-        for directory in binds(plan, machine, lab).into_iter().map(|it| it.source) {
+        for bind in binds(plan, machine, lab) {
+            let directory = bind.source;
             fs::create_dir_all(&directory).map_err(LabError::path("create", &directory))?;
             if check().is_ok() {
                 let point = MountPoint {
@@ -90,41 +104,50 @@ impl OwnDisk {
                     directory,
                 };
                 point.create(ledger)?;
-                points.push(point);
+                points.push((point, bind.target));
             }
         }
         Ok(Self {
             points,
             mounted: Vec::new(),
-            is_formatted: false,
+            has_lost_power: false,
+            options,
             lab: lab.uid().to_string(),
         })
     }
 
     /// Mounts its file systems, unless they are mounted.
     pub(crate) fn power_on(&mut self) -> io::Result<()> {
-        for point in self.points.iter().skip(self.mounted.len()) {
+        for (point, _) in self.points.iter().skip(self.mounted.len()) {
             let path: &Path = &point.loop_file;
-            if self.is_formatted {
-                // `mount` would reuse the loop device of the same file, with its dead file system.
-                image::copy(&File::open(path)?, path)?;
-            } else {
+            let formatted = Formatted::of(path);
+            let is_new = !formatted.is_set();
+            if is_new {
                 image::create_anew(path)?.set_len(BYTES)?;
                 system::format(path, None, &self.lab)?;
+            } else if self.has_lost_power {
+                // `mount` would reuse the loop device of the same file, with its dead file system.
+                let beside = path.with_extension("new");
+                let copy = image::copy(&File::open(path)?, &beside)?;
+                if self.options.is_kept {
+                    copy.sync_all()?;
+                }
+                fs::rename(beside, path)?;
             }
-            let mounted = Mounted::of_own_disk(point, &self.lab)?;
-            if !self.is_formatted {
+            let mounted = Mounted::of_own_disk(point, self.options, &self.lab)?;
+            if is_new {
                 mounted.initialize(false)?;
+                formatted.set()?;
             }
             self.mounted.push(mounted);
         }
-        self.is_formatted = true;
         Ok(())
     }
 
     /// Unmounts its file systems. Their caches are written out only if the machine `shuts_down`.
     pub(crate) fn power_off(&mut self, shuts_down: bool) -> io::Result<()> {
-        for (_mounted, point) in self.mounted.drain(..).zip(&self.points) {
+        self.has_lost_power = true;
+        for (_mounted, (point, _)) in self.mounted.drain(..).zip(&self.points) {
             if shuts_down {
                 rustix::fs::syncfs(File::open(&point.directory)?)?;
             }
@@ -137,7 +160,24 @@ impl OwnDisk {
     pub(crate) fn last_change(&self) -> Option<SystemTime> {
         self.points
             .iter()
-            .flat_map(|it| changes::scan(&it.directory))
+            .flat_map(|it| changes::scan(&it.0.directory))
             .max()
+    }
+
+    /// Returns its regular files, by their paths on the machine.
+    pub(crate) fn files(&self) -> BTreeMap<PathBuf, FileState> {
+        let mut files = BTreeMap::new();
+        for (point, disk) in &self.points {
+            for (path, metadata) in changes::leaves(&point.directory) {
+                let changed = changes::change_time(&metadata).filter(|_| metadata.is_file());
+                let state = changed.map(|changed| FileState {
+                    disk: disk.clone(),
+                    size: metadata.len(),
+                    changed,
+                });
+                files.extend(state.map(|it| (disk.join(path), it)));
+            }
+        }
+        files
     }
 }

@@ -272,14 +272,14 @@ impl Service {
         point: &MountPoint,
         owner: Option<(u32, u32)>,
     ) -> io::Result<Mounted> {
-        let is_new = !slot.disk.is_formatted.load(Ordering::Acquire);
+        let is_new = !slot.disk.formatted.is_set();
         if is_new {
             system::format(&point.loop_file, owner, &self.lab)?;
         }
         let mounted = Mounted::new(point, self.is_strict, &self.lab)?;
         if is_new {
             mounted.initialize(owner.is_some())?;
-            slot.disk.is_formatted.store(true, Ordering::Release);
+            slot.disk.formatted.set()?;
         }
         // On a shared volume a new mount loses no unsynced writes: the nodes that made them send
         // them again, unless those nodes have failed too.

@@ -54,7 +54,7 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     }
     installed("fusermount3", "fuse3")?;
     installed("fuse2fs", "fuse2fs")?;
-    propagates(&crate::root())
+    crate::roots().iter().try_for_each(|it| propagates(it))
 }
 
 /// Checks that this user can mount the kernel's ext4 from a file; the error has the fix.
@@ -231,6 +231,15 @@ fn mount_ext4(file: &Path, directory: &Path, options: &str, lab: &str) -> io::Re
     )
 }
 
+/// The choices for mounting a machine's own disk.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OwnDiskOptions {
+    /// The image must survive a crash of this computer, and so needs write barriers.
+    pub(crate) is_kept: bool,
+    /// Nothing is written back by itself in the time of a drill.
+    pub(crate) is_drilled: bool,
+}
+
 /// A mounted file system. Dropping it detaches it without waiting for its I/O.
 #[derive(Debug)]
 pub(super) struct Mounted {
@@ -260,15 +269,19 @@ impl Mounted {
         Ok(mounted)
     }
 
-    /// Mounts a machine's own disk. Its image outlives no crash of this computer, so it needs no
-    /// barriers.
-    pub(super) fn of_own_disk(point: &MountPoint, lab: &str) -> io::Result<Self> {
-        Self::in_kernel(
-            &point.loop_file,
-            &point.directory,
-            &format!(",nobarrier{STRICT}"),
-            lab,
-        )
+    /// Mounts a machine's own disk.
+    pub(super) fn of_own_disk(
+        point: &MountPoint,
+        options: OwnDiskOptions,
+        lab: &str,
+    ) -> io::Result<Self> {
+        let barrier = if options.is_kept { "" } else { ",nobarrier" };
+        let journal = match options.is_drilled {
+            true => STRICT,
+            false => ",noauto_da_alloc",
+        };
+        let options = format!("{barrier}{journal}");
+        Self::in_kernel(&point.loop_file, &point.directory, &options, lab)
     }
 
     /// Mounts the partition of a throwaway image over a directory.

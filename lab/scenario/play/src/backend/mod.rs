@@ -202,8 +202,9 @@ pub trait Backend: Any + Deref<Target = LabState> {
         1
     }
 
-    /// Writes out the files of a machine that is about to shut down gracefully.
-    fn flush_own_disk(&mut self, _station: usize) {}
+    /// Ends the command and writes out the files of a machine that is about to shut down
+    /// gracefully.
+    fn shut_down(&mut self, _station: usize) {}
 
     /// Returns the load of the computer, if it has been too high to run the lab on time.
     fn overload(&self) -> Option<Overload> {

@@ -6,13 +6,15 @@ use base::Timestamp;
 use file::model::{DrillPart, Selector};
 use file::position::Position;
 
-use super::Player;
+use super::{Player, lost_files};
 use crate::report::Step;
 
 #[derive(Default)]
 pub(super) struct Parts {
     /// The number of rounds that have begun, in all drills.
     rounds: usize,
+    /// When the first drill began.
+    began: Option<Timestamp>,
     current: Option<Part>,
     /// The time in which the latest `checkpoint` command ran.
     pub(super) checkpoint: Range<Timestamp>,
@@ -24,6 +26,7 @@ struct Part {
     name: String,
     position: Position,
     first_row: usize,
+    began: Timestamp,
     server: Selector,
 }
 
@@ -47,7 +50,10 @@ impl Player<'_> {
                 format!("round {} ({})", self.drill.rounds, round.label())
             }
         };
+        let began = self.now();
+        self.drill.began.get_or_insert(began);
         self.drill.current = Some(Part {
+            began,
             name,
             position,
             first_row: self.rows.len(),
@@ -67,25 +73,27 @@ impl Player<'_> {
         }
     }
 
-    /// Returns the last lines that the server's machine has printed, each after a line break.
+    /// Returns the files that the current part has damaged, and the last output of the machines
+    /// whose command has failed, or else of the server's machine. Each line follows a line break.
     pub(super) fn server_output(&mut self) -> String {
-        let machines = self
-            .drill
-            .current
-            .as_ref()
-            .and_then(|it| self.target.command_machines(&it.server, true).ok());
-        let (applications, mut text) = (
-            self.target.world().and_then(|it| it.applications()),
-            String::new(),
-        );
-        for machine in machines.into_iter().flatten() {
-            let name = self.target.plan().names.of_machine(machine.0.into());
-            text.extend(
-                applications
-                    .iter()
-                    .flat_map(|it| it.last_output(&name))
-                    .map(|line| format!("\n{name} | {line}")),
-            );
+        let Some(part) = &self.drill.current else {
+            return String::new();
+        };
+        let servers = self.target.command_machines(&part.server, true);
+        let Some(applications) = self.target.world().and_then(|it| it.applications()) else {
+            return String::new();
+        };
+        let mut machines = applications.failed_machines();
+        if machines.is_empty() {
+            let (names, servers) = (&self.target.plan().names, servers.into_iter().flatten());
+            machines.extend(servers.map(|it| names.of_machine(it.0.into())));
+        }
+        let lost = applications.lost_files().iter();
+        let lost = lost.filter(|it| it.lost >= part.began);
+        let mut text = lost_files::describe(lost, self.drill.began.unwrap_or(part.began));
+        for name in machines {
+            let lines = applications.last_output(&name).into_iter();
+            text.extend(lines.map(|line| format!("\n{name} | {line}")));
         }
         text
     }

@@ -9,6 +9,7 @@ mod acts;
 mod asked;
 mod drill_command;
 mod drill_parts;
+mod lost_files;
 mod polled;
 mod rows;
 mod ticket;

@@ -13,6 +13,8 @@ use directory::computer::{
 };
 use directory::store::{Call, Caller, Guid, NewObject, Store};
 use file::model::Prestaged;
+use plan::Plan;
+use top::rcm::ResourceParameters;
 use top::restype::{NameAccount, NameEvent, NameSettings};
 
 use super::control::AccountOperation;
@@ -68,6 +70,19 @@ impl Accounts {
     fn remember(&mut self, computer: &Computer) {
         if computer.settings.role == Role::ClusterName {
             self.cluster_object = Some(computer.kept.clone());
+        }
+    }
+
+    /// Learns the CNO's state from the plan's resource for the cluster name, unless it is known.
+    pub(super) fn resume(&mut self, plan: &Plan) {
+        for resource in plan.model.resources.values() {
+            if let ResourceParameters::NetworkName { name, settings, .. } = &resource.parameters
+                && self.cluster_object.is_none()
+                && self.role(name) == Role::ClusterName
+            {
+                let kept = self.kept(name, &settings.account);
+                self.cluster_object = kept.guid.is_some().then_some(kept);
+            }
         }
     }
 

@@ -238,6 +238,14 @@ impl Names {
         }
     }
 
+    /// Takes the password of the cluster's computer object from the cluster database, in a lab that
+    /// resumes a cluster which an earlier run has set up.
+    pub fn resume(&mut self, plan: &Plan) {
+        if let Some(accounts) = &mut self.accounts {
+            accounts.resume(plan);
+        }
+    }
+
     /// Returns the delay until a name is registered again, after a registration with this outcome.
     pub(super) fn registered_again_after(&self, last: Option<&Outcome>) -> Option<Duration> {
         let has_failed = last.is_some_and(|it| it.report.dns.is_some_and(|status| status != 0));

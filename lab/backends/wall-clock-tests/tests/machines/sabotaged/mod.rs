@@ -150,6 +150,7 @@ impl Factory for Nodes {
 
 fn options(nodes: &Nodes) -> LiveOptions {
     LiveOptions {
+        keeps_data: false,
         environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},

@@ -180,6 +180,7 @@ fn the_program_of_a_registered_type_runs_its_resources() {
 fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
     let bench = prepared();
     let options = LiveOptions {
+        keeps_data: false,
         environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},

@@ -64,7 +64,7 @@ impl Session {
         let (off, paused) = (Rule::Off(at), Rule::Paused(at));
         let is_off = self.world.networks.has(off);
         if matches!(fault, Some(MachineFault::Reboot | MachineFault::ShutDown)) {
-            self.world.flush_own_disk(at.0.into());
+            self.world.shut_down(at.0.into());
         }
         match fault {
             None => return faults::lift_network_rules(&mut self.world, &[off]),

@@ -1,21 +1,26 @@
 //! Runs what a machine starts whenever it gets power: its main command, `exec` and its health
 //! check.
 
+mod process;
+mod stage;
+
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use file::model::{Boot, Healthcheck};
+use file::model::{Boot, Healthcheck, RestartWhen};
 use parking_lot::Mutex;
 use rhs::launch::{Launch, exit_code};
 
 use crate::part_logs;
+use process::Main;
+pub(crate) use stage::Stage;
 
 /// The interval at which a process or a container is polled.
 const POLL: Duration = Duration::from_millis(20);
@@ -28,55 +33,20 @@ const EXEC_MAX: Duration = Duration::from_secs(300);
 /// that its peer was restarted.
 const STEADY: Duration = Duration::from_secs(2);
 
-/// How far a machine has come since it got power.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) enum Stage {
-    #[default]
-    Off,
-    /// Its commands are being started.
-    Booting,
-    /// Its health check has not succeeded yet.
-    Starting,
-    Healthy,
-    /// Its health check fails, as the text says.
-    Unhealthy(String),
-    /// Its main command has ended with an error, as the text says.
-    Exited(String),
-    /// A command could not be run, as the text says.
-    Broken(String),
-}
-
-impl Stage {
-    pub(crate) fn label(&self) -> Option<&'static str> {
-        match self {
-            Self::Off => None,
-            Self::Booting | Self::Starting => Some("starting"),
-            Self::Healthy => Some("healthy"),
-            Self::Unhealthy(_) | Self::Broken(_) => Some("unhealthy"),
-            Self::Exited(_) => Some("exited"),
-        }
-    }
-
-    /// Returns why the machine does not work, as a phrase that follows its name.
-    pub(crate) fn problem(&self) -> Option<&str> {
-        match self {
-            Self::Healthy => None,
-            Self::Off => Some("has no power"),
-            Self::Booting | Self::Starting => Some("is still starting"),
-            Self::Unhealthy(why) | Self::Exited(why) | Self::Broken(why) => Some(why),
-        }
-    }
-
-    pub(crate) fn is_pending(&self) -> bool {
-        matches!(self, Self::Booting | Self::Starting)
-    }
-}
+/// The first and the longest delay before a main command is started again; Docker's values.
+const RESTART_DELAYS: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(60)];
+/// After this time a restarted command counts as running, and its delay starts over.
+const RESTART_STEADY: Duration = Duration::from_secs(10);
+/// From this delay on, a command that keeps ending makes its machine unhealthy.
+const RESTART_LOOP: Duration = Duration::from_secs(3);
 
 /// The commands of one machine, and where they run.
 #[derive(Debug)]
 pub(crate) struct BootCommands {
     pub(crate) boot: Boot,
     pub(crate) launch: Launch,
+    /// The signal that ends the main command, if it is not SIGTERM.
+    pub(crate) stop_signal: Option<String>,
     /// The `looksalive` executable.
     pub(crate) program: PathBuf,
     pub(crate) log: PathBuf,
@@ -99,6 +69,7 @@ struct Probes {
 pub(crate) struct Booted {
     stage: Arc<Mutex<Stage>>,
     probes: Arc<Mutex<Probes>>,
+    main: Main,
     has_check: bool,
 }
 
@@ -111,8 +82,9 @@ impl Booted {
     ) -> Self {
         let stage = Arc::new(Mutex::new(Stage::Booting));
         let has_check = commands.boot.active_healthcheck().is_some();
-        let probes = Arc::default();
+        let (probes, main) = (Arc::default(), Main::default());
         let run = Run {
+            main: main.clone(),
             probes: Arc::clone(&probes),
             commands,
             is_first,
@@ -123,8 +95,20 @@ impl Booted {
         Self {
             stage,
             probes,
+            main,
             has_check,
         }
+    }
+
+    /// Asks the main command to end, and starts no more commands.
+    pub(crate) fn stop(&self) {
+        *self.stage.lock() = Stage::Off;
+        self.main.terminate();
+    }
+
+    /// Returns whether the main command runs.
+    pub(crate) fn runs(&self) -> bool {
+        self.main.runs()
     }
 
     pub(crate) fn stage(&self) -> Stage {
@@ -160,6 +144,7 @@ impl Drop for Booted {
 struct Run {
     commands: Arc<BootCommands>,
     is_first: bool,
+    main: Main,
     stage: Arc<Mutex<Stage>>,
     probes: Arc<Mutex<Probes>>,
     report: Box<dyn Fn(&str) + Send>,
@@ -167,23 +152,19 @@ struct Run {
 
 impl Run {
     fn run(&self) {
-        let mut main = None;
         self.set_health_file(false);
-        match self.start(&mut main) {
-            Ok(()) => self.watch(&mut main),
+        match self.start() {
+            Ok(()) => self.watch(),
             Err(why) => self.set(Stage::Broken(why)),
         }
         self.set_health_file(false);
-        let _reaped = main.map(|mut it| it.wait());
+        while self.main.runs() {
+            thread::sleep(WATCH);
+        }
     }
 
-    fn start(&self, main: &mut Option<Child>) -> Result<(), String> {
-        let BootCommands {
-            boot,
-            launch,
-            program,
-            ..
-        } = &*self.commands;
+    fn start(&self) -> Result<(), String> {
+        let BootCommands { boot, launch, .. } = &*self.commands;
         while self.has_power()
             && launch
                 .container
@@ -192,16 +173,7 @@ impl Run {
         {
             thread::sleep(POLL);
         }
-        let argv = boot.command();
-        if !argv.is_empty() {
-            let started = self
-                .launch(&argv)
-                .check(program)
-                .and_then(|()| self.spawn(&argv, true));
-            *main = Some(
-                started.map_err(|why| format!("cannot start `{}`: {why}", command_line(&argv)))?,
-            );
-        }
+        self.start_main()?;
         for argv in &boot.exec {
             match self
                 .execute(argv, EXEC_MAX, true)
@@ -215,24 +187,72 @@ impl Run {
         Ok(())
     }
 
+    fn start_main(&self) -> Result<(), String> {
+        let argv = self.commands.boot.command();
+        if argv.is_empty() {
+            return Ok(());
+        }
+        let launch = Launch {
+            stop_signal: self.commands.stop_signal.clone(),
+            ..self.launch(&argv)
+        };
+        let checked = launch.check(&self.commands.program);
+        // The lock keeps a shutdown from missing a command that is just being started.
+        let mut main = self.main.0.lock();
+        let started = checked.and_then(|()| self.spawn(&launch, true));
+        let failed = |why| format!("cannot start `{}`: {why}", command_line(&argv));
+        *main = Some(started.map_err(failed)?);
+        Ok(())
+    }
+
+    /// Handles the end of the main command, which is started again after `delay` if its policy says
+    /// so. The error is the final stage of the machine.
+    fn main_ended(&self, code: u8, delay: Duration) -> Result<(), Stage> {
+        let command = self.commands.boot.command();
+        let failure = self.failure(&command, code);
+        let why = format!("has a command that ended: {failure}");
+        match (self.commands.boot.restart, code) {
+            // A command that succeeds may have left a daemon.
+            (RestartWhen::Never | RestartWhen::Failed, 0) => return Ok(()),
+            (RestartWhen::Never, _) => {
+                return Err(Stage::Exited(with_advice(
+                    why,
+                    &command,
+                    &self.commands.log,
+                )));
+            }
+            _ => (self.report)(&format!("{why}; it is started again")),
+        }
+        self.set_health_file(false);
+        self.set(match delay < RESTART_LOOP {
+            true => Stage::Starting,
+            false => Stage::Unhealthy(format!("has a command that keeps ending: {failure}")),
+        });
+        let until = Instant::now() + delay;
+        while self.has_power() && Instant::now() < until {
+            thread::sleep(POLL);
+        }
+        self.start_main().map_err(Stage::Broken)
+    }
+
     /// Follows the main command and the health check until the machine loses power.
-    fn watch(&self, main: &mut Option<Child>) {
+    fn watch(&self) {
         let check = self.commands.boot.active_healthcheck();
         self.set(check.map_or(Stage::Healthy, |_| Stage::Starting));
-        let (began, mut failures) = (Instant::now(), 0);
-        let mut next = began;
-        while self.has_power() && (main.is_some() || check.is_some()) {
-            // A command that succeeds may have left a daemon.
-            if let Some(status) = main.as_mut().and_then(|it| it.try_wait().ok()?)
-                && main.take().is_some()
-                && !status.success()
-            {
-                self.set_health_file(false);
-                let command = self.commands.boot.command();
-                return self.set(Stage::Exited(format!(
-                    "has a command that ended: {}",
-                    self.failure(&command, exit_code(status))
-                )));
+        let (mut began, mut failures) = (Instant::now(), 0);
+        let (mut next, [mut delay, longest]) = (began, RESTART_DELAYS);
+        while self.has_power() && (self.main.0.lock().is_some() || check.is_some()) {
+            if began.elapsed() >= RESTART_STEADY {
+                delay = RESTART_DELAYS[0];
+            }
+            if let Some(code) = self.main.take_exit() {
+                if let Err(stage) = self.main_ended(code, delay) {
+                    return self.set(stage);
+                }
+                (began, next) = (Instant::now(), Instant::now());
+                delay = longest.min(delay * 2);
+            } else if check.is_none() && began.elapsed() >= STEADY {
+                self.set(Stage::Healthy);
             }
             if let Some(check) = check.filter(|_| Instant::now() >= next) {
                 let pause = self.check(check, began, &mut failures);
@@ -294,7 +314,7 @@ impl Run {
     fn execute(&self, argv: &[String], timeout: Duration, is_logged: bool) -> Result<(), String> {
         let (line, began) = (command_line(argv), Instant::now());
         let mut child = self
-            .spawn(argv, is_logged)
+            .spawn(&self.launch(argv), is_logged)
             .map_err(|why| format!("`{line}`: {why}"))?;
         while began.elapsed() < timeout {
             match child
@@ -333,7 +353,7 @@ impl Run {
         }
     }
 
-    fn spawn(&self, argv: &[String], is_logged: bool) -> io::Result<Child> {
+    fn spawn(&self, launch: &Launch, is_logged: bool) -> io::Result<Child> {
         // The lock keeps a power-off from missing a process that is just being started.
         let stage = self.stage.lock();
         if *stage == Stage::Off {
@@ -347,7 +367,7 @@ impl Run {
                 .map(Stdio::from),
             false => Ok(Stdio::null()),
         };
-        self.launch(argv)
+        launch
             .command(&self.commands.program)
             .process_group(0)
             .stdin(Stdio::null())
@@ -379,6 +399,21 @@ impl Run {
         } else {
             fs::remove_file(path)
         };
+    }
+}
+
+/// Adds the reason to the failure of an init system, which insists on being process 1.
+fn with_advice(failure: String, command: &[String], log: &Path) -> String {
+    let program = command.first().and_then(|it| it.rsplit('/').next());
+    let mut output = part_logs::output_tail(log).into_iter();
+    let is_init = matches!(program, Some("init" | "systemd"))
+        || output.any(|it| it.to_lowercase().contains("as pid 1"));
+    match is_init {
+        true => format!(
+            "{failure}; a machine's command is never process 1, which systemd and s6-overlay \
+             need, so set `entrypoint` to the server itself"
+        ),
+        false => failure,
     }
 }
 

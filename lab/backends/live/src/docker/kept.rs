@@ -1,0 +1,174 @@
+//! The containers of a kept lab, which outlast its daemon, and their part of its snapshots.
+//!
+//! A snapshot has an image of each container, which the engine keeps, and an archive of each of its
+//! volumes. Archives that lie in the lab's own folder have not been put into their container yet.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use bollard::models::ImageConfig;
+use serde::{Deserialize, Serialize};
+
+use super::engine::Engine;
+use super::{LAB_LABEL, container_name, in_parallel, sweep};
+use crate::machine::array_machine;
+use crate::{LabError, LabFolder, Uid, durable, ledger};
+
+/// The name of the folder for containers, in that of a lab or a snapshot.
+pub(crate) const FOLDER: &str = "containers";
+/// The name of the images of snapshots, without the tag.
+const REPOSITORY: &str = "looksalive-snapshot";
+
+/// The origin of one machine's container.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Origin {
+    /// The image that the container is created from.
+    pub(super) image: String,
+    /// The settings of the user's image when the lab was built; `None` for the default image.
+    pub(super) config: Option<ImageConfig>,
+    /// Whether the container should exist.
+    pub(super) is_created: bool,
+    /// The paths of the volumes that have an archive.
+    pub(super) volumes: Vec<PathBuf>,
+}
+
+/// The origins of a lab's containers, by machine name.
+pub(super) type Origins = BTreeMap<String, Origin>;
+
+fn origins_file(folder: &Path) -> PathBuf {
+    folder.join(FOLDER).join("origins.json")
+}
+
+fn archive(folder: &Path, machine: &str, volume: usize) -> PathBuf {
+    folder.join(FOLDER).join(format!("{machine}.{volume}.tar"))
+}
+
+/// Reads the origins in the folder of a lab or a snapshot; none if it has no containers.
+pub(super) fn read(folder: &Path) -> Result<Origins, LabError> {
+    let path = origins_file(folder);
+    match fs::read(&path).and_then(|it| Ok(serde_json::from_slice(&it)?)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Origins::new()),
+        read => read.map_err(LabError::path("read", &path)),
+    }
+}
+
+fn write(folder: &Path, origins: &Origins) -> Result<(), LabError> {
+    let path = origins_file(folder);
+    let written = fs::create_dir_all(folder.join(FOLDER))
+        .and_then(|()| durable::write(&path, &serde_json::to_vec(origins)?));
+    written.map_err(LabError::path("write to", &path))
+}
+
+/// Puts the archives of a restored snapshot into a container's volumes.
+pub(super) fn fill_volumes(
+    engine: &Engine,
+    lab: &LabFolder,
+    machine: &str,
+    origin: &Origin,
+) -> Result<(), LabError> {
+    for (number, volume) in origin.volumes.iter().enumerate() {
+        let (name, from) = (container_name(lab.uid(), machine), volume.parent());
+        let archive = archive(lab.path(), machine, number);
+        if archive.exists() {
+            engine.upload(&name, from.unwrap_or(volume), &archive)?;
+            fs::remove_file(&archive).map_err(LabError::path("remove", &archive))?;
+        }
+    }
+    Ok(())
+}
+
+/// Records that all containers exist.
+pub(super) fn note_created(lab: &LabFolder, mut origins: Origins) -> Result<(), LabError> {
+    origins.values_mut().for_each(|it| it.is_created = true);
+    write(lab.path(), &origins)
+}
+
+/// Saves the files of a stopped lab's containers for the snapshot in the folder `to`.
+pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
+    let origins = read(lab.path())?;
+    if origins.is_empty() {
+        return Ok(());
+    }
+    let engine = Engine::connect()?;
+    let id = Uid::new().map_err(LabError::system("cannot draw the snapshot's id"))?;
+    fs::create_dir(to.join(FOLDER)).map_err(LabError::path("create", to))?;
+    let saved = in_parallel(origins, |(machine, origin)| {
+        if !origin.is_created {
+            return Err(LabError::Missing(
+                "the lab has not run since it was restored; start it, and save it then".to_owned(),
+            ));
+        }
+        let (name, tag) = (
+            container_name(lab.uid(), &machine),
+            format!("{id}-{machine}"),
+        );
+        engine.commit(&name, REPOSITORY, &tag)?;
+        let volumes = engine.volumes(&name)?;
+        for (number, volume) in volumes.iter().enumerate() {
+            engine.download(&name, volume, &archive(to, &machine, number))?;
+        }
+        let origin = Origin {
+            image: format!("{REPOSITORY}:{tag}"),
+            config: origin.config,
+            is_created: false,
+            volumes,
+        };
+        Ok((machine, origin))
+    })?;
+    write(to, &saved.into_iter().collect())
+}
+
+/// Checks that the engine still has the images of a snapshot.
+pub(crate) fn check(snapshot: &Path) -> Result<(), LabError> {
+    let origins = read(snapshot)?;
+    if origins.is_empty() {
+        return Ok(());
+    }
+    let engine = Engine::connect()?;
+    for (machine, Origin { image, .. }) in origins {
+        if engine.image(&image)?.is_none() {
+            return Err(LabError::Missing(format!(
+                "the engine no longer has the image {image} with the files of {machine}, so the \
+                 snapshot cannot be restored; `docker image prune --all` removes such images"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Removes the images of a lab's snapshots that none of the folders `users` names.
+pub(crate) fn remove_unused_images(lab: &LabFolder, users: &[PathBuf]) -> Result<(), LabError> {
+    if !ledger::has_containers(&lab.ledger()) {
+        return Ok(());
+    }
+    let mut used = Vec::new();
+    for user in users {
+        used.extend(read(user)?.into_values().map(|it| it.image));
+    }
+    remove_images(&Engine::connect()?, lab.uid(), &used)
+}
+
+/// Removes the images of a lab's snapshots, except those in `used`.
+pub(super) fn remove_images(engine: &Engine, lab: &Uid, used: &[String]) -> Result<(), LabError> {
+    for listed in engine.images(&format!("{LAB_LABEL}={lab}"))? {
+        let name = sweep::without_registry(&listed);
+        let is_ours = name.split(':').next() == Some(REPOSITORY);
+        if is_ours && used.iter().all(|it| it != name) {
+            engine.remove_image(&listed)?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a lab has containers, and only those of its arrays may run.
+pub(crate) fn are_all_off(lab: &LabFolder) -> bool {
+    let mut origins = read(lab.path()).unwrap_or_default();
+    origins.retain(|name, _| !name.starts_with(&array_machine("")));
+    let is_off = |engine: &Engine, machine: &str| {
+        let process = engine.process(&container_name(lab.uid(), machine));
+        matches!(process, Ok(None))
+    };
+    !origins.is_empty()
+        && Engine::connect().is_ok_and(|engine| origins.keys().all(|it| is_off(&engine, it)))
+}

@@ -1,0 +1,82 @@
+//! Creates and starts the containers of a lab, or starts those that a kept lab already has.
+
+use std::time::Instant;
+
+use bollard::models::ContainerCreateBody;
+
+use super::kept::{self, Origins};
+use super::{Docker, container_name, in_parallel, sweep};
+use crate::ledger::{Ledger, LedgerEntry};
+use crate::{LabError, LabFolder};
+
+/// The names of machines, each with the configuration of its container.
+pub(super) type Bodies = Vec<(String, ContainerCreateBody)>;
+
+/// Part of the error with which Docker refuses a bind that is to show later mounts.
+const NO_PROPAGATION: &str = "not a shared or slave mount";
+
+impl Docker {
+    /// Starts all containers. On an engine that has mounts of its own, as Docker Desktop has, binds
+    /// then do not show later mounts.
+    pub(super) fn start_all(
+        &self,
+        lab: &LabFolder,
+        mut bodies: Bodies,
+        origins: &Origins,
+        ledger: &mut Ledger,
+    ) -> Result<(), LabError> {
+        match self.start_once(lab, bodies.clone(), origins, ledger) {
+            Err(LabError::Engine { why, .. }) if why.contains(NO_PROPAGATION) => {}
+            started => return started,
+        }
+        if self.docker_options.needs_propagation || origins.values().any(|it| it.is_created) {
+            return Err(LabError::Missing(
+                "this container engine does not see the mounts of this computer, as Docker Desktop \
+                 does not, so it cannot give containers `mount` or `own-disk`; install an engine \
+                 in this system (`sudo apt-get install docker.io`), or use `--backend local`"
+                    .to_owned(),
+            ));
+        }
+        sweep::remove_containers(lab.uid())?;
+        let configs = bodies.iter_mut().filter_map(|it| it.1.host_config.as_mut());
+        for mount in configs.flat_map(|it| it.mounts.iter_mut().flatten()) {
+            mount.bind_options = None;
+        }
+        self.start_once(lab, bodies, origins, ledger)
+    }
+
+    fn start_once(
+        &self,
+        lab: &LabFolder,
+        bodies: Bodies,
+        origins: &Origins,
+        ledger: &mut Ledger,
+    ) -> Result<(), LabError> {
+        let (began, count) = (Instant::now(), bodies.len());
+        let (progress, name_of) = (self.docker_options.progress, container_name);
+        let names = bodies.iter().map(|it| name_of(lab.uid(), &it.0)).collect();
+        let existing = sweep::containers(&self.engine, lab.uid())?;
+        let one = |(machine, body): (String, ContainerCreateBody)| {
+            let (name, origin) = (name_of(lab.uid(), &machine), origins.get(&machine));
+            if !existing.iter().any(|it| it.names().any(|it| it == name)) {
+                if origin.is_some_and(|it| it.is_created) {
+                    progress(&format!(
+                        "warning: the engine no longer has the container of {machine}; its files \
+                         are lost, apart from those on disks and in binds"
+                    ));
+                }
+                self.engine.create(&name, body)?;
+            }
+            origin.map_or(Ok(()), |it| {
+                kept::fill_volumes(&self.engine, lab, &machine, it)
+            })?;
+            self.engine.start(&name)
+        };
+        let all = || Ok(in_parallel(bodies, one));
+        let made = ledger.enter(&LedgerEntry::Containers { names }, all);
+        made.map_err(LabError::system("cannot write the ledger"))??;
+        let seconds = began.elapsed().as_secs_f64();
+        progress(&format!("{count} containers started in {seconds:.1} s"));
+        Ok(())
+    }
+}

@@ -1,0 +1,130 @@
+//! Labs that outlast their daemon: their record, and stopping them from outside.
+//!
+//! All data of such a lab is in its folder, apart from the files of its containers, which the
+//! engine keeps. Whatever a kill leaves there is a state that [`crate::Live::resume`] can start.
+
+mod record;
+mod snapshots;
+
+use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::{LabError, LabFolder, client, docker, remove};
+pub use record::{Record, Settings, State};
+pub use snapshots::Snapshot;
+
+/// How long a daemon may take to stop its lab. It gives its nodes two minutes.
+const STOP_MAX: Duration = Duration::from_secs(300);
+const POLL: Duration = Duration::from_millis(10);
+
+/// A kept lab. While this value exists, no other command can stop, start, save or restore the lab.
+#[derive(Debug)]
+pub struct Kept {
+    folder: LabFolder,
+    lock: File,
+}
+
+impl Kept {
+    /// Takes a lab's lock for commands.
+    ///
+    /// # Errors
+    /// Another command has it, or the lab is gone.
+    pub fn lock(folder: &LabFolder) -> Result<Self, LabError> {
+        let path = folder.path().join("commands.lock");
+        let lock = File::create(&path).map_err(LabError::path("lock", &path))?;
+        match lock.try_lock() {
+            Ok(()) => Ok(Self {
+                folder: folder.clone(),
+                lock,
+            }),
+            Err(fs::TryLockError::WouldBlock) => Err(LabError::Missing(
+                "another command is stopping, starting, saving or restoring this lab; \
+                 try again when it has ended"
+                    .to_owned(),
+            )),
+            Err(error) => Err(LabError::path("lock", &path)(error.into())),
+        }
+    }
+
+    /// Returns the lab's folder.
+    #[must_use]
+    pub fn folder(&self) -> &LabFolder {
+        &self.folder
+    }
+
+    /// Stops the lab in order and keeps its data; of a killed lab, removes all but the data.
+    /// Returns what could not be done in order.
+    ///
+    /// # Errors
+    /// The daemon does not end, or a disk cannot be unmounted.
+    pub fn stop(&self) -> Result<Vec<String>, LabError> {
+        let was_running = client::is_kept(&self.folder);
+        if was_running {
+            self.end_daemon()?;
+        }
+        let record = Record::read(&self.folder)?;
+        if record.as_ref().is_some_and(|it| it.state != State::Stopped) {
+            remove::halt(&self.folder)?;
+        }
+        let warnings = record.filter(|_| was_running).map(|it| it.warnings);
+        Ok(warnings.unwrap_or_default())
+    }
+
+    fn end_daemon(&self) -> Result<(), LabError> {
+        let daemon = fs::read_to_string(self.folder.lock()).unwrap_or_default();
+        if let Some(daemon) = daemon.parse().ok().and_then(Pid::from_raw) {
+            let _ended = kill_process(daemon, Signal::TERM);
+        }
+        let until = Instant::now() + STOP_MAX;
+        while client::is_kept(&self.folder) {
+            if Instant::now() >= until {
+                return Err(LabError::Missing(format!(
+                    "the lab daemon has not ended; after `kill -9 {daemon}`, `looksalive start` \
+                     resumes the lab as after a power loss"
+                )));
+            }
+            std::thread::sleep(POLL);
+        }
+        Ok(())
+    }
+
+    /// Returns whether the lab has containers and none of them but those of arrays runs, as after a
+    /// restart of the engine.
+    #[must_use]
+    pub fn has_lost_containers(&self) -> bool {
+        docker::kept::are_all_off(&self.folder)
+    }
+}
+
+/// Returns the space that a lab's folder takes on its disk, in bytes.
+#[must_use]
+pub fn size(folder: &LabFolder) -> u64 {
+    let device = folder.path().metadata().map_or(0, |it| it.dev());
+    size_below(folder.path(), device)
+}
+
+fn size_below(path: &Path, device: u64) -> u64 {
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    let size = |entry: fs::DirEntry| {
+        let metadata = entry.metadata().ok().filter(|it| it.dev() == device)?;
+        let below = metadata.is_dir().then(|| size_below(&entry.path(), device));
+        Some(metadata.blocks() * 512 + below.unwrap_or(0))
+    };
+    entries.filter_map(size).sum()
+}
+
+/// Prepares the folder of a lab for its next daemon, which holds its lock.
+pub(crate) fn reopen(folder: &LabFolder) -> Result<(), LabError> {
+    if Record::read(folder)?.is_some_and(|it| it.state != State::Stopped) {
+        remove::halt(folder)?;
+    }
+    snapshots::finish_restore(folder)?;
+    Record::update(folder, |it| {
+        it.state = State::Started;
+        it.warnings.clear();
+    })
+}

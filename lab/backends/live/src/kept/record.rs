@@ -1,0 +1,113 @@
+//! The record of a lab that is kept: what `start` needs besides the lab file and the data.
+
+use std::fs;
+use std::io;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Backend, LabError, LabFolder, durable};
+
+/// The version of the format of a kept lab's folder.
+const FORMAT: u32 = 1;
+
+/// The choices with which `up` has built a lab.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Settings {
+    /// The kind of its machines.
+    pub backend: Backend,
+    /// The seed for packet loss and delay.
+    pub seed: u64,
+    /// The speed of its clock, as a multiple of real time.
+    pub speed: u32,
+    /// Whether its machines have virtual NICs.
+    pub has_nics: bool,
+    /// The directory of the lab file; `None` for a built-in lab.
+    pub file_directory: Option<PathBuf>,
+}
+
+/// How a kept lab's last daemon has ended, if it has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum State {
+    /// `up` has not finished, so the lab has no data to keep.
+    Building,
+    /// It runs, or its daemon was killed.
+    Started,
+    /// Nothing but its data is left.
+    Stopped,
+}
+
+/// The content of `kept.json`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Record {
+    kept_lab: u32,
+    /// The choices of `up`.
+    #[serde(flatten)]
+    pub settings: Settings,
+    /// The state of the lab.
+    pub state: State,
+    /// Whether the lab was ever stopped or saved, so that `gc` leaves its data alone.
+    pub is_protected: bool,
+    /// The ports of this computer at which the lab has published its own, in its order.
+    pub(crate) ports: Vec<u16>,
+    /// What the last stop could not do in order.
+    pub warnings: Vec<String>,
+}
+
+impl Record {
+    pub(crate) fn new(settings: Settings) -> Self {
+        Self {
+            kept_lab: FORMAT,
+            settings,
+            state: State::Building,
+            is_protected: false,
+            ports: Vec::new(),
+            warnings: Vec::new(),
+        }
+    }
+
+    /// Reads the record of a lab; `None` if the lab is not kept.
+    ///
+    /// # Errors
+    /// The file is damaged, or of a later release.
+    pub fn read(folder: &LabFolder) -> Result<Option<Self>, LabError> {
+        let path = folder.record();
+        let parse = |bytes: Vec<u8>| {
+            let document: serde_json::Value = serde_json::from_slice(&bytes)?;
+            match document["kept_lab"].as_u64() {
+                Some(format) if format > FORMAT.into() => Err(io::Error::other(format!(
+                    "it has format {format}, and this program reads {FORMAT}; use a later release"
+                ))),
+                _ => Ok(serde_json::from_value(document)?),
+            }
+        };
+        match fs::read(&path).and_then(parse) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            read => read.map(Some).map_err(LabError::path("read", &path)),
+        }
+    }
+
+    pub(crate) fn write(&self, folder: &LabFolder) -> Result<(), LabError> {
+        let path = folder.record();
+        let text = serde_json::to_vec_pretty(self).map_err(io::Error::from);
+        let written = text.and_then(|it| durable::write(&path, &it));
+        written.map_err(LabError::path("write to", &path))
+    }
+
+    /// Changes the record of a lab, if it has one.
+    pub(crate) fn update(
+        folder: &LabFolder,
+        change: impl FnOnce(&mut Self),
+    ) -> Result<(), LabError> {
+        let Some(before) = Self::read(folder)? else {
+            return Ok(());
+        };
+        let mut record = before.clone();
+        change(&mut record);
+        match record == before {
+            true => Ok(()),
+            false => record.write(folder),
+        }
+    }
+}

@@ -1,0 +1,255 @@
+//! Snapshots of a kept lab: copies of its data, in its own folder.
+//!
+//! A copy is made under a temporary name, synced, and then renamed. So a full disk or a kill leaves
+//! the lab and its snapshots as they were, or as the command would have left them.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::SystemTime;
+
+use super::{Kept, size_below};
+use crate::{LabError, LabFolder, docker, durable};
+
+/// The entries of a lab's folder that hold its data.
+const DATA: [&str; 4] = ["nodes", "arrays", "directory", "mounts"];
+/// The name of a copy that is not complete, or is being deleted.
+const INCOMPLETE: &str = "incomplete";
+/// The name of a complete copy whose entries are to replace those of the lab.
+const RESTORING: &str = "restoring";
+const NAME_MAX: usize = 64;
+
+/// A saved state of a lab.
+#[derive(Clone, Debug)]
+pub struct Snapshot {
+    /// The name under which it was saved.
+    pub name: String,
+    /// When it was saved.
+    pub saved: SystemTime,
+    /// The space that it takes in the lab's folder, in bytes.
+    pub size: u64,
+}
+
+impl Snapshot {
+    /// Returns the snapshots of a lab, oldest first.
+    #[must_use]
+    pub fn all(folder: &LabFolder) -> Vec<Self> {
+        use std::os::unix::fs::MetadataExt;
+        let entries = fs::read_dir(folder.snapshots()).into_iter().flatten();
+        let of = |entry: fs::DirEntry| {
+            let metadata = entry.metadata().ok()?;
+            Some(Self {
+                name: entry.file_name().into_string().ok()?,
+                saved: metadata.modified().ok()?,
+                size: size_below(&entry.path(), metadata.dev()),
+            })
+        };
+        let mut all = Vec::from_iter(entries.flatten().filter_map(of));
+        all.sort_by_key(|it| it.saved);
+        all
+    }
+
+    /// Checks the name of a snapshot.
+    ///
+    /// # Errors
+    /// It is empty or too long, or has other characters than letters, digits, `-`, `_` and `.`.
+    pub fn check_name(name: &str) -> Result<String, String> {
+        let is_plain = |it: char| it.is_alphanumeric() || "-_.".contains(it);
+        let is_valid = name.starts_with(char::is_alphanumeric) && name.chars().all(is_plain);
+        match is_valid && name.len() <= NAME_MAX {
+            true => Ok(name.to_owned()),
+            false => Err(format!(
+                "write up to {NAME_MAX} letters, digits, `-`, `_` and `.`, such as before-patching"
+            )),
+        }
+    }
+}
+
+impl Kept {
+    /// Saves the data of the lab, which must be stopped, as a snapshot that does not exist yet.
+    ///
+    /// # Errors
+    /// The disk is full, or the container engine fails. Nothing has changed then.
+    pub fn save(&self, name: &str) -> Result<(), LabError> {
+        finish_restore(&self.folder)?;
+        let (snapshots, lab) = (self.folder.snapshots(), self.folder.path());
+        let saved = self.copy(lab, &DATA).and_then(|copy| {
+            docker::kept::save(&self.folder, &copy)?;
+            let named = fs::create_dir_all(&snapshots)
+                .and_then(|()| durable::sync_all(&copy))
+                .and_then(|()| durable::rename(&copy, &snapshots.join(name)));
+            named.map_err(LabError::path("write to", &snapshots))
+        });
+        saved.and(self.remove_unused())
+    }
+
+    /// Replaces the lab's data by that of a snapshot. It stops the lab once it has a whole copy.
+    ///
+    /// # Errors
+    /// The disk is full, or the container engine has lost the snapshot's files; nothing has changed
+    /// then. After a later error, the next start completes the restore.
+    pub fn restore(&self, name: &str) -> Result<(), LabError> {
+        let snapshot = self.folder.snapshots().join(name);
+        docker::kept::check(&snapshot)?;
+        let restored = self.copy(&snapshot, &all_data()).and_then(|copy| {
+            self.stop()?;
+            finish_restore(&self.folder)?;
+            let restoring = self.folder.path().join(RESTORING);
+            let named = durable::sync_all(&copy).and_then(|()| durable::rename(&copy, &restoring));
+            named.map_err(LabError::path("write to", &restoring))?;
+            finish_restore(&self.folder)
+        });
+        restored.and(self.remove_incomplete())
+    }
+
+    /// Deletes a snapshot.
+    ///
+    /// # Errors
+    /// Its files or images cannot be removed.
+    pub fn delete(&self, name: &str) -> Result<(), LabError> {
+        self.remove_incomplete()?;
+        let snapshot = self.folder.snapshots().join(name);
+        let renamed = durable::rename(&snapshot, &self.incomplete());
+        renamed.map_err(LabError::path("remove", &snapshot))?;
+        self.remove_unused()
+    }
+
+    fn incomplete(&self) -> PathBuf {
+        self.folder.path().join(INCOMPLETE)
+    }
+
+    fn remove_incomplete(&self) -> Result<(), LabError> {
+        remove_folder(&self.incomplete())
+    }
+
+    /// Removes an incomplete copy, and the images that neither the lab nor a snapshot has.
+    fn remove_unused(&self) -> Result<(), LabError> {
+        self.remove_incomplete()?;
+        let snapshots = fs::read_dir(self.folder.snapshots()).into_iter().flatten();
+        let mut users = Vec::from_iter(snapshots.flatten().map(|it| it.path()));
+        let lab = self.folder.path();
+        users.extend([lab.to_owned(), lab.join(RESTORING)]);
+        docker::kept::remove_unused_images(&self.folder, &users)
+    }
+
+    /// Copies these entries of a folder, and returns the incomplete copy. Owners, links and the
+    /// holes of sparse files are kept, and a file system that can share blocks does.
+    fn copy(&self, from: &Path, entries: &[&str]) -> Result<PathBuf, LabError> {
+        self.remove_incomplete()?;
+        let (to, sources) = (self.incomplete(), entries.iter().map(|it| from.join(it)));
+        let run = || {
+            fs::create_dir(&to)?;
+            let mut cp = Command::new("cp");
+            cp.args(["--archive", "--reflink=auto", "--"]);
+            cp.args(sources.filter(|it| it.exists())).arg(&to);
+            // If this process is killed, `cp` keeps the lock for as long as it writes.
+            let ended = cp.stdin(Stdio::from(self.lock.try_clone()?)).output()?;
+            let errors = String::from_utf8_lossy(&ended.stderr);
+            match ended.status.success() {
+                true => Ok(()),
+                false => Err(io::Error::other(
+                    errors.lines().next().unwrap_or("cp failed"),
+                )),
+            }
+        };
+        run().map_err(LabError::path("copy", from)).map(|()| to)
+    }
+}
+
+fn all_data() -> Vec<&'static str> {
+    [&DATA[..], &[docker::kept::FOLDER]].concat()
+}
+
+/// Completes a restore that has a whole copy, if there is one. It can be repeated after a kill.
+pub(super) fn finish_restore(folder: &LabFolder) -> Result<(), LabError> {
+    let restoring = folder.path().join(RESTORING);
+    if !restoring.exists() {
+        return Ok(());
+    }
+    if restoring.join(docker::kept::FOLDER).exists() {
+        docker::remove_containers(folder.uid())?;
+    }
+    for entry in all_data() {
+        let (new, old) = (restoring.join(entry), folder.path().join(entry));
+        if new.exists() {
+            remove_folder(&old)?;
+            durable::rename(&new, &old).map_err(LabError::path("write to", &old))?;
+        }
+    }
+    remove_folder(&restoring)
+}
+
+fn remove_folder(path: &Path) -> Result<(), LabError> {
+    match fs::remove_dir_all(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.map_err(LabError::path("remove", path)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lab_with(root: &Path, text: &str) -> Kept {
+        let folder = LabFolder::new(root).unwrap();
+        folder.create().unwrap();
+        fs::write(folder.lock(), "").unwrap();
+        let kept = Kept::lock(&folder).unwrap();
+        write(&kept, text);
+        kept
+    }
+
+    fn write(kept: &Kept, text: &str) {
+        for entry in DATA {
+            fs::create_dir_all(kept.folder.path().join(entry)).unwrap();
+            fs::write(kept.folder.path().join(entry).join("file"), text).unwrap();
+        }
+    }
+
+    fn texts(kept: &Kept) -> [String; 4] {
+        DATA.map(|it| fs::read_to_string(kept.folder.path().join(it).join("file")).unwrap())
+    }
+
+    #[test]
+    fn a_snapshot_stays_sparse_and_can_be_restored_again_and_again() {
+        let root = tempfile::tempdir().unwrap();
+        let kept = lab_with(root.path(), "old");
+        let disk = fs::File::create(kept.folder.path().join("arrays/disk")).unwrap();
+        disk.set_len(1 << 30).unwrap();
+        kept.save("first").unwrap();
+        assert!(Snapshot::all(&kept.folder)[0].size < 1 << 20);
+        for _ in 0..2 {
+            write(&kept, "new");
+            kept.restore("first").unwrap();
+            assert_eq!(texts(&kept), ["old"; 4]);
+        }
+        kept.delete("first").unwrap();
+        assert!(Snapshot::all(&kept.folder).is_empty());
+    }
+
+    #[test]
+    fn a_restore_that_was_killed_at_any_entry_is_completed() {
+        for done in 0..DATA.len() {
+            let root = tempfile::tempdir().unwrap();
+            let kept = lab_with(root.path(), "old");
+            let lab = kept.folder.path();
+            let copy = kept.copy(lab, &DATA[done..]).unwrap();
+            fs::rename(copy, lab.join(RESTORING)).unwrap();
+            for entry in &DATA[done..] {
+                fs::write(lab.join(entry).join("file"), "new").unwrap();
+            }
+            fs::remove_dir_all(lab.join(DATA[done])).unwrap();
+            finish_restore(&kept.folder).unwrap();
+            assert_eq!(texts(&kept), ["old"; 4]);
+        }
+    }
+
+    #[test]
+    fn a_name_is_not_a_path() {
+        assert!(Snapshot::check_name("übung-1.2").is_ok());
+        for name in ["", "..", "a/b", "-f", ".hidden"] {
+            assert!(Snapshot::check_name(name).is_err(), "{name}");
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Stops a kept lab in order, and gives a resumed one the state of its machines back.
+
+use std::fs;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::sync::mpsc::Sender;
+use std::time::{Duration, Instant};
+
+use base::NodeId;
+use bottom::txlog::FileName;
+use play::{Backend, machines};
+
+use super::Live;
+use super::input::Input;
+use crate::kept::{Record, State};
+use crate::{LabError, durable};
+
+/// How long the cluster services may take to stop, in real time.
+const STOP_MAX: Duration = Duration::from_secs(120);
+const POLL: Duration = Duration::from_millis(50);
+
+/// The inbox of the kept lab that this process serves, once it has data to keep.
+static INBOX: OnceLock<Sender<Input>> = OnceLock::new();
+
+/// Asks the kept lab of this process to stop in order; returns false if there is none yet.
+#[must_use]
+pub fn ask_to_stop() -> bool {
+    let Some(inbox) = INBOX.get() else {
+        return false;
+    };
+    // A lab that no longer reads its inbox is stopping already.
+    let _ = inbox.send(Input::Stop);
+    true
+}
+
+impl Live {
+    /// Makes the lab's data outlast this process, if the lab is to be kept.
+    pub(crate) fn begin_keeping(&self) -> Result<(), LabError> {
+        if !self.options.keeps_data {
+            return Ok(());
+        }
+        let path = self.folder.path();
+        durable::sync_all(path).map_err(LabError::path("sync", path))?;
+        Record::update(&self.folder, |record| {
+            record.state = State::Started;
+            record.ports = self.ports.iter().map(|it| it.1.port.host.port()).collect();
+        })?;
+        INBOX.get_or_init(|| self.sender.clone());
+        Ok(())
+    }
+
+    /// Makes the lab end with its data, like one that is not kept.
+    pub(crate) fn end_keeping(&self) {
+        let _not_kept = fs::remove_file(self.folder.record());
+    }
+
+    fn release_file(&self, node: NodeId) -> PathBuf {
+        let name = self.state.plan.names.of_node(node);
+        self.folder.node(&name).join("release")
+    }
+
+    /// Records the release of a kept lab's node, which an upgrade may have changed.
+    pub(super) fn keep_release(&self, node: NodeId) -> Result<(), LabError> {
+        let path = self.release_file(node);
+        let release = self.state.machines[node.index()].version;
+        let planned = self.state.plan.members[node.index()].version;
+        if !self.options.keeps_data || (release == planned && !path.exists()) {
+            return Ok(());
+        }
+        let written = durable::write(&path, release.label().as_bytes());
+        written.map_err(LabError::path("write to", &path))
+    }
+
+    /// Reads which machines of a resumed lab are in the cluster, and their releases. The roles come
+    /// with the first report of a member.
+    pub(super) fn resume_machines(&mut self) {
+        self.state.plan.expect_any_change();
+        for node in Vec::from_iter(self.servers.iter().map(|it| it.id)) {
+            let release = fs::read_to_string(self.release_file(node)).unwrap_or_default();
+            let folder = self.folder.node(&self.servers[node.index()].name);
+            let database = folder.join(FileName::Hive.label()).metadata();
+            let machine = &mut self.state.machines[node.index()];
+            machine.version = release.parse().unwrap_or(machine.version);
+            machine.evicted = !database.is_ok_and(|it| it.len() > 0);
+        }
+    }
+
+    /// Shuts all machines down: first their cluster services, as Stop-Cluster does, and then their
+    /// own commands. Dropping the lab ends the rest.
+    pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
+        // This comes first, because a computer that shuts down may not wait for the rest.
+        let protected = Record::update(&self.folder, |it| it.is_protected = true);
+        let mut warnings = Vec::new();
+        let until = Instant::now() + STOP_MAX;
+        // A service that loses quorum is started again, so the request is repeated.
+        while !self.those(|it| it.runs).is_empty() && Instant::now() < until {
+            for node in self.those(|it| it.frozen).iter() {
+                let _stays_frozen = machines::thaw(self, node);
+            }
+            for node in self.those(|it| it.runs && !it.stopping).iter() {
+                machines::stop(self, node);
+            }
+            self.run(self.now() + POLL * self.clock.speed());
+        }
+        for node in self.those(|it| it.powered).iter() {
+            if self.state.machines[node.index()].runs {
+                warnings.push(format!(
+                    "the cluster service of {} did not stop within {}, and was killed",
+                    self.state.plan.names.of_node(node),
+                    file::span_text(STOP_MAX)
+                ));
+            }
+            // This also cancels a start that is due.
+            machines::stop(self, node);
+        }
+        let stations = 0..self.state.plan.machines().count();
+        self.stop_commands(stations.clone());
+        for station in stations {
+            self.own_disks.shutting_down.insert(station);
+            self.power_own_disk_off(station);
+        }
+        protected?;
+        Record::update(&self.folder, |it| it.warnings = warnings)
+    }
+}
