@@ -29,10 +29,7 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
             overrides,
         );
         if let Some(lab) = &mut checked.lab {
-            lab.scripts = SCRIPTS
-                .into_iter()
-                .filter(|it| lab.text.contains(&format!("./{}", it.0)))
-                .collect();
+            add_scripts(lab);
         }
         return Ok(checked);
     }
@@ -53,6 +50,12 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
         }
         (None, outcome) => outcome,
     }
+}
+
+/// Gives a built-in lab the scripts that it names.
+pub(crate) fn add_scripts(lab: &mut Lab) {
+    let is_named = |it: &(&str, &str)| lab.text.contains(&format!("./{}", it.0));
+    lab.scripts = SCRIPTS.into_iter().filter(is_named).collect();
 }
 
 const LISTS: &str = "`looksalive run` lists the labs, `looksalive lessons` the lessons";

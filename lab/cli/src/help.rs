@@ -15,13 +15,14 @@ const FIRST_DAY: [(&str, &[&str]); 2] = [
 ];
 
 /// All other commands that are not hidden, a line for each group.
-const OTHERS: [(&str, &[&str]); 6] = [
+const OTHERS: [(&str, &[&str]); 7] = [
     (
         "Running labs",
         &[
             "up", "ps", "inspect", "events", "logs", "capture", "down", "gc",
         ],
     ),
+    ("Keep a lab", &["stop", "start", "snapshot", "restore"]),
     (
         "Act on a running lab",
         &[

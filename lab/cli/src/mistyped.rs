@@ -8,8 +8,8 @@ const HABITS: [(&[&str], &str); 7] = [
     (&["version"], "--version"),
     (&["status", "state", "stat", "show", "info"], "inspect"),
     (&["list", "ls"], "ps"),
-    (&["start"], "up"),
-    (&["stop", "destroy"], "down"),
+    (&["deploy"], "up"),
+    (&["destroy"], "down"),
     (&["validate", "lint"], "check"),
     (&["init", "create"], "new"),
 ];

@@ -13,7 +13,7 @@ use crate::backend::{Backend, LiveRun};
 
 #[cfg(feature = "suite")]
 pub(crate) use for_suite::{
-    allow_many_files, chap, conformance, control, daemon, doctor, gc, shell,
+    allow_many_files, chap, conformance, control, daemon, doctor, gc, kept, shell,
 };
 
 /// Does nothing, because this build starts no processes or containers that could outlast it.

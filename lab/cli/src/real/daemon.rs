@@ -1,11 +1,13 @@
-//! The daemon that `looksalive up` starts for a lab of processes or containers.
+//! The daemon that `looksalive up` and `start` start for a lab of processes or containers.
 
 use std::fs::File;
 use std::time::Duration;
 
 use admin::Response;
 use anyhow::Context;
-use lab::{Live, NotStarted, Startup};
+use file::model::Lab;
+use lab::kept::Record;
+use lab::{LabFolder, Live, NotStarted, Startup};
 use play::Session;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -13,7 +15,7 @@ use super::local;
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::running::live::Recorder;
-use crate::running::up::{Up, report};
+use crate::running::up::{KEEPS_RUNNING, Up, report};
 
 /// How long a lab may take to become quorate before `up` gives up and takes it down.
 const QUORATE_MAX: Duration = Duration::from_secs(120);
@@ -23,7 +25,7 @@ pub(crate) fn detach() -> std::io::Result<()> {
     Ok(rustix::process::setsid().map(drop)?)
 }
 
-/// Asks a daemon to take its lab down.
+/// Asks a daemon to end its lab.
 pub(crate) fn terminate(daemon: u32) {
     let _ended = i32::try_from(daemon)
         .ok()
@@ -32,61 +34,100 @@ pub(crate) fn terminate(daemon: u32) {
 }
 
 /// Runs as the daemon, which serves the lab until it is taken down.
-pub(crate) fn keep(up: &Up, lab: file::model::Lab, backend: Backend) -> anyhow::Result<Exit> {
+pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> {
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
-    ctrlc::set_handler(crate::end)?;
     let seed = crate::run::seed(&lab, up.seed);
-    let machines = (machines, up.expose);
-    let local = match local::build(&lab, seed, machines, up.speed, None).and_then(|mut local| {
-        local.listen()?;
-        Ok(local)
-    }) {
-        Ok(local) => local,
+    let startup = startup(up.wait.then_some(up.timeout), up.as_listed);
+    let keeps_data = super::kept::can_be_kept(&lab);
+    serve(lab, seed, startup, "was taken down", |lab| {
+        local::build(lab, seed, (machines, up.expose), up.speed, None, keeps_data)
+    })
+}
+
+/// Runs as the daemon of a kept lab that is started again.
+pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Result<Exit> {
+    let settings = Record::read(&folder)?.context("the lab is gone")?.settings;
+    let text = std::fs::read(folder.lab_file()).context("cannot read the lab's file")?;
+    let lab = file::check("lab.yaml", &text).lab;
+    let path = folder.lab_file().display().to_string();
+    let mut lab = lab.with_context(|| format!("{path} is damaged; `check` it"))?;
+    lab.file_directory.clone_from(&settings.file_directory);
+    if lab.file_directory.is_none() {
+        crate::built_in::add_scripts(&mut lab);
+    }
+    serve(
+        lab,
+        settings.seed,
+        startup(wait, false),
+        KEEPS_RUNNING,
+        |lab| local::resume(lab, &settings, folder),
+    )
+}
+
+fn startup(roles: Option<Duration>, plays_scenario: bool) -> Startup {
+    Startup {
+        quorum: QUORATE_MAX,
+        roles,
+        plays_scenario,
+    }
+}
+
+/// Builds a lab and serves it. `fate` says what becomes of it if it does not get ready.
+fn serve(
+    lab: Lab,
+    seed: u64,
+    startup: Startup,
+    fate: &str,
+    build: impl FnOnce(&Lab) -> anyhow::Result<Live>,
+) -> anyhow::Result<Exit> {
+    ctrlc::set_handler(|| {
+        if !lab::ask_to_stop() {
+            crate::end();
+        }
+    })?;
+    let live = match build(&lab).and_then(|mut it| Ok(it.listen().map(|()| it)?)) {
+        Ok(live) => live,
         Err(error) => {
             report(&Response::refused(format!("{error:#}")));
             return Ok(Exit::NotBuilt);
         }
     };
-    redirect_stderr(&local.folder().log("lab"))?;
+    redirect_stderr(&live.folder().log("lab"))?;
     let recorder = Box::new(Recorder::default());
-    let startup = Startup {
-        quorum: QUORATE_MAX,
-        roles: up.wait.then_some(up.timeout),
-        plays_scenario: up.as_listed,
-    };
-    lab::serve(lab, local, seed, startup, recorder, |it| {
-        report(&started(it, startup.roles.unwrap_or(QUORATE_MAX)));
+    lab::serve(lab, live, seed, startup, recorder, |it| {
+        report(&started(it, startup.roles.unwrap_or(QUORATE_MAX), fate));
     });
     Ok(Exit::Good)
 }
-fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration) -> Response {
+
+fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration, fate: &str) -> Response {
     let timeout = timeout.as_secs_f64();
     match outcome {
         Ok(status) => Response::Status {
             status: Box::new(status),
         },
-        Err(NotStarted::CommandFailed(lines)) => Response::refused(format!(
-            "the lab cannot get ready and was taken down:\n{}",
-            lines.join("\n")
-        )),
-        Err(NotStarted::NotKept(why)) => {
-            Response::refused(format!("the lab cannot be kept and was taken down: {why}"))
-        }
         Err(NotStarted::NoQuorum(Some(lacks))) => Response::refused(format!(
-            "the lab did not become quorate and was taken down: {lacks}"
+            "the lab did not become quorate and {fate}: {lacks}"
         )),
         Err(NotStarted::NotReady(lines)) => Response::refused(format!(
-            "the lab was not ready within {timeout} s (--timeout) and was taken down:\n{}",
+            "the lab was not ready within {timeout} s (--timeout) and {fate}:\n{}",
+            lines.join("\n")
+        )),
+        Err(NotStarted::CommandFailed(lines)) => Response::refused(format!(
+            "the lab cannot get ready and {fate}:\n{}",
             lines.join("\n")
         )),
         Err(NotStarted::Scenario(lines)) => Response::refused(format!(
-            "the lab did not reach the listed state and was taken down:\n{}",
+            "the lab did not reach the listed state and {fate}:\n{}",
             lines.join("\n")
         )),
+        Err(NotStarted::NotKept(why)) => {
+            Response::refused(format!("the lab cannot be kept and {fate}: {why}"))
+        }
         Err(NotStarted::NoQuorum(None)) => Response::refused(format!(
-            "the lab did not become quorate within {timeout} s and was taken down; \
+            "the lab did not become quorate within {timeout} s and {fate}; \
              `run` shows its timeline"
         )),
     }

@@ -9,7 +9,14 @@ use crate::output;
 
 /// Removes what killed labs have left behind.
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
-    let collected = lab::collect(&lab::root());
+    let mut collected = Collected::default();
+    for found in lab::roots().iter().map(|it| lab::collect(it)) {
+        collected.labs.extend(found.labs);
+        collected.stopped.extend(found.stopped);
+        collected.images += found.images;
+        collected.errors.extend(found.errors);
+    }
+    collected.errors.dedup();
     let text = match format {
         Format::Json => format!("{:#}\n", document(&collected)),
         Format::Text => render(&collected),
@@ -31,7 +38,14 @@ fn document(collected: &Collected) -> Value {
         })
     });
     let labs: Vec<_> = labs.collect();
-    json!({ "version": 1, "removed": labs, "images": collected.images, "errors": collected.errors })
+    let stopped = Vec::from_iter(collected.stopped.iter().map(lab::Uid::as_str));
+    json!({
+        "version": 1,
+        "removed": labs,
+        "stopped": stopped,
+        "images": collected.images,
+        "errors": collected.errors,
+    })
 }
 
 fn render(collected: &Collected) -> String {
@@ -43,6 +57,9 @@ fn render(collected: &Collected) -> String {
         format!("removed {}: {} processes{folder}\n", it.uid, it.processes)
     };
     let mut lines: String = collected.labs.iter().map(line).collect();
+    for uid in &collected.stopped {
+        lines += &format!("stopped {uid}: its data stays for `start`, until `down`\n");
+    }
     match collected.images {
         0 => {}
         1 => lines.push_str("removed 1 image\n"),

@@ -6,7 +6,8 @@ use anyhow::Context;
 use conformance::{BackendSubject, Factory, Refusal, Subject};
 use file::model::Lab;
 
-use lab::{Backend, Capture, LabError, Live, LiveOptions};
+use lab::kept::Settings;
+use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
 use plan::Plan;
 use play::Session;
 
@@ -26,13 +27,15 @@ impl backend::Backend {
     }
 }
 
-/// Builds a lab that ends with this process. `expose` is the value of `--expose`.
+/// Builds a lab that ends with this process, except for its data if it `keeps_data`. `expose` is
+/// the value of `--expose`.
 pub(crate) fn build(
     lab: &Lab,
     seed: u64,
     (backend, expose): (Backend, Option<Expose>),
     speed: u32,
     capture: Option<Capture>,
+    keeps_data: bool,
 ) -> anyhow::Result<Live> {
     let plan = Plan::new(lab)?;
     let has_default_nics = || {
@@ -47,10 +50,28 @@ pub(crate) fn build(
         expose_tun: expose == Some(Expose::Tun) || lab.needs_nics().is_some() || has_default_nics(),
         capture,
         speed,
+        keeps_data,
+        root: if keeps_data {
+            lab::kept_root()
+        } else {
+            lab::root()
+        },
         ..options(seed, backend)?
     };
     super::dlls::prepare(lab, backend, options.progress)?;
     Ok(Live::build(plan, &lab.text, options)?)
+}
+
+/// Starts a kept lab again, as `up` has built it.
+pub(crate) fn resume(lab: &Lab, settings: &Settings, folder: LabFolder) -> anyhow::Result<Live> {
+    let options = LiveOptions {
+        expose_tun: settings.has_nics,
+        speed: settings.speed,
+        keeps_data: true,
+        ..options(settings.seed, settings.backend)?
+    };
+    super::dlls::prepare(lab, settings.backend, options.progress)?;
+    Ok(Live::resume(Plan::new(lab)?, options, folder)?)
 }
 
 /// Builds a lab like [`build`], without progress messages.
@@ -70,12 +91,12 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         progress: output::error,
         program: std::env::current_exe().context("cannot find the looksalive executable")?,
         root: lab::root(),
-        keeps_data: false,
         seed,
         trace_polls: false,
         speed: 1,
         record_frames: false,
         expose_tun: false,
+        keeps_data: false,
         capture: None,
         environment: crate::logging::environment(),
     })

@@ -17,6 +17,7 @@ mod exec;
 mod gc;
 mod image;
 mod job;
+pub(crate) mod kept;
 mod local;
 mod machine;
 mod nic;
@@ -25,6 +26,7 @@ mod parity;
 mod rhs;
 mod shares;
 pub(crate) mod shell;
+mod snapshot;
 mod supervise;
 mod target;
 
@@ -52,6 +54,10 @@ pub(crate) enum Command {
     Image(image::Image),
     Parity(parity::Parity),
     Bench(bench::Bench),
+    Stop(kept::Stop),
+    Start(kept::Start),
+    Snapshot(snapshot::Snapshots),
+    Restore(snapshot::Restore),
     Logs(exec::Logs),
     Exec(exec::Exec),
     Capture(capture::Capture),
@@ -73,6 +79,10 @@ impl Command {
             Self::Image(command) => command.run(),
             Self::Parity(command) => command.run(),
             Self::Bench(command) => command.run(),
+            Self::Stop(command) => command.run(),
+            Self::Start(command) => command.run(),
+            Self::Snapshot(command) => command.run(),
+            Self::Restore(command) => command.run(),
             Self::Logs(command) => command.run(),
             Self::Exec(command) => command.run(),
             Self::Capture(command) => command.run(),
@@ -110,7 +120,7 @@ pub(crate) fn play(
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
     let machines = (machines, options.expose);
-    let live = local::build(&lab, seed, machines, options.speed, capture.clone())?;
+    let live = local::build(&lab, seed, machines, options.speed, capture.clone(), false)?;
     let played = run::play_session(&mut Session::on(lab, live, seed), seed, options.is_recorded);
     if let Some((pcap, capture)) = pcap.zip(capture) {
         *pcap = capture.file();

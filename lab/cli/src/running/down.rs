@@ -1,20 +1,22 @@
 //! `looksalive down` takes a lab down.
 
-use administration::access::{Folder, client};
+use administration::access::Folder;
+use administration::access::client::{self, Found};
 use clap::Args;
 
 use crate::exit::Exit;
 
 use crate::output;
+use crate::real::kept;
 use crate::running::requests;
 use crate::variables::Variables;
 
-/// Stop a lab and remove everything that it created
+/// Delete a running or stopped lab, and everything that it created
 #[derive(Debug, Args)]
 pub(crate) struct Down {
     /// Name, id or file of the lab; optional if only one lab is running
     lab: Option<String>,
-    /// Take down every lab that `up` has started for this user
+    /// Take down every lab that `up` has started for this user, also those that are stopped
     #[arg(long, short, conflicts_with = "lab")]
     all: bool,
     #[command(flatten)]
@@ -34,6 +36,20 @@ impl Down {
                 Err(_) => word.to_owned(),
             }
         });
+        // A lab that does not run is deleted only by its name, never as the only one there is.
+        if let Some(name) = &named {
+            let mut labs = client::labs();
+            labs.retain(|it| it.is_named(name) && (it.answers || kept::is_stopped(it)));
+            match labs.as_slice() {
+                [] => {}
+                [one] => return remove(one).map(|()| Exit::Good),
+                _ => {
+                    let labs = client::list(&labs);
+                    output::error(&format!("several labs have this name; give an id: {labs}"));
+                    return Ok(Exit::Usage);
+                }
+            }
+        }
         let folder = match requests::find(named.as_deref()) {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
@@ -43,15 +59,29 @@ impl Down {
     }
 }
 
+/// Deletes a lab that is running or stopped.
+pub(crate) fn remove(lab: &Found) -> anyhow::Result<()> {
+    if lab.answers {
+        return take_down(&lab.folder, &lab.name);
+    }
+    kept::remove(&lab.folder)?;
+    say_down(&lab.name);
+    Ok(())
+}
+
 fn take_down(folder: &Folder, name: &str) -> anyhow::Result<()> {
     // The lab closes the connection when everything is removed.
     client::ask(folder, &admin::Request::Down, |_| true)?;
     #[cfg(live)]
     lab::remove(&lab::LabFolder(folder.clone()))?;
+    say_down(name);
+    Ok(())
+}
+
+fn say_down(name: &str) {
     output::error(&format!(
         "{name} is down, and all that it created is removed"
     ));
-    Ok(())
 }
 
 fn take_all_down() -> Exit {
@@ -59,21 +89,16 @@ fn take_all_down() -> Exit {
     if labs.is_empty() {
         output::error("no lab is up");
     }
-    for client::Found {
-        folder,
-        name,
-        is_running,
-        answers,
-    } in labs
-    {
-        if !answers {
-            let why = if is_running {
+    for lab in labs {
+        let name = &lab.name;
+        if !lab.answers && !kept::is_stopped(&lab) {
+            let why = if lab.is_running {
                 "it is starting, or played by `run`"
             } else {
                 "it is dead; `looksalive gc` removes it"
             };
             output::error(&format!("{name} stays: {why}"));
-        } else if let Err(why) = take_down(&folder, &name) {
+        } else if let Err(why) = remove(&lab) {
             output::error(&format!("{name} stays: {why:#}"));
             exit = Exit::NotBuilt;
         }

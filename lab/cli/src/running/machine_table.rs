@@ -3,7 +3,7 @@
 use admin::Status;
 use admin::status::PortStatus;
 
-pub(super) fn render(status: &Status) -> String {
+pub(crate) fn render(status: &Status) -> String {
     let ports = |is_own: &dyn Fn(&PortStatus) -> bool| {
         let own = status.ports.iter().filter(|it| is_own(it));
         Vec::from_iter(own.map(|it| format!("{}->{}/{}", it.host, it.port, it.protocol)))

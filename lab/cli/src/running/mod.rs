@@ -1,16 +1,16 @@
 //! The commands for running labs of any backend. They work on any system, with the feature `suite`.
 
 mod cluster;
-mod down;
+pub(crate) mod down;
 mod events;
 mod expect;
 mod fault;
 pub(crate) mod live;
-mod machine_table;
+pub(crate) mod machine_table;
 mod page_rights;
 pub(crate) mod pwsh;
 pub(crate) mod requests;
-mod show;
+pub(crate) mod show;
 mod simulated;
 pub(crate) mod ticket;
 pub(crate) mod up;

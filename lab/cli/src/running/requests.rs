@@ -1,8 +1,8 @@
 //! Sends the requests of commands to a running lab.
 
 use admin::{Request, Response, Status};
+use administration::access::Folder;
 use administration::access::client::{self, NotFound};
-use administration::access::{Folder};
 use anyhow::{Context, bail};
 
 use crate::exit::Exit;
@@ -12,6 +12,7 @@ use crate::output;
 pub(crate) fn find(name: Option<&str>) -> Result<Folder, Exit> {
     client::find(name).map_err(|why: NotFound| {
         output::error(&why.to_string());
+        crate::real::kept::mention_stopped(name);
         Exit::Usage
     })
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use admin::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
 use admin::{GroupState, NodeState, Status};
+use administration::access::Folder;
 use administration::access::client::{self, Found};
-use administration::access::{Folder};
 use clap::Args;
 use serde::Serialize;
 use serde_json::json;
@@ -16,7 +16,7 @@ use crate::format::Format;
 use crate::output;
 use crate::running::{machine_table, requests};
 
-/// List running labs, and leftovers of killed ones
+/// List running and stopped labs, and leftovers of killed ones
 #[derive(Debug, Args)]
 pub(crate) struct Ps {
     /// Output format
@@ -33,7 +33,21 @@ enum Listed {
         lab: String,
         uid: String,
         dead: bool,
+        #[serde(flatten)]
+        kept: Option<Stored>,
     },
+}
+
+/// The data of a kept lab that does not run.
+#[derive(Serialize)]
+pub(crate) struct Stored {
+    /// False if its daemon was killed.
+    pub(crate) stopped: bool,
+    /// Whether `gc` leaves its data alone.
+    pub(crate) protected: bool,
+    pub(crate) backend: &'static str,
+    pub(crate) size_bytes: u64,
+    pub(crate) snapshots: Vec<String>,
 }
 
 /// The output of `inspect`.
@@ -66,11 +80,15 @@ impl Ps {
 fn listed(found: Found) -> Listed {
     match requests::status(&found.folder) {
         Ok(status) => Listed::Up(Box::new(status)),
-        Err(_) => Listed::Silent {
-            lab: found.name,
-            uid: found.folder.uid().to_string(),
-            dead: !found.is_running,
-        },
+        Err(_) => {
+            let kept = crate::real::kept::stored(&found);
+            Listed::Silent {
+                lab: found.name,
+                uid: found.folder.uid().to_string(),
+                dead: !found.is_running && !kept.as_ref().is_some_and(|it| it.stopped),
+                kept,
+            }
+        }
     }
 }
 
@@ -80,12 +98,36 @@ fn line(listed: &Listed) -> String {
         Listed::Silent {
             lab,
             uid,
+            kept: Some(kept),
+            ..
+        } => {
+            let state = match (kept.stopped, kept.protected) {
+                (true, _) => "stopped",
+                (false, true) => "dead; `looksalive start` resumes it",
+                (false, false) => "dead; `looksalive start` resumes it, `looksalive gc` removes it",
+            };
+            let (backend, size) = (kept.backend, size(kept.size_bytes));
+            let snapshots = match kept.snapshots.join(", ") {
+                names if names.is_empty() => names,
+                names => format!("; snapshots: {names}"),
+            };
+            format!("{uid}  {lab}  {backend}  {size}, {state}{snapshots}\n")
+        }
+        Listed::Silent {
+            lab,
+            uid,
             dead: true,
+            ..
         } => {
             format!("{uid}  {lab}  dead; `looksalive gc` removes it\n")
         }
         Listed::Silent { lab, uid, .. } => format!("{uid}  {lab}  starting, or played by `run`\n"),
     }
+}
+
+/// Formats a size in MiB, rounded up.
+pub(crate) fn size(bytes: u64) -> String {
+    format!("{} MiB", bytes.div_ceil(1 << 20))
 }
 
 fn summary(status: &Status) -> String {

@@ -21,6 +21,9 @@ use crate::real::daemon;
 use crate::variables::Variables;
 use crate::{built_in, check, output, units};
 
+/// The words with which a daemon reports that it goes on although its lab is not ready.
+pub(crate) const KEEPS_RUNNING: &str = "keeps running for you to repair";
+
 const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Local
 } else {
@@ -57,9 +60,15 @@ pub(crate) struct Up {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = crate::units::speed)]
     pub(crate) speed: u32,
+    /// Delete the lab of this name with its data, if there is one, and build it again
+    #[arg(long)]
+    pub(crate) replace: bool,
+    /// Build another lab, even if one of this name exists
+    #[arg(long, conflicts_with = "replace")]
+    pub(crate) twin: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
+    pub(crate) format: Format,
     /// Run as the lab's daemon in this process
     #[arg(long, hide = true)]
     keep: bool,
@@ -111,49 +120,23 @@ impl Up {
                 _ => daemon::keep(&self, lab, backend),
             };
         }
-        self.launch(lab, backend)
-    }
-
-    /// Starts the daemon, and reports its lab once that is ready.
-    fn launch(&self, lab: file::model::Lab, backend: Backend) -> anyhow::Result<Exit> {
+        if let Some(exit) = crate::real::kept::recognise(&self, &lab, backend)? {
+            return Ok(exit);
+        }
+        let exit = launch(self.daemon(backend)?, self.format, "taking the lab down")?;
         let seed = crate::run::seed(&lab, self.seed);
-        let began = Instant::now();
-        let interrupts = Interrupts::listen()?;
-        let mut daemon = self.start_daemon(backend)?;
-        interrupts.pass_on_to(&daemon);
-        let first_line = wait(&mut daemon);
-        if interrupts.has_arrived() {
-            // The daemon takes the lab down before it exits.
-            let _ended = daemon.wait();
-            return Ok(Exit::Interrupted);
+        let varied = lab.varied(seed);
+        if let (Exit::Good, Some(ticket)) = (exit, varied.ok().and_then(|it| it.ticket)) {
+            output::error(&format!(
+                "{}\nRepair it with `looksalive pwsh` or `open --live`; `looksalive \
+                lessons check` grades it.",
+                ticket.complaint
+            ));
         }
-        match first_line {
-            Some(Response::Refused { refusal }) => {
-                // Wait for the daemon to finish taking the lab down, because the message says that
-                // it was.
-                let _ended = daemon.wait();
-                bail!("{refusal}")
-            }
-            Some(Response::Status { status }) => {
-                let took = began.elapsed();
-                match self.format {
-                    Format::Json => output::print(&output::json(status)?)?,
-                    Format::Text => output::print_text(&show::up(&status, took))?,
-                }
-                if let Some(ticket) = lab.varied(seed).ok().and_then(|it| it.ticket) {
-                    output::error(&format!(
-                        "{}\nRepair it with `looksalive pwsh` or `open --live`; `looksalive \
-                        lessons check` grades it.",
-                        ticket.complaint
-                    ));
-                }
-                Ok(Exit::Good)
-            }
-            _ => bail!("the lab ended before it was quorate"),
-        }
+        Ok(exit)
     }
 
-    fn start_daemon(&self, backend: Backend) -> anyhow::Result<Child> {
+    fn daemon(&self, backend: Backend) -> anyhow::Result<Command> {
         let program = std::env::current_exe().context("cannot find the looksalive executable")?;
         let mut command = Command::new(program);
         command.arg("up").arg(&self.file).arg("--keep");
@@ -170,9 +153,46 @@ impl Up {
         if self.expose == Some(Expose::Tun) {
             command.args(["--expose", "tun"]);
         }
-        command.envs(crate::logging::environment());
-        command.stdin(Stdio::null()).stdout(Stdio::piped());
-        platform::local::spawn_daemon(&mut command).context("cannot start the lab daemon")
+        Ok(command)
+    }
+}
+
+/// Starts a lab's daemon, and reports the lab once that is ready. `at_interrupt` is the message for
+/// Ctrl-C.
+pub(crate) fn launch(
+    mut daemon: Command,
+    format: Format,
+    at_interrupt: &'static str,
+) -> anyhow::Result<Exit> {
+    let began = Instant::now();
+    let interrupts = Interrupts::listen(at_interrupt)?;
+    daemon.envs(crate::logging::environment());
+    daemon.stdin(Stdio::null()).stdout(Stdio::piped());
+    let daemon = platform::local::spawn_daemon(&mut daemon);
+    let mut daemon = daemon.context("cannot start the lab daemon")?;
+    interrupts.pass_on_to(&daemon);
+    let first_line = wait(&mut daemon);
+    if interrupts.has_arrived() {
+        // The daemon ends the lab before it exits.
+        let _ended = daemon.wait();
+        return Ok(Exit::Interrupted);
+    }
+    match first_line {
+        Some(Response::Refused { refusal }) => {
+            // The message may say that the lab was taken down, so wait for that.
+            if !refusal.reason.contains(KEEPS_RUNNING) {
+                let _ended = daemon.wait();
+            }
+            bail!("{refusal}")
+        }
+        Some(Response::Status { status }) => {
+            match format {
+                Format::Json => output::print(&output::json(status)?)?,
+                Format::Text => output::print_text(&show::up(&status, began.elapsed()))?,
+            }
+            Ok(Exit::Good)
+        }
+        _ => bail!("the lab ended before it was quorate"),
     }
 }
 
@@ -196,13 +216,13 @@ fn wait(daemon: &mut Child) -> Option<Response> {
 struct Interrupts(Arc<Mutex<(bool, Option<u32>)>>);
 
 impl Interrupts {
-    fn listen() -> anyhow::Result<Self> {
+    fn listen(message: &'static str) -> anyhow::Result<Self> {
         let interrupts = Self::default();
         let told = interrupts.clone();
         ctrlc::set_handler(move || {
             let mut state = told.0.lock();
             state.0 = true;
-            let _untold = writeln!(std::io::stderr(), "taking the lab down");
+            let _untold = writeln!(std::io::stderr(), "{message}");
             if let Some(pid) = state.1 {
                 daemon::terminate(pid);
             }

@@ -69,6 +69,39 @@ pub(crate) mod daemon {
     }
 }
 
+/// Stubs that find no kept lab, since only labs of processes and containers are kept.
+pub(crate) mod kept {
+    use administration::access::Folder;
+    use administration::access::client::Found;
+
+    use super::{Backend, Exit, lacks};
+    use crate::running::show::Stored;
+    use crate::running::up::Up;
+
+    pub(crate) fn recognise(
+        up: &Up,
+        _: &file::model::Lab,
+        _: Backend,
+    ) -> anyhow::Result<Option<Exit>> {
+        anyhow::ensure!(!up.replace, lacks("--replace"));
+        Ok(None)
+    }
+
+    pub(crate) fn is_stopped(_: &Found) -> bool {
+        false
+    }
+
+    pub(crate) fn stored(_: &Found) -> Option<Stored> {
+        None
+    }
+
+    pub(crate) fn mention_stopped(_: Option<&str>) {}
+
+    pub(crate) fn remove(_: &Folder) -> anyhow::Result<()> {
+        anyhow::bail!(lacks("a stopped lab"))
+    }
+}
+
 pub(crate) mod shell {
     use std::io;
     use std::path::Path;

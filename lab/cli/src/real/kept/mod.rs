@@ -1,0 +1,238 @@
+//! `looksalive stop` and `start`, and finding the labs that are kept.
+
+mod recognition;
+
+use std::process::Command;
+use std::time::Duration;
+
+use administration::access::Folder;
+use administration::access::client::{self, Found};
+use anyhow::Context;
+use clap::Args;
+use file::model::Lab;
+use lab::LabFolder;
+use lab::kept::{Kept, Record, Snapshot, State};
+
+use super::daemon;
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::running::show::{self, Stored};
+use crate::running::{machine_table, requests, up};
+use crate::variables::Variables;
+use crate::{built_in, output, units};
+pub(crate) use recognition::recognise;
+
+/// Shut a lab down in order, and keep its data for `start`
+#[derive(Debug, Args)]
+pub(crate) struct Stop {
+    /// Name, id or file of the lab; optional if only one lab is running
+    lab: Option<String>,
+}
+
+/// Resume a lab that was stopped or killed; returns when the cluster has quorum
+#[derive(Debug, Args)]
+pub(crate) struct Start {
+    /// Name, id or file of the lab; optional if only one lab is stopped
+    lab: Option<String>,
+    #[command(flatten)]
+    starting: Starting,
+    /// Run as the lab's daemon in this process
+    #[arg(long, hide = true)]
+    keep: bool,
+}
+
+/// The flags of the commands that start a kept lab.
+#[derive(Debug, Args)]
+pub(super) struct Starting {
+    /// Also wait until all nodes are up and the roles that were online are online again
+    #[arg(long)]
+    pub(super) wait: bool,
+    /// Fail if the lab is not ready after this time; it keeps running
+    #[arg(long, value_name = "TIME", requires = "wait")]
+    #[arg(default_value = "2m", value_parser = units::duration)]
+    pub(super) timeout: Duration,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    pub(super) format: Format,
+}
+
+impl Stop {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let Some(lab) = find(self.lab.as_deref(), |it| it.is_running) else {
+            return Ok(Exit::Usage);
+        };
+        let kept = Kept::lock(&folder(&lab))?;
+        stop(&kept, &lab)?;
+        let (name, size) = (lab.name, show::size(lab::kept::size(kept.folder())));
+        output::error(&format!(
+            "{name} is stopped and keeps {size}; `looksalive start {name}` resumes it"
+        ));
+        Ok(Exit::Good)
+    }
+}
+
+/// Stops a lab, unless it is stopped.
+pub(super) fn stop(kept: &Kept, lab: &Found) -> anyhow::Result<()> {
+    if lab.is_running {
+        output::error(&format!("stopping {}", lab.name));
+    }
+    for warning in kept.stop()? {
+        output::error(&format!("warning: {warning}"));
+    }
+    Ok(())
+}
+
+impl Start {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let Some(lab) = find(self.lab.as_deref(), |it| !it.is_running) else {
+            return Ok(Exit::Usage);
+        };
+        if self.keep {
+            daemon::detach()?;
+            let Starting { wait, timeout, .. } = self.starting;
+            return daemon::resume(folder(&lab), wait.then_some(timeout));
+        }
+        self.starting.ensure_runs(&lab)
+    }
+}
+
+impl Starting {
+    /// Starts a lab unless it runs, and prints its state.
+    fn ensure_runs(&self, lab: &Found) -> anyhow::Result<Exit> {
+        let kept = Kept::lock(&folder(lab))?;
+        if lab.answers && !kept.has_lost_containers() {
+            return self.report_running(lab);
+        }
+        if lab.is_running {
+            stop(&kept, lab)?;
+        }
+        self.start(&kept)
+    }
+
+    /// Starts a lab that has no daemon.
+    pub(super) fn start(&self, kept: &Kept) -> anyhow::Result<Exit> {
+        let program = std::env::current_exe().context("cannot find the looksalive executable")?;
+        let mut daemon = Command::new(program);
+        daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
+        if self.wait {
+            daemon.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
+        }
+        up::launch(daemon, self.format, "stopping the lab")
+    }
+
+    fn report_running(&self, lab: &Found) -> anyhow::Result<Exit> {
+        use admin::GroupState::{Offline, Online};
+        let until = std::time::Instant::now() + self.timeout;
+        let status = loop {
+            let status = requests::status(&lab.folder)?;
+            let mut roles = status.groups.iter();
+            let is_ready = (status.quorate || status.nodes.is_empty())
+                && roles.all(|it| {
+                    it.resources.is_empty() || matches!(it.state, Some(Online | Offline))
+                });
+            if is_ready || !self.wait {
+                break status;
+            }
+            anyhow::ensure!(
+                std::time::Instant::now() < until,
+                "{} is running, but was not ready within --timeout:\n{}",
+                lab.name,
+                show::cluster(&status)
+            );
+            std::thread::sleep(Duration::from_millis(200));
+        };
+        output::error(&format!("{} is already up ({})", lab.name, status.uid));
+        match self.format {
+            Format::Json => output::print(&output::json(status)?)?,
+            Format::Text => output::print_text(&machine_table::render(&status))?,
+        }
+        Ok(Exit::Good)
+    }
+}
+
+/// Returns whether `up` keeps a lab. The LUNs of an external array are not ours to keep.
+pub(super) fn can_be_kept(lab: &Lab) -> bool {
+    let has_own_arrays = |it: plan::Plan| it.arrays.iter().all(|it| it.external.is_none());
+    lab.is_kept && plan::Plan::new(lab).is_ok_and(has_own_arrays)
+}
+
+pub(super) fn folder(lab: &Found) -> LabFolder {
+    LabFolder(lab.folder.clone())
+}
+
+/// Returns whether a lab has data to keep. One with a record that cannot be read may have.
+fn is_kept(lab: &Found) -> bool {
+    let record = Record::read(&folder(lab));
+    record.map_or(true, |it| it.is_some_and(|it| it.state != State::Building))
+}
+
+/// Returns whether a lab is kept, and was stopped or killed.
+pub(crate) fn is_stopped(lab: &Found) -> bool {
+    !lab.is_running && is_kept(lab)
+}
+
+/// Describes the data of a kept lab that does not run.
+pub(crate) fn stored(lab: &Found) -> Option<Stored> {
+    let folder = folder(lab);
+    let record = Record::read(&folder).ok()?.filter(|_| is_stopped(lab))?;
+    Some(Stored {
+        stopped: record.state == State::Stopped,
+        protected: record.is_protected,
+        backend: record.settings.backend.label(),
+        size_bytes: lab::kept::size(&folder),
+        snapshots: Vec::from_iter(Snapshot::all(&folder).into_iter().map(|it| it.name)),
+    })
+}
+
+/// Prints the stopped labs that a command which has found no running one may have meant.
+pub(crate) fn mention_stopped(name: Option<&str>) {
+    let mut labs = client::labs();
+    labs.retain(|it| is_stopped(it) && name.is_none_or(|name| it.is_named(name)));
+    if !labs.is_empty() {
+        output::error(&format!(
+            "stopped: {}; `looksalive start NAME` resumes a lab, `down NAME` deletes it",
+            client::list(&labs)
+        ));
+    }
+}
+
+/// Deletes a lab that does not run.
+pub(crate) fn remove(folder: &Folder) -> anyhow::Result<()> {
+    let kept = Kept::lock(&LabFolder(folder.clone()))?;
+    Ok(lab::remove(kept.folder())?)
+}
+
+/// Finds the kept lab that has this name, id or file, or else prints why there is none. Of several,
+/// it takes the only one that `is_likely`.
+pub(super) fn find(word: Option<&str>, is_likely: fn(&Found) -> bool) -> Option<Found> {
+    let mut labs = client::labs();
+    if let Some(word) = word {
+        let of_file = || {
+            built_in::read(word.as_ref(), &Variables::default())
+                .ok()?
+                .lab
+        };
+        let name = match labs.iter().any(|it| it.is_named(word)) {
+            true => word.to_owned(),
+            false => of_file().map_or(word.to_owned(), |it| it.name),
+        };
+        labs.retain(|it| it.is_named(&name));
+    }
+    labs.retain(|it| it.answers || is_kept(it));
+    if labs.iter().filter(|it| is_likely(it)).count() == 1 {
+        labs.retain(is_likely);
+    }
+    let why = match (labs.as_slice(), word) {
+        ([one], _) if is_kept(one) => return labs.pop(),
+        ([one], _) => format!(
+            "{} is not kept, so it can only be taken `down`; labs are kept once `up` has ended, on \
+             `local` and `docker`, from `lab: 6`, and without an external array",
+            one.name
+        ),
+        ([], Some(word)) => format!("there is no lab `{word}`; `looksalive up FILE` builds one"),
+        ([], None) => "there is no lab; `looksalive up FILE` builds one".to_owned(),
+        _ => format!("there are several labs, name one: {}", client::list(&labs)),
+    };
+    output::error(&why);
+    None
+}

@@ -1,0 +1,148 @@
+//! Decides what `up` does if a kept lab of the same name exists.
+
+use std::collections::BTreeMap;
+
+use administration::access::client::{self, Found};
+use file::model::Lab;
+use lab::kept::{Record, Settings, State};
+
+use super::{Starting, can_be_kept, folder};
+use crate::backend::Backend;
+use crate::exit::Exit;
+use crate::output;
+use crate::running::down;
+use crate::running::up::Up;
+
+/// The most changed lines that are shown.
+const LINES_MAX: usize = 12;
+
+/// Starts or reports the lab that `up` has built before, or refuses a changed one. Returns `None`
+/// if a new lab is to be built.
+pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<Option<Exit>> {
+    let mut labs = client::labs();
+    labs.retain(|it| it.name == lab.name);
+    let backend = backend.machines().filter(|_| can_be_kept(lab));
+    if up.twin || (backend.is_none() && !up.replace) {
+        return Ok(None);
+    }
+    let mut known = Vec::new();
+    for found in labs {
+        match Record::read(&folder(&found))? {
+            Some(record) if record.state != State::Building => known.push((found, Some(record))),
+            Some(_) if found.is_running => anyhow::bail!(
+                "another `up` is building {}; wait for it, or add --twin",
+                lab.name
+            ),
+            None if found.answers && up.replace => known.push((found, None)),
+            _ => {}
+        }
+    }
+    let (found, record) = match known.as_slice() {
+        [] => return Ok(None),
+        [(found, _)] if up.replace => return down::remove(found).map(|()| None),
+        [(found, Some(record))] => (found, record),
+        _ => {
+            output::error(&format!(
+                "several labs have this name: {}; `start` or `down` one by its id, or add --twin",
+                client::list(known.iter().map(|it| &it.0))
+            ));
+            return Ok(Some(Exit::Usage));
+        }
+    };
+    let mut changes = changed_settings(up, lab, backend, &record.settings);
+    let before = std::fs::read_to_string(found.folder.lab_file())?;
+    changes.extend(changed_lines(&before, &lab.text));
+    if !changes.is_empty() {
+        refuse(found, &changes);
+        return Ok(Some(Exit::Usage));
+    }
+    let starting = Starting {
+        wait: up.wait,
+        timeout: up.timeout,
+        format: up.format,
+    };
+    starting.ensure_runs(found).map(Some)
+}
+
+fn refuse(found: &Found, changes: &[String]) {
+    let name = &found.name;
+    let mut shown = changes[..changes.len().min(LINES_MAX)].join("\n  ");
+    if let more @ 1.. = changes.len().saturating_sub(LINES_MAX) {
+        shown += &format!("\n  and {more} more lines");
+    }
+    output::error(&format!(
+        "{name} exists ({}), and was built otherwise:\n  {shown}\n\
+         --replace deletes its data and builds it again, --twin builds a second lab, and \
+         `looksalive start {name}` keeps it as it is",
+        found.folder.uid()
+    ));
+}
+
+fn changed_settings(
+    up: &Up,
+    lab: &Lab,
+    backend: Option<lab::Backend>,
+    built: &Settings,
+) -> Vec<String> {
+    let directory = built.file_directory.as_ref().map(|it| it.display());
+    let source = directory.map_or("a built-in lab".to_owned(), |it| format!("a file in {it}"));
+    let differences = [
+        (
+            backend != Some(built.backend),
+            format!("on backend {}", built.backend.label()),
+        ),
+        (up.speed != built.speed, format!("at speed {}", built.speed)),
+        (
+            up.seed.is_some_and(|it| it != built.seed),
+            format!("with seed {}", built.seed),
+        ),
+        (
+            up.expose.is_some() && !built.has_nics,
+            "without virtual NICs".to_owned(),
+        ),
+        (
+            lab.file_directory != built.file_directory,
+            format!("from {source}"),
+        ),
+    ];
+    let differences = differences.into_iter().filter(|it| it.0);
+    differences.map(|it| it.1).collect()
+}
+
+/// Returns the lines that only one of two lab files has, marked `-` and `+`. Comment lines, blank
+/// lines and line ends do not count.
+fn changed_lines(before: &str, after: &str) -> Vec<String> {
+    let [before, after] = [before, after].map(|text| {
+        let lines = text.lines().map(str::trim_end);
+        Vec::from_iter(lines.filter(|it| !it.is_empty() && !it.trim_start().starts_with('#')))
+    });
+    let only_in = |one: &[&str], other: &[&str], mark: char| {
+        let mut counts = BTreeMap::<&str, usize>::new();
+        other
+            .iter()
+            .for_each(|it| *counts.entry(it).or_default() += 1);
+        let mut lines = Vec::new();
+        for line in one {
+            match counts.get_mut(line) {
+                Some(count @ 1..) => *count -= 1,
+                _ => lines.push(format!("{mark} {line}")),
+            }
+        }
+        lines
+    };
+    let lines = [only_in(&before, &after, '-'), only_in(&after, &before, '+')].concat();
+    match lines.is_empty() && before != after {
+        true => vec!["from the same lines in another order".to_owned()],
+        false => lines,
+    }
+}
+
+#[test]
+fn only_lines_with_a_meaning_count_as_changes() {
+    assert!(changed_lines("a: 1\n", "# why\r\n\r\na: 1 \r\n").is_empty());
+    assert_eq!(
+        changed_lines("a: 1\nb: 2\n", "a: 1\nb: 3\n"),
+        ["- b: 2", "+ b: 3"]
+    );
+    assert_eq!(changed_lines("a: 1\nb: 2\n", "b: 2\na: 1\n").len(), 1);
+}
