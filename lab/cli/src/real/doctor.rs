@@ -11,6 +11,7 @@ use plan::Plan;
 use resdll::Width;
 use serde_json::{Value, json};
 
+use super::trial;
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
@@ -25,6 +26,10 @@ struct Need {
     remedy: &'static str,
 }
 
+const ENGINE: &str = "an engine: Docker or Podman";
+const TRIAL: &str = "a trial container";
+/// A need of labs with `mount` or `own-disk` only.
+const ENGINE_MOUNTS: &str = "an engine that sees our mounts";
 /// A need of labs with `expose: tun` only.
 const ADAPTERS: &str = "root and TUN, for `expose: tun`";
 /// A need of labs with `binds` only.
@@ -40,7 +45,16 @@ const DISKS: &str = "FUSE and ext4, for `mount`";
 const DLLS_64: &str = "Wine and mingw-w64, for 64-bit `dll`";
 const DLLS_32: &str = "Wine and mingw-w64, for 32-bit `dll`";
 /// The needs without which a backend still works.
-const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS, DISKS, DLLS_64, DLLS_32];
+const OPTIONAL: &[&str] = &[
+    ADAPTERS,
+    MOUNTS,
+    USERS,
+    CGROUPS,
+    DISKS,
+    ENGINE_MOUNTS,
+    DLLS_64,
+    DLLS_32,
+];
 
 /// Lists what this computer lacks for a lab on a backend, a line for each.
 pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
@@ -71,6 +85,7 @@ pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result
     if let Some(backend) = backend {
         needs.retain(|it| it.backend == backend);
     }
+    try_containers(&mut needs);
     match format {
         Format::Json => output::print(&format!("{:#}\n", document(&needs)))?,
         Format::Text => output::print_text(&render(&needs))?,
@@ -84,6 +99,29 @@ pub(crate) fn doctor(backend: Option<Backend>, format: Format) -> anyhow::Result
     } else {
         Exit::Good
     })
+}
+
+/// Adds the results of a trial lab, if an engine answers and `docker` is among the backends.
+fn try_containers(needs: &mut Vec<Need>) {
+    let is_met = |what: &str| {
+        let is_it = |it: &Need| it.backend == Backend::Docker && it.what == what;
+        needs.iter().any(|it| is_it(it) && it.missing.is_none())
+    };
+    if !is_met(ENGINE) {
+        return;
+    }
+    let with_disk = is_met(DISKS).then(|| trial::run(true));
+    let plain = with_disk.clone().filter(Result::is_ok);
+    let plain = plain.unwrap_or_else(|| trial::run(false));
+    let mounts = with_disk.filter(|_| plain.is_ok());
+    for (what, result) in [(TRIAL, Some(plain)), (ENGINE_MOUNTS, mounts)] {
+        needs.extend(result.map(|it| Need {
+            backend: Backend::Docker,
+            what: what.into(),
+            missing: it.err(),
+            remedy: "sudo apt-get install --yes docker.io, and use that engine",
+        }));
+    }
 }
 
 fn needs() -> Vec<Need> {
@@ -163,7 +201,7 @@ fn basic_needs() -> Vec<Need> {
         },
         Need {
             backend: Backend::Docker,
-            what: "an engine: Docker or Podman".into(),
+            what: ENGINE.into(),
             missing: lab::docker::missing_engine().err(),
             remedy: engine_remedy(),
         },

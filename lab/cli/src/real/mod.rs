@@ -29,6 +29,7 @@ pub(crate) mod shell;
 mod snapshot;
 mod supervise;
 mod target;
+mod trial;
 
 use anyhow::Context;
 use clap::Subcommand;
