@@ -5,6 +5,8 @@
 #   containers  images, commands and ports; exec, logs and capture in a running lab
 #   domain      kinit and smbclient; as root on both backends
 #   demo        the lab web-server is reached from this computer through a failover
+#   kept        a lab is whole after stop, SIGTERM, kill -9, a restart of the engine and a restore
+#   images      small images see the same under `docker run` and in a lab
 #
 # A member is only in the engine's group. It gets what distributions have by default, shared mounts
 # and devices for everybody, in namespaces with an engine of the suite's own. That engine would
@@ -36,7 +38,7 @@ if [ "$user" = member ]; then
 fi
 # shellcheck source=conformance/suites/common/with-docker.sh
 . "$here/../common/with-docker.sh"
-files=$folder/files port=${PORT:-18080} backends='local docker'
+files=$folder/files port=${PORT:-18080} backends=${BACKENDS:-local docker}
 cp -r "$here/machines" "$files"
 cp "$(command -v busybox)" "$files"
 mkdir "$files/bin"
@@ -108,6 +110,11 @@ part_demo() {
         nothing_is_left
     done
 }
+
+# shellcheck source=conformance/suites/backends/machines/kept.sh
+. "$here/machines/kept.sh"
+# shellcheck source=conformance/suites/backends/machines/images.sh
+. "$here/machines/images.sh"
 
 for part; do "part_$part"; done
 nothing_is_left
