@@ -41,14 +41,7 @@ impl Journal {
     /// # Errors
     /// When a file or its folder cannot be written.
     pub(crate) fn create(path: &Path, all: &[u8]) -> io::Result<Self> {
-        let fresh = path.with_extension("new");
-        let mut file = File::create(&fresh)?;
-        file.write_all(all)?;
-        file.sync_all()?;
-        fs::rename(&fresh, path)?;
-        if let Some(folder) = path.parent() {
-            File::open(folder)?.sync_all()?;
-        }
+        durable::write(path, all)?;
         let file = OpenOptions::new().append(true).open(path)?;
         Ok(Self {
             file,

@@ -18,7 +18,6 @@ use node::Event;
 use tokio::sync::mpsc as events;
 
 use crate::driver::Input;
-use crate::incarnation::replace;
 
 /// The maximum number of queued operations per file; the transaction log has fewer in flight.
 const QUEUE_MAX: usize = 4_096;
@@ -106,9 +105,7 @@ impl OwnFile {
             DiskRequest::Replace { bytes, .. } => {
                 // The open handle would refer to the replaced file.
                 self.open = None;
-                let folder = self.path.parent().unwrap_or(Path::new("."));
-                let name = self.path.file_name().unwrap_or_default();
-                replace(folder, &name.to_string_lossy(), bytes)?;
+                durable::write(&self.path, bytes)?;
             }
         }
         Ok(DiskOutcome::Done)

@@ -1,7 +1,7 @@
 //! Persists the node's incarnation number, which increases by one at each start.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::Path;
 
 use base::Incarnation;
@@ -18,18 +18,8 @@ pub(crate) fn next(folder: &Path) -> io::Result<Incarnation> {
         Err(error) => return Err(error),
     };
     let next = last + 1;
-    replace(folder, FILE, next.to_string().as_bytes())?;
+    durable::write(&folder.join(FILE), next.to_string().as_bytes())?;
     Ok(Incarnation(next))
-}
-
-/// Replaces a file atomically and durably.
-pub(crate) fn replace(folder: &Path, name: &str, content: &[u8]) -> io::Result<()> {
-    let beside = folder.join(format!("{name}.new"));
-    let mut file = File::create(&beside)?;
-    file.write_all(content)?;
-    file.sync_all()?;
-    fs::rename(&beside, folder.join(name))?;
-    File::open(folder)?.sync_all()
 }
 
 fn damaged(folder: &Path) -> io::Error {

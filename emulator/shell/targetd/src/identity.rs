@@ -9,8 +9,6 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use crate::vault::replace_file;
-
 const FILE: &str = "identity";
 const VERSION: &str = "1";
 
@@ -31,7 +29,7 @@ pub(crate) fn create(folder: &Path, salt: Option<&[u8]>) -> io::Result<()> {
     }
     let digits = salt.into_iter().flatten().map(|it| format!("{it:02x}"));
     let line = format!("{VERSION} {}", digits.collect::<String>());
-    replace_file(&path, format!("{}\n", line.trim_end()).as_bytes())
+    durable::write(&path, format!("{}\n", line.trim_end()).as_bytes())
 }
 
 /// Returns the folder's salt; empty for a folder of an earlier release.

@@ -3,8 +3,8 @@
 //! The new file is written beside the old one, synced and renamed over it, and then the folder is
 //! synced. After a crash, either the old record or the new one is there in full.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use scsi::Lun;
@@ -36,18 +36,8 @@ impl FileVault {
     }
 }
 
-/// Replaces a file atomically and durably.
-pub(crate) fn replace_file(path: &Path, contents: &[u8]) -> io::Result<()> {
-    let new = path.with_extension("new");
-    let mut file = File::create(&new)?;
-    file.write_all(contents)?;
-    file.sync_all()?;
-    fs::rename(&new, path)?;
-    File::open(path.parent().unwrap_or(path))?.sync_all()
-}
-
 impl Vault for FileVault {
     fn save(&mut self, lun: Lun, record: &[u8]) -> Result<(), SaveFailed> {
-        replace_file(&self.path(lun), record).map_err(|_| SaveFailed)
+        durable::write(&self.path(lun), record).map_err(|_| SaveFailed)
     }
 }

@@ -16,7 +16,6 @@ pub mod chap;
 pub mod cluster_exe;
 mod daemon;
 pub mod docker;
-mod durable;
 mod env_files;
 mod error;
 mod external;

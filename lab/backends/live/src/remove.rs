@@ -11,7 +11,7 @@ use rhs::family;
 
 use crate::client::is_kept;
 use crate::kept::{Kept, Record, State};
-use crate::{LabError, LabFolder, Uid, cgroup, docker, durable, ledger};
+use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 
 /// Removes every container of a lab, ends its processes and removes its folder. It is idempotent.
 ///

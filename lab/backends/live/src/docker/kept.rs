@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::engine::Engine;
 use super::{LAB_LABEL, container_name, in_parallel, sweep};
 use crate::machine::array_machine;
-use crate::{LabError, LabFolder, Uid, durable, ledger};
+use crate::{LabError, LabFolder, Uid, ledger};
 
 /// The name of the folder for containers, in that of a lab or a snapshot.
 pub(crate) const FOLDER: &str = "containers";

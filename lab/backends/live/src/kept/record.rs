@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Backend, LabError, LabFolder, durable};
+use crate::{Backend, LabError, LabFolder};
 
 /// The version of the format of a kept lab's folder.
 const FORMAT: u32 = 1;

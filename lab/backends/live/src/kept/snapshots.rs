@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::SystemTime;
 
 use super::{Kept, size_below};
-use crate::{LabError, LabFolder, docker, durable};
+use crate::{LabError, LabFolder, docker};
 
 /// The entries of a lab's folder that hold its data.
 const DATA: [&str; 4] = ["nodes", "arrays", "directory", "mounts"];

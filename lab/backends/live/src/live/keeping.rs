@@ -13,7 +13,7 @@ use play::{Backend, machines};
 use super::Live;
 use super::input::Input;
 use crate::kept::{Record, State};
-use crate::{LabError, durable};
+use crate::LabError;
 
 /// How long the cluster services may take to stop, in real time.
 const STOP_MAX: Duration = Duration::from_secs(120);

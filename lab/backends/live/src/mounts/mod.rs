@@ -145,7 +145,7 @@ impl Formatted {
     }
 
     fn set(&self) -> io::Result<()> {
-        crate::durable::write(&self.0, b"")
+        durable::write(&self.0, b"")
     }
 }
 

@@ -1,0 +1,46 @@
+//! Changes of files that survive a crash of this computer. Start reading at [`write()`].
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::Path;
+
+/// Replaces a file atomically, by way of a file whose name has `.new` added.
+///
+/// # Errors
+/// The file or its folder cannot be written.
+pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
+    let beside = path.with_added_extension("new");
+    let mut file = File::create(&beside)?;
+    file.write_all(content)?;
+    file.sync_all()?;
+    rename(&beside, path)
+}
+
+/// Renames a file or folder, and syncs the folder that then has it.
+///
+/// # Errors
+/// Those of [`fs::rename`], or the folder cannot be synced.
+pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
+    fs::rename(from, to)?;
+    let folder = to.parent().filter(|it| !it.as_os_str().is_empty());
+    File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+}
+
+/// Syncs a file, or a folder with all that is in it on the same file system.
+///
+/// # Errors
+/// It cannot be opened, or its file system has failed to write.
+pub fn sync_all(path: &Path) -> io::Result<()> {
+    Ok(rustix::fs::syncfs(File::open(path)?)?)
+}
+
+#[test]
+fn a_write_replaces_the_file_and_what_a_killed_write_has_left() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("state.json");
+    fs::write(&path, "old").unwrap();
+    fs::write(folder.path().join("state.json.new"), "half of another").unwrap();
+    write(&path, b"new").unwrap();
+    assert_eq!(fs::read(&path).unwrap(), b"new");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+}
