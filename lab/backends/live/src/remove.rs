@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use administration::access::{self, Folder};
@@ -120,10 +120,19 @@ pub struct Collected {
 }
 
 /// Removes the containers, processes and folders of labs whose daemon is gone, and the container
-/// images that other builds of this program have made and no container uses. `root` is the folder
-/// that holds the labs' folders.
+/// images that other builds of this program have made and no container uses. `roots` are the
+/// folders that hold the labs' folders.
 #[must_use]
-pub fn collect(root: &Path) -> Collected {
+pub fn collect(roots: &[PathBuf]) -> Collected {
+    let mut collected = Collected::default();
+    for root in roots {
+        collect_below(root, &mut collected);
+    }
+    collected.errors.dedup();
+    collected
+}
+
+fn collect_below(root: &Path, collected: &mut Collected) {
     let found = docker::collect(root);
     let mut uids: Vec<Uid> = Folder::all(root)
         .iter()
@@ -135,8 +144,14 @@ pub fn collect(root: &Path) -> Collected {
     uids.sort();
     uids.dedup();
     let folders = uids.into_iter().map(|uid| LabFolder(Folder::of(root, uid)));
-    let (mut removed, mut stopped) = (Vec::new(), Vec::new());
-    let mut errors = Vec::from_iter(found.errors.iter().map(ToString::to_string));
+    let Collected {
+        labs,
+        stopped,
+        images,
+        errors,
+    } = collected;
+    *images += found.images;
+    errors.extend(found.errors.iter().map(ToString::to_string));
     for folder in folders {
         // Skip labs that are running, or that belong to another root.
         let has_folder = folder.path().exists();
@@ -169,18 +184,12 @@ pub fn collect(root: &Path) -> Collected {
         }
         let containers = has_containers.then(|| docker::remove(folder.uid()));
         let gone = containers.unwrap_or(Ok(())).and_then(|()| remove(&folder));
-        removed.push(Removed {
+        labs.push(Removed {
             uid: folder.uid().clone(),
             processes,
             folder: has_folder,
             kept: gone.err().map(|it| it.to_string()),
         });
-    }
-    Collected {
-        labs: removed,
-        stopped,
-        images: found.images,
-        errors,
     }
 }
 

@@ -15,7 +15,7 @@ use super::local;
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::running::live::Recorder;
-use crate::running::up::{KEEPS_RUNNING, Up, report};
+use crate::running::up::{Up, report};
 
 /// How long a lab may take to become quorate before `up` gives up and takes it down.
 const QUORATE_MAX: Duration = Duration::from_secs(120);
@@ -61,7 +61,7 @@ pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Resul
         lab,
         settings.seed,
         startup(wait, false),
-        KEEPS_RUNNING,
+        "keeps running for you to repair",
         |lab| local::resume(lab, &settings, folder),
     )
 }

@@ -9,14 +9,7 @@ use crate::output;
 
 /// Removes what killed labs have left behind.
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
-    let mut collected = Collected::default();
-    for found in lab::roots().iter().map(|it| lab::collect(it)) {
-        collected.labs.extend(found.labs);
-        collected.stopped.extend(found.stopped);
-        collected.images += found.images;
-        collected.errors.extend(found.errors);
-    }
-    collected.errors.dedup();
+    let collected = lab::collect(&lab::roots());
     let text = match format {
         Format::Json => format!("{:#}\n", document(&collected)),
         Format::Text => render(&collected),

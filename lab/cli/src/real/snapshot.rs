@@ -133,7 +133,7 @@ fn list(lab: &Found, format: Format) -> anyhow::Result<Exit> {
     let snapshots = Snapshot::all(&kept::folder(lab));
     let line = |it: &Snapshot| {
         let minutes = it.saved.elapsed().unwrap_or_default().as_secs() / 60;
-        let (name, size) = (&it.name, show::size(it.size));
+        let (name, size) = (&it.name, show::size(it.size()));
         format!(
             "{name}  {size}, saved {} h {} min ago\n",
             minutes / 60,
@@ -142,7 +142,7 @@ fn list(lab: &Found, format: Format) -> anyhow::Result<Exit> {
     };
     let row = |it: &Snapshot| {
         let saved = it.saved.duration_since(UNIX_EPOCH).unwrap_or_default();
-        json!({ "name": it.name, "size_bytes": it.size, "saved_unix_s": saved.as_secs() })
+        json!({ "name": it.name, "size_bytes": it.size(), "saved_unix_s": saved.as_secs() })
     };
     output::print(&match format {
         Format::Json => {

@@ -21,9 +21,6 @@ use crate::real::daemon;
 use crate::variables::Variables;
 use crate::{built_in, check, output, units};
 
-/// The words with which a daemon reports that it goes on although its lab is not ready.
-pub(crate) const KEEPS_RUNNING: &str = "keeps running for you to repair";
-
 const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Local
 } else {
@@ -123,7 +120,7 @@ impl Up {
         if let Some(exit) = crate::real::kept::recognise(&self, &lab, backend)? {
             return Ok(exit);
         }
-        let exit = launch(self.daemon(backend)?, self.format, "taking the lab down")?;
+        let exit = launch(self.daemon(backend)?, self.format, Launch::Build)?;
         let seed = crate::run::seed(&lab, self.seed);
         let varied = lab.varied(seed);
         if let (Exit::Good, Some(ticket)) = (exit, varied.ok().and_then(|it| it.ticket)) {
@@ -157,13 +154,23 @@ impl Up {
     }
 }
 
-/// Starts a lab's daemon, and reports the lab once that is ready. `at_interrupt` is the message for
-/// Ctrl-C.
-pub(crate) fn launch(
-    mut daemon: Command,
-    format: Format,
-    at_interrupt: &'static str,
-) -> anyhow::Result<Exit> {
+/// What a new daemon does with its lab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Launch {
+    /// It builds the lab, and takes it down if it does not get ready.
+    Build,
+    /// It resumes a kept lab, which keeps running if it does not get ready.
+    #[cfg(live)]
+    Resume,
+}
+
+/// Starts a lab's daemon, and reports the lab once that is ready.
+pub(crate) fn launch(mut daemon: Command, format: Format, launch: Launch) -> anyhow::Result<Exit> {
+    let at_interrupt = match launch {
+        Launch::Build => "taking the lab down",
+        #[cfg(live)]
+        Launch::Resume => "stopping the lab",
+    };
     let began = Instant::now();
     let interrupts = Interrupts::listen(at_interrupt)?;
     daemon.envs(crate::logging::environment());
@@ -180,7 +187,7 @@ pub(crate) fn launch(
     match first_line {
         Some(Response::Refused { refusal }) => {
             // The message may say that the lab was taken down, so wait for that.
-            if !refusal.reason.contains(KEEPS_RUNNING) {
+            if launch == Launch::Build {
                 let _ended = daemon.wait();
             }
             bail!("{refusal}")

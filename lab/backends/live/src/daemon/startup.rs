@@ -74,12 +74,8 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
 /// Describes the machines whose command has failed, with their last output; empty if there is none.
 pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
     let failed = lab.machines_with_failed_command();
-    let describe = |name: &String| {
-        let mut problems = lab.unhealthy_machines();
-        problems.retain(|it| it.split(' ').next() == Some(name));
-        [problems, log_tail(lab, name)].concat()
-    };
-    failed.iter().flat_map(describe).collect()
+    let lines = failed.map(|(name, problem)| [vec![problem], log_tail(lab, name)].concat());
+    lines.flatten().collect()
 }
 
 /// Describes the nodes and roles that are not ready, with their log messages.

@@ -66,10 +66,7 @@ impl Kept {
         if was_running {
             self.end_daemon()?;
         }
-        let record = Record::read(&self.folder)?;
-        if record.as_ref().is_some_and(|it| it.state != State::Stopped) {
-            remove::halt(&self.folder)?;
-        }
+        let record = halt_unless_stopped(&self.folder)?;
         let warnings = record.filter(|_| was_running).map(|it| it.warnings);
         Ok(warnings.unwrap_or_default())
     }
@@ -103,8 +100,12 @@ impl Kept {
 /// Returns the space that a lab's folder takes on its disk, in bytes.
 #[must_use]
 pub fn size(folder: &LabFolder) -> u64 {
-    let device = folder.path().metadata().map_or(0, |it| it.dev());
-    size_below(folder.path(), device)
+    size_of(folder.path())
+}
+
+/// Returns the space that a folder takes, without the file systems that are mounted in it.
+fn size_of(folder: &Path) -> u64 {
+    size_below(folder, folder.metadata().map_or(0, |it| it.dev()))
 }
 
 fn size_below(path: &Path, device: u64) -> u64 {
@@ -117,11 +118,18 @@ fn size_below(path: &Path, device: u64) -> u64 {
     entries.filter_map(size).sum()
 }
 
-/// Prepares the folder of a lab for its next daemon, which holds its lock.
-pub(crate) fn reopen(folder: &LabFolder) -> Result<(), LabError> {
-    if Record::read(folder)?.is_some_and(|it| it.state != State::Stopped) {
+/// Removes all but the data of a lab whose daemon was killed. Returns the record from before.
+fn halt_unless_stopped(folder: &LabFolder) -> Result<Option<Record>, LabError> {
+    let record = Record::read(folder)?;
+    if record.as_ref().is_some_and(|it| it.state != State::Stopped) {
         remove::halt(folder)?;
     }
+    Ok(record)
+}
+
+/// Prepares the folder of a lab for its next daemon, which holds its lock.
+pub(crate) fn reopen(folder: &LabFolder) -> Result<(), LabError> {
+    halt_unless_stopped(folder)?;
     snapshots::finish_restore(folder)?;
     Record::update(folder, |it| {
         it.state = State::Started;

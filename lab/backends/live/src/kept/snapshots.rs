@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
 
-use super::{Kept, size_below};
+use super::{Kept, size_of};
 use crate::{LabError, LabFolder, docker};
 
 /// The entries of a lab's folder that hold its data.
@@ -27,27 +27,31 @@ pub struct Snapshot {
     pub name: String,
     /// When it was saved.
     pub saved: SystemTime,
-    /// The space that it takes in the lab's folder, in bytes.
-    pub size: u64,
+    path: PathBuf,
 }
 
 impl Snapshot {
     /// Returns the snapshots of a lab, oldest first.
     #[must_use]
     pub fn all(folder: &LabFolder) -> Vec<Self> {
-        use std::os::unix::fs::MetadataExt;
         let entries = fs::read_dir(folder.snapshots()).into_iter().flatten();
         let of = |entry: fs::DirEntry| {
             let metadata = entry.metadata().ok()?;
             Some(Self {
                 name: entry.file_name().into_string().ok()?,
                 saved: metadata.modified().ok()?,
-                size: size_below(&entry.path(), metadata.dev()),
+                path: entry.path(),
             })
         };
         let mut all = Vec::from_iter(entries.flatten().filter_map(of));
         all.sort_by_key(|it| it.saved);
         all
+    }
+
+    /// Measures the space that it takes in the lab's folder, in bytes.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        size_of(&self.path)
     }
 
     /// Checks the name of a snapshot.
@@ -218,7 +222,7 @@ mod tests {
         let disk = fs::File::create(kept.folder.path().join("arrays/disk")).unwrap();
         disk.set_len(1 << 30).unwrap();
         kept.save("first").unwrap();
-        assert!(Snapshot::all(&kept.folder)[0].size < 1 << 20);
+        assert!(Snapshot::all(&kept.folder)[0].size() < 1 << 20);
         for _ in 0..2 {
             write(&kept, "new");
             kept.restore("first").unwrap();

@@ -102,7 +102,8 @@ impl Applications for Live {
     }
 
     fn failed_machines(&self) -> Vec<String> {
-        self.machines_with_failed_command()
+        let failed = self.machines_with_failed_command();
+        failed.map(|it| it.0.to_owned()).collect()
     }
 
     fn lost_files(&self) -> &[play::LostFile] {

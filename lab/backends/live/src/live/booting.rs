@@ -167,15 +167,17 @@ impl Live {
 
     /// Describes the machines that do not work.
     pub(crate) fn unhealthy_machines(&self) -> Vec<String> {
-        let describe = |(it, stage): (&plan::Machine, Stage)| {
-            Some(format!("{} {}", it.name, stage.problem()?))
-        };
         self.unhealthy().filter_map(describe).collect()
     }
 
-    /// Returns the names of the machines that will not work before their next boot.
-    pub(crate) fn machines_with_failed_command(&self) -> Vec<String> {
+    /// Iterates over the machines that will not work before their next boot: the name and the
+    /// description of each.
+    pub(crate) fn machines_with_failed_command(&self) -> impl Iterator<Item = (&str, String)> {
         let failed = self.unhealthy().filter(|it| it.1.has_failed());
-        failed.map(|it| it.0.name.clone()).collect()
+        failed.filter_map(|it| Some((it.0.name.as_str(), describe(it)?)))
     }
+}
+
+fn describe((machine, stage): (&plan::Machine, Stage)) -> Option<String> {
+    Some(format!("{} {}", machine.name, stage.problem()?))
 }

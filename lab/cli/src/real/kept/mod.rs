@@ -117,7 +117,7 @@ impl Starting {
         if self.wait {
             daemon.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
         }
-        up::launch(daemon, self.format, "stopping the lab")
+        up::launch(daemon, self.format, up::Launch::Resume)
     }
 
     fn report_running(&self, lab: &Found) -> anyhow::Result<Exit> {
