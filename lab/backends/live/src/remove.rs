@@ -33,9 +33,11 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
 
 /// Ends a lab whose daemon exits: a kept lab keeps its data, and any other is removed.
 pub(crate) fn end(folder: &LabFolder) -> Result<(), LabError> {
-    match Record::read(folder)? {
-        Some(record) if record.state != State::Building => halt(folder),
-        _ => remove(folder),
+    let has_data = |it: Record| it.state != State::Building;
+    // A lab whose record cannot be read may have data, and its processes must still end.
+    match Record::read(folder).map_or(true, |it| it.is_some_and(has_data)) {
+        true => halt(folder),
+        false => remove(folder),
     }
 }
 

@@ -13,9 +13,10 @@ use rustix::fs::{Access, access};
 use crate::holder::Holder;
 use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
 
-/// Lists what this computer lacks for a lab, each with advice. `ours` is the `looksalive` program.
+/// Lists what this computer lacks for a lab, each with advice. `ours` is the `looksalive` program,
+/// and `folder` is the lab's folder or the one that will hold it.
 #[must_use]
-pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
+pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec<String> {
     let mut missing = BTreeSet::new();
     for machine in every_machine(plan) {
         missing.extend(of_binds(plan, machine, backend));
@@ -42,7 +43,7 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
                 .map(|why| format!("`binds`: {why}; {fix}")),
         );
     }
-    let for_disks = of_disks(plan, backend, ours).err();
+    let for_disks = of_disks(plan, backend, ours, folder).err();
     missing.extend(for_disks.map(|why| format!("`mount` is not available here: {why}")));
     missing.extend(plan.needs_nics.and_then(|it| of_nics(it, backend)));
     missing.extend(external::missing_secrets(plan));
@@ -81,12 +82,12 @@ fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
     possible.err().map(lacks)
 }
 
-/// Checks that machines can mount clustered disks. `ours` is the `looksalive` program.
+/// Checks that machines can mount clustered disks. The paths are those of [`missing`].
 ///
 /// # Errors
 /// The reason why they cannot, with advice.
-pub fn mounted_disks(backend: Backend, ours: &Path) -> Result<(), String> {
-    mounts::missing(backend)?;
+pub fn mounted_disks(backend: Backend, ours: &Path, folder: &Path) -> Result<(), String> {
+    mounts::missing(backend, folder)?;
     match backend {
         Backend::Local => {
             mount_namespaces(ours).map_err(|why| format!("{why}; run the lab as root"))
@@ -95,7 +96,7 @@ pub fn mounted_disks(backend: Backend, ours: &Path) -> Result<(), String> {
     }
 }
 
-fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
+fn of_disks(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Result<(), String> {
     let lacks_image = plan
         .members
         .iter()
@@ -114,7 +115,7 @@ fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
         None if mounts::shared(plan).next().is_some() && !mounts::is_root() => {
             Err("only root can mount a cluster shared volume; use sudo".to_owned())
         }
-        None if paths.next().is_some() => mounted_disks(backend, ours),
+        None if paths.next().is_some() => mounted_disks(backend, ours, folder),
         None => Ok(()),
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
     let (Some(backend), Ok(plan)) = (backend.machines(), Plan::new(lab)) else {
         return missing;
     };
-    missing.extend(requirements::missing(&plan, backend, &ours()));
+    missing.extend(requirements::missing(&plan, backend, &ours(), &lab::root()));
     if backend == lab::Backend::Docker {
         let images = lab::docker::missing_images(&plan).into_iter();
         missing.extend(images.map(|it| format!("the engine has no image {it}; it will be pulled")));
@@ -150,7 +150,7 @@ fn software_needs() -> [Need; 6] {
     let (local, sudo) = (Backend::Local, "sudo looksalive");
     let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
     let users = requirements::other_users;
-    let disks = |backend| requirements::mounted_disks(backend, &ours());
+    let disks = |backend| requirements::mounted_disks(backend, &ours(), &lab::root());
     let fuse = "sudo modprobe -a fuse loop, then sudo looksalive";
     [
         need(local, DISKS, disks(lab::Backend::Local), fuse),

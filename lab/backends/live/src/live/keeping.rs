@@ -12,8 +12,8 @@ use play::{Backend, machines};
 
 use super::Live;
 use super::input::Input;
-use crate::kept::{Record, State};
 use crate::LabError;
+use crate::kept::{Record, State};
 
 /// How long the cluster services may take to stop, in real time.
 const STOP_MAX: Duration = Duration::from_secs(120);

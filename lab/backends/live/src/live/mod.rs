@@ -363,7 +363,7 @@ fn prepare(plan: &mut Plan, options: &LiveOptions, folder: &LabFolder) -> Result
         let backend = options.backend.label();
         return Err(LabError::NotHere { backend, what });
     }
-    let missing = requirements::missing(plan, options.backend, &options.program);
+    let missing = requirements::missing(plan, options.backend, &options.program, folder.path());
     if !missing.is_empty() {
         return Err(LabError::Missing(missing.join("\n")));
     }

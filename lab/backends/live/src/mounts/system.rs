@@ -39,11 +39,11 @@ pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// Checks that this user can mount disks on a backend.
+/// Checks that this user can mount disks on a backend, for a lab in `folder`.
 ///
 /// # Errors
 /// The first thing that is missing, and how to get it.
-pub(crate) fn missing(backend: Backend) -> Result<(), String> {
+pub(crate) fn missing(backend: Backend, folder: &Path) -> Result<(), String> {
     device(FUSE, "fuse")?;
     installed("mkfs.ext4", "e2fsprogs")?;
     if is_root() {
@@ -54,7 +54,7 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     }
     installed("fusermount3", "fuse3")?;
     installed("fuse2fs", "fuse2fs")?;
-    crate::roots().iter().try_for_each(|it| propagates(it))
+    propagates(folder)
 }
 
 /// Checks that this user can mount the kernel's ext4 from a file; the error has the fix.
