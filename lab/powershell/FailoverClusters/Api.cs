@@ -1259,6 +1259,12 @@ internal sealed class Request(JsonNode json)
             ["do"] = "processes",
         });
 
+    internal static Request Readiness() =>
+        new(new JsonObject
+        {
+            ["do"] = "readiness",
+        });
+
     internal static Request Events(bool follow = default) =>
         new(new JsonObject
         {
@@ -1390,6 +1396,7 @@ internal sealed class Response(JsonNode json)
     internal Dictionary<string, IReadOnlyList<string>> Hosts => Wire.Map(Json["hosts"], it0 => Wire.List(it0, it1 => (string)it1));
     internal string Domain => (string)Json["domain"];
     internal IReadOnlyList<ProcessInfo> Processes => Wire.List(Json["processes"], it0 => Api.ProcessInfo.Read(it0));
+    internal IReadOnlyList<string> Pending => Wire.List(Json["pending"], it0 => (string)it0);
     internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
     internal IReadOnlyList<ExpectationResult> Expectations => Wire.List(Json["expectations"], it0 => Api.ExpectationResult.Read(it0));
     internal IReadOnlyList<string> Violations => Wire.List(Json["violations"], it0 => (string)it0);

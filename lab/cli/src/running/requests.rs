@@ -62,3 +62,12 @@ pub(crate) fn status(folder: &Folder) -> anyhow::Result<Status> {
         other => bail!("unexpected response from the lab: {other:?}"),
     }
 }
+
+/// Describes the nodes, machines and roles of a running lab that are not ready.
+#[cfg(live)]
+pub(crate) fn readiness(folder: &Folder) -> anyhow::Result<Vec<String>> {
+    match ask(folder, &Request::Readiness)? {
+        Response::Readiness { pending } => Ok(pending),
+        other => bail!("unexpected response from the lab: {other:?}"),
+    }
+}

@@ -59,6 +59,8 @@ api! {
         Hosts,
         /// The processes of this computer that belong to nodes. Answered by `processes`.
         Processes,
+        /// What `up --wait` would still wait for. Answered by `readiness`, on `local` and `docker`.
+        Readiness,
         /// The lab's timeline. Answered by one `event` for each entry.
         Events {
             /// Keep the connection open and send new entries.

@@ -47,6 +47,11 @@ api! {
         },
         /// The processes of nodes.
         Processes { processes: Vec<ProcessInfo> },
+        /// The nodes, machines and roles that are not ready.
+        Readiness {
+            /// Lines that describe them; none if the lab is ready.
+            pending: Vec<String>,
+        },
         /// The result of `expect`.
         Verdict {
             /// The worst outcome of the expectations; `failed` if there are violations.

@@ -259,6 +259,9 @@ impl Server {
                     .as_ref()
                     .map(|it| it.domain.to_string()),
             },
+            Request::Readiness => {
+                Response::refused("a simulated lab has no `readiness`; use `expect`")
+            }
             Request::Processes => Response::Processes {
                 processes: Vec::new(),
             },

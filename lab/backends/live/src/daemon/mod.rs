@@ -19,6 +19,7 @@ use play::{Backend, Session};
 use crate::Live;
 use crate::capacity::Capacity;
 
+use startup::Roles;
 pub use startup::{NotStarted, Startup};
 
 /// How often a starting lab is checked.
@@ -99,9 +100,13 @@ impl Daemon {
             return Ok(());
         }
         let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();
-        let mut is_ready = startup::readiness();
+        let roles = match self.session.world().is_resumed {
+            true => Roles::Stored,
+            false => Roles::OfLabFile,
+        };
+        let mut is_ready = startup::readiness(roles);
         if !self.wait(until, &capacity, |it| has_failed(it) || is_ready(it)) {
-            let mut lines = startup::not_ready(&self.session);
+            let mut lines = startup::not_ready(&self.session, roles);
             lines.extend(capacity.lacks());
             return Err(NotStarted::NotReady(lines));
         }
@@ -138,6 +143,9 @@ impl Daemon {
                 }),
                 Request::Processes => call.respond(Response::Processes {
                     processes: self.processes.list(live.folder()),
+                }),
+                Request::Readiness => call.respond(Response::Readiness {
+                    pending: startup::not_ready(session, Roles::Stored),
                 }),
                 Request::Recording { since } => call.respond(Response::Recording {
                     recording: self.recorder.recording(session, since),

@@ -44,19 +44,28 @@ pub enum NotStarted {
     NotKept(String),
 }
 
+/// What says which roles must be online.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Roles {
+    /// The lab file, while the lab is built.
+    OfLabFile,
+    /// The cluster database, which an administrator may have changed since.
+    Stored,
+}
+
 /// Returns a predicate for whether all members are up, and the groups that start with the cluster
 /// are online.
 ///
 /// A program counts as online from its start until a health check fails, even if it exits at once.
 /// So the predicate requires the lab to stay ready for a moment. If an online program has no
 /// process, the lab must also stay ready for one LooksAlive interval, so that a check can fail.
-pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
+pub(super) fn readiness(roles: Roles) -> impl FnMut(&Session<Live>) -> bool {
     let mut ready_since = None;
     move |session| {
         let (lab, seen) = (session.world(), session.observe());
         if !lab.unhealthy_machines().is_empty()
             || !late_nodes(session, &seen).is_empty()
-            || !late_groups(session, &seen).is_empty()
+            || !late_groups(session, &seen, roles).is_empty()
         {
             ready_since = None;
             return false;
@@ -79,11 +88,11 @@ pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
 }
 
 /// Describes the nodes and roles that are not ready, with their log messages.
-pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
+pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
     let (lab, seen) = (session.world(), session.observe());
     let nodes = late_nodes(session, &seen).into_iter();
     let nodes = nodes.map(|name| format!("node {name} is not up"));
-    let mut groups = BTreeSet::from_iter(late_groups(session, &seen));
+    let mut groups = BTreeSet::from_iter(late_groups(session, &seen, roles));
     let mut exited = Vec::new();
     for resource in without_process(lab, &seen) {
         groups.insert(resource.group);
@@ -119,8 +128,8 @@ fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
     late.map(|it| it.machine.name.clone()).collect()
 }
 
-fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
-    if session.world().is_resumed {
+fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec<GroupId> {
+    if roles == Roles::Stored {
         return late_stored_groups(session.world(), seen);
     }
     let names = &session.world().plan.names;
@@ -140,7 +149,7 @@ fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
 }
 
 /// Returns the groups with a resource that is not online, although the cluster database says that
-/// it starts with the cluster. In a resumed lab, that database may differ from the lab file.
+/// it starts with the cluster.
 fn late_stored_groups(lab: &Live, seen: &Observation) -> Vec<GroupId> {
     let is_late = |id: &ResourceId, group: &GroupSettings| {
         let stored = lab.plan.model.resources.get(id);

@@ -3,7 +3,7 @@
 mod recognition;
 
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use administration::access::Folder;
 use administration::access::client::{self, Found};
@@ -120,27 +120,28 @@ impl Starting {
         up::launch(daemon, self.format, up::Launch::Resume)
     }
 
-    fn report_running(&self, lab: &Found) -> anyhow::Result<Exit> {
-        use admin::GroupState::{Offline, Online};
-        let until = std::time::Instant::now() + self.timeout;
-        let status = loop {
-            let status = requests::status(&lab.folder)?;
-            let mut roles = status.groups.iter();
-            let is_ready = (status.quorate || status.nodes.is_empty())
-                && roles.all(|it| {
-                    it.resources.is_empty() || matches!(it.state, Some(Online | Offline))
-                });
-            if is_ready || !self.wait {
-                break status;
+    fn wait_until_ready(&self, lab: &Found) -> anyhow::Result<()> {
+        let until = Instant::now() + self.timeout;
+        loop {
+            let pending = requests::readiness(&lab.folder)?;
+            if pending.is_empty() {
+                return Ok(());
             }
             anyhow::ensure!(
-                std::time::Instant::now() < until,
+                Instant::now() < until,
                 "{} is running, but was not ready within --timeout:\n{}",
                 lab.name,
-                show::cluster(&status)
+                pending.join("\n")
             );
             std::thread::sleep(Duration::from_millis(200));
-        };
+        }
+    }
+
+    fn report_running(&self, lab: &Found) -> anyhow::Result<Exit> {
+        if self.wait {
+            self.wait_until_ready(lab)?;
+        }
+        let status = requests::status(&lab.folder)?;
         output::error(&format!("{} is already up ({})", lab.name, status.uid));
         match self.format {
             Format::Json => output::print(&output::json(status)?)?,
