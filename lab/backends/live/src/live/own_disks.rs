@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use base::Timestamp;
 use plan::Plan;
@@ -18,6 +18,9 @@ use crate::{LabError, LabFolder, binds};
 const NOT_DATA: [&str; 2] = ["/var/log", "/etc"];
 /// Every HotSpot JVM keeps counters in a folder with this prefix, and never reads them again.
 const JVM_COUNTERS: &str = "hsperfdata_";
+/// The age at which Linux writes dirty data back by default (`vm.dirty_expire_centisecs`). This
+/// computer's kernel may have another, and does not know the speed of the lab's clock.
+const WRITE_BACK: Duration = Duration::from_secs(30);
 /// The most lost files that are recorded.
 const LOST_MAX: usize = 10_000;
 
@@ -119,7 +122,16 @@ impl Live {
                 had_command,
             });
         }
-        if let Err(error) = self.own_disks.disks[station].power_off(shuts_down) {
+        let mut written = Ok(());
+        if !shuts_down && !self.state.plan.programs.has_drill {
+            let now = self.clock.mono();
+            let is_old = |changed| now.since(self.time_of(changed)) >= WRITE_BACK;
+            written = self.own_disks.disks[station].write_back(is_old);
+        }
+        if let Err(error) = self.own_disks.disks[station]
+            .power_off(shuts_down)
+            .and(written)
+        {
             self.report_error(&LabError::system("cannot power a machine's own disk off")(
                 error,
             ));

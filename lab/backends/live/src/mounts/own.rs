@@ -156,6 +156,18 @@ impl OwnDisk {
         Ok(())
     }
 
+    /// Writes out the files whose time of change `is_old`.
+    pub(crate) fn write_back(&self, is_old: impl Fn(SystemTime) -> bool) -> io::Result<()> {
+        for (point, _) in self.points.iter().take(self.mounted.len()) {
+            for (path, metadata) in changes::leaves(&point.directory) {
+                if metadata.is_file() && changes::change_time(&metadata).is_some_and(&is_old) {
+                    File::open(point.directory.join(path))?.sync_all()?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Returns when one of its files last changed.
     pub(crate) fn last_change(&self) -> Option<SystemTime> {
         self.points
