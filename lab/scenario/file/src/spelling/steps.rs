@@ -52,6 +52,8 @@ pub(super) fn respell_action(step: &mut Node) {
         && let Some(form) = of_cmdlet(word, Actions::forms()).next()
     {
         use_parameters(step, form);
+    } else if letters(word).ends_with("role") {
+        step.rename("name", "role");
     }
     let is_of_role = step.child("node").is_none()
         && ["role", "group", "resource"]
