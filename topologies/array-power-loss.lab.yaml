@@ -15,8 +15,8 @@ cluster:
 
 +scenario:
   - name: power-goes
-    fault: { array: san, do: power-off, for: 100s }
-    run: 90s
+    fault: { array: san, do: power-off, for: 140s }
+    run: 130s
     expect:
       - { role: fs1, is: failed }
       - { cluster: quorate, for: 15s }
