@@ -46,6 +46,9 @@ timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File patching.ps1 || 
 "$program" down >/dev/null 2>&1 || true
 "$program" up weak.lab.yaml --backend local >/dev/null
 timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File fixes.ps1 "$program" || outcome=1
+"$program" down >/dev/null 2>&1 || true
+"$program" up --wait subnets.lab.yaml --backend sim >/dev/null
+timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File subnets.ps1 || outcome=1
 if [ -e "$folder/called" ]; then
     echo "FAILED: programs of the host were called: $(cat "$folder/called")"
     outcome=1
