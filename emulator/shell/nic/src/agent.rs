@@ -96,6 +96,10 @@ async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce())
         .open_portals()
         .await
         .map_err(failed_to("serve iSCSI"))?;
+    if let Some(egress) = &machine.options.egress {
+        let confined = egress.confine(&machine.links).await;
+        confined.map_err(failed_to("keep the lab's traffic off the engine's network"))?;
+    }
     echo::serve().await.map_err(failed_to("serve echo"))?;
     if let Some((node, resources)) = node.zip(resources) {
         tokio::spawn(node_side::serve(Arc::clone(&machine), node));

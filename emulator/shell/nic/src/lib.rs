@@ -17,6 +17,7 @@ mod arp;
 mod datagrams;
 mod device;
 mod echo;
+pub mod egress;
 mod heartbeats;
 mod joins;
 mod links;
@@ -73,6 +74,8 @@ pub struct Options {
     /// For an array: the target's address, in the network namespace that the agent was started in.
     /// The addresses of the adapters are then iSCSI portals.
     pub target: Option<SocketAddr>,
+    /// For a container that is also on its engine's network: what must not take that way.
+    pub egress: Option<egress::Egress>,
 }
 
 /// One adapter.

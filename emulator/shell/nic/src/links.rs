@@ -1,11 +1,13 @@
 //! Configures network interfaces and their addresses over netlink.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use futures_util::TryStreamExt;
 use rtnetlink::packet_route::address::{AddressAttribute, AddressFlags, AddressMessage};
-use rtnetlink::packet_route::route::RouteScope;
+use rtnetlink::packet_route::route::{
+    RouteAddress, RouteAttribute, RouteHeader, RouteMessage, RouteScope, RouteType,
+};
 use rtnetlink::{Error, Handle, LinkUnspec, RouteMessageBuilder};
 use tokio::sync::Mutex;
 
@@ -114,6 +116,68 @@ impl Links {
         add.execute().await.map_err(system)
     }
 
+    /// Keeps a subnet from the default route. A route of an adapter to it takes precedence, unless
+    /// `overrides`.
+    pub(crate) async fn exclude(
+        &self,
+        (base, prefix): (Ipv4Addr, u8),
+        overrides: bool,
+    ) -> io::Result<()> {
+        let netlink = self.0.lock().await;
+        // `throw` ends the lookup with the same error as a missing route.
+        let route = RouteMessageBuilder::<Ipv4Addr>::new()
+            .destination_prefix(base, prefix)
+            .kind(RouteType::Throw)
+            .priority(u32::from(!overrides));
+        let add = netlink.route().add(route.build()).replace();
+        add.execute().await.map_err(system)
+    }
+
+    /// Returns the adapter and the gateway of the default route, if there is one.
+    pub(crate) async fn default_route(&self) -> io::Result<Option<(Index, Ipv4Addr)>> {
+        let netlink = self.0.lock().await;
+        let routes = routes(&netlink, RouteMessageBuilder::<Ipv4Addr>::new().build()).await?;
+        let gateway = |it: &RouteAttribute| match it {
+            RouteAttribute::Gateway(RouteAddress::Inet(gateway)) => Some(*gateway),
+            _ => None,
+        };
+        let mut defaults = routes
+            .iter()
+            .filter(|it| it.header.destination_prefix_length == 0);
+        Ok(defaults.find_map(|it| adapter_of(it).zip(it.attributes.iter().find_map(gateway))))
+    }
+
+    /// Returns the addresses of an adapter, each with its prefix length.
+    pub(crate) async fn addresses(&self, Index(index): Index) -> io::Result<Vec<(IpAddr, u8)>> {
+        let netlink = self.0.lock().await;
+        let all = netlink
+            .address()
+            .get()
+            .set_link_index_filter(index)
+            .execute();
+        let all: Vec<AddressMessage> = all.try_collect().await.map_err(system)?;
+        let address = |message: &AddressMessage| {
+            message.attributes.iter().find_map(|it| match it {
+                AddressAttribute::Address(it) => Some((*it, message.header.prefix_len)),
+                _ => None,
+            })
+        };
+        Ok(all.iter().filter_map(address).collect())
+    }
+
+    /// Removes the IPv6 routes that lead through an adapter.
+    pub(crate) async fn remove_ipv6_routes(&self, index: Index) -> io::Result<()> {
+        let netlink = self.0.lock().await;
+        let routes = routes(&netlink, RouteMessageBuilder::<Ipv6Addr>::new().build()).await?;
+        for route in routes
+            .into_iter()
+            .filter(|it| adapter_of(it) == Some(index))
+        {
+            netlink.route().del(route).execute().await.map_err(system)?;
+        }
+        Ok(())
+    }
+
     /// Removes an address from an adapter, if it is there.
     pub(crate) async fn remove(&self, index: Index, address: IpAddr) -> io::Result<()> {
         let netlink = self.0.lock().await;
@@ -147,6 +211,24 @@ impl Links {
             Presence::Usable
         })
     }
+}
+
+/// Returns the routes of the main table that have the address family of `like`.
+async fn routes(netlink: &Handle, like: RouteMessage) -> io::Result<Vec<RouteMessage>> {
+    let family = like.header.address_family;
+    let all = netlink.route().get(like).execute();
+    let mut all: Vec<RouteMessage> = all.try_collect().await.map_err(system)?;
+    // A kernel that lacks the family answers with the routes of all others.
+    all.retain(|it| it.header.address_family == family);
+    all.retain(|it| it.header.table == RouteHeader::RT_TABLE_MAIN);
+    Ok(all)
+}
+
+fn adapter_of(route: &RouteMessage) -> Option<Index> {
+    route.attributes.iter().find_map(|it| match it {
+        RouteAttribute::Oif(index) => Some(Index(*index)),
+        _ => None,
+    })
 }
 
 async fn messages(

@@ -9,6 +9,7 @@ use std::time::Duration;
 use base::{NetworkId, NodeId};
 use file::model::NetbiosMode;
 use nameservice::netbios::NodeType;
+use nic::egress::Egress;
 use nic::router::{Routers, Segment};
 use nic::{Adapter, Options, PORTAL_PORT, STORAGE_ADAPTER, STORAGE_NETWORK, adapter_name};
 use plan::{Machine, Plan};
@@ -32,6 +33,8 @@ pub struct NicStart {
     pub addresses: Option<PathBuf>,
     /// The time between two ARP probes that check whether an address is already in use.
     pub probe_every: Duration,
+    /// For a container on its engine's network: the file with the name servers.
+    pub egress: Option<PathBuf>,
 }
 
 /// The error for a name that is not a machine of the lab.
@@ -87,18 +90,30 @@ const STORAGE_PREFIX: u8 = 24;
 /// Returns the first benchmarking subnet (RFC 2544) that no network of the lab overlaps.
 fn storage_subnet(plan: &Plan) -> Ipv4Addr {
     let candidate = |third| Ipv4Addr::new(198, 18, third, 0);
-    let overlaps = |ours: Ipv4Addr, (base, prefix): (Ipv4Addr, u8)| {
-        (ours.to_bits() ^ base.to_bits()).leading_zeros() >= prefix.min(STORAGE_PREFIX).into()
-    };
     let subnets = || {
         plan.settings
             .networks
             .keys()
             .filter_map(|it| subnet(plan, *it))
     };
-    let is_free = |ours: &Ipv4Addr| !subnets().any(|it| overlaps(*ours, it));
+    let is_free = |ours: &Ipv4Addr| !subnets().any(|it| overlap((*ours, STORAGE_PREFIX), it));
     let free = (0..=u8::MAX).map(candidate).find(is_free);
     free.unwrap_or(Ipv4Addr::new(192, 0, 0, 0))
+}
+
+/// Returns whether two subnets, each with its prefix length, have an address in common.
+pub(crate) fn overlap(one: (Ipv4Addr, u8), other: (Ipv4Addr, u8)) -> bool {
+    (one.0.to_bits() ^ other.0.to_bits()).leading_zeros() >= one.1.min(other.1).into()
+}
+
+/// Returns all subnets of a lab, each after the name of its network.
+pub(crate) fn subnets(plan: &Plan) -> Vec<(String, (Ipv4Addr, u8))> {
+    let networks = plan.settings.networks.iter();
+    let networks = networks.filter_map(|(id, it)| Some((it.name.clone(), subnet(plan, *id)?)));
+    let storage = (storage_subnet(plan), STORAGE_PREFIX);
+    networks
+        .chain([(STORAGE_ADAPTER.to_owned(), storage)])
+        .collect()
 }
 
 impl NicStart {
@@ -133,6 +148,10 @@ impl NicStart {
             node: self.node,
             addresses: self.addresses,
             probe_every: self.probe_every,
+            egress: self.egress.map(|name_servers| Egress {
+                subnets: subnets(plan).into_iter().map(|it| it.1).collect(),
+                name_servers,
+            }),
         })
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, Subcommand, ValueEnum};
 use lab::NicStart;
+use nic::egress::EngineNetwork;
 use nic::watch::{self, Look};
 use plan::Plan;
 use runtime::Clock;
@@ -28,6 +29,11 @@ pub(crate) struct Nic {
 enum What {
     Serve(Serve),
     Watch(Watch),
+    /// Internal: write the subnet and the name servers of this container to a JSON file
+    #[command(hide = true)]
+    Describe {
+        file: PathBuf,
+    },
 }
 
 /// Open a TAP device for each network of a machine and a TUN device for the virtual adapter, and
@@ -56,6 +62,9 @@ struct Serve {
     /// Milliseconds between two of the three probes for an address
     #[arg(long, value_name = "MS", default_value_t = 50)]
     probe_every: u64,
+    /// Keep the lab's traffic off the default route; the file has the name servers
+    #[arg(long, value_name = "PATH", hide = true)]
+    egress: Option<PathBuf>,
 }
 
 /// Probe an address at intervals, and print a JSON object for each probe
@@ -90,6 +99,11 @@ impl Nic {
         match self.what {
             What::Serve(serve) => serve.run(),
             What::Watch(watch) => watch.run(),
+            What::Describe { file } => {
+                let network = EngineNetwork::of_this_container()?;
+                std::fs::write(file, serde_json::to_vec(&network)?)?;
+                Ok(Exit::Good)
+            }
         }
     }
 }
@@ -107,6 +121,7 @@ impl Serve {
             node: self.node,
             addresses: self.addresses,
             probe_every: Duration::from_millis(self.probe_every),
+            egress: self.egress,
         };
         let options = match start.options(&Plan::new(&lab)?) {
             Ok(options) => options,

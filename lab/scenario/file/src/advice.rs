@@ -102,7 +102,7 @@ impl Checked {
 }
 
 /// Returns the keys for the user's own software that the lab sets and the backend ignores.
-fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 19] {
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 20] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
@@ -152,6 +152,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 19] {
             no_programs && node(|it| it.boot.healthcheck.is_some()),
         ),
         ("tmpfs", no_containers && node(|it| !it.tmpfs.is_empty())),
+        ("egress", no_containers && node(|it| it.egress)),
         ("aliases", no_programs && node(|it| !it.aliases.is_empty())),
         ("restart-policy", no_programs && node(restarts)),
         ("mount", no_programs && has_mount),

@@ -143,11 +143,15 @@ impl Engine {
             .build();
         let killed = unless(409, self.docker.kill_container(name, Some(options)));
         self.run(&format!("kill {name}"), CALL_MAX, killed)?;
+        self.wait(name)
+    }
+
+    /// Waits for a container to end, with any exit code.
+    pub(super) fn wait(&self, name: &str) -> Result<(), LabError> {
         let ended = self
             .docker
             .wait_container(name, None::<WaitContainerOptions>);
         let ended = async {
-            // The exit code is irrelevant, because it was killed.
             let _code = ended.try_collect::<Vec<_>>().await;
             Ok(())
         };

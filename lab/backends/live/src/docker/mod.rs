@@ -3,15 +3,16 @@
 //! A machine's image is either the user's, into which our program is injected, or the default
 //! image, which has the running program with its libraries. With the default image, resources run
 //! this computer's own programs, mounted read-only. Containers are attached to none of the engine's
-//! networks; they reach the lab over sockets in the lab's folder, which is mounted at the same
-//! path. Every container is labelled with the lab's unique id, so that the leftovers of a killed
-//! lab can be found.
+//! networks unless they have `egress`; they reach the lab over sockets in the lab's folder, which
+//! is mounted at the same path. Every container is labelled with the lab's unique id, so that the
+//! leftovers of a killed lab can be found.
 
 mod agent;
 mod build;
 mod commands;
 mod container;
 mod context;
+pub(crate) mod egress;
 mod engine;
 mod image;
 mod image_ledger;
@@ -19,6 +20,7 @@ mod inject;
 pub(crate) mod kept;
 mod line;
 mod listing;
+mod origins;
 mod protocol;
 mod pull;
 pub(crate) mod relay;
@@ -31,16 +33,14 @@ mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
-use std::time::Instant;
 
-use bollard::models::ImageConfig;
 use plan::Plan;
 
-use crate::ledger::{Ledger, LedgerEntry};
+use crate::ledger::Ledger;
 use crate::machine::{Machine, MachineEvent, MachineEvents, MachineId, Machines, Reach};
 
 use crate::wanted::Wanted;
@@ -48,9 +48,8 @@ use crate::{LabError, LabFolder, Uid, every_machine};
 pub use agent::{MachineOptions, run_machine};
 use container::Container;
 use engine::{Engine, Nature};
-use image::Image;
 pub use image::PROGRAM;
-use kept::{Origin, Origins};
+use kept::Origins;
 use line::{Line, Lines};
 pub use saved::{SavedImage, image_name, saved_image};
 use spec::Spec;
@@ -149,6 +148,8 @@ pub(crate) struct DockerOptions {
     pub(crate) external: Vec<bool>,
     /// Whether nodes have a NIC for each of their networks, and the cluster's virtual adapter.
     pub(crate) adapters: bool,
+    /// The subnets of the lab, each after the name of its network.
+    pub(crate) subnets: Vec<(String, (Ipv4Addr, u8))>,
     /// The directory of the lab file, if machines have to see it.
     pub(crate) lab_directory: Option<PathBuf>,
     /// The base of relative paths in the lab file.
@@ -194,100 +195,6 @@ impl Docker {
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
         })
-    }
-
-    /// Builds the default image unless it exists; returns its name.
-    fn image(&self, ledger: &mut Ledger) -> Result<String, LabError> {
-        let because = LabError::path("read", &self.docker_options.program);
-        let image = Image::of(&self.docker_options.program).map_err(&because)?;
-        let name = image.name();
-        if self.engine.image(&name)?.is_some() {
-            return Ok(name);
-        }
-        let began = Instant::now();
-        let archive = image.archive().map_err(&because)?;
-        let megabytes = archive.len() >> 20;
-        let make = || {
-            image_ledger::record(&name);
-            let label = format!("{IMAGE_LABEL}={}", image.tag());
-            Ok(self.engine.import(&name, &label, archive))
-        };
-        let ledger_entry = LedgerEntry::Image { name: name.clone() };
-        let made = ledger.enter(&ledger_entry, make);
-        made.map_err(LabError::system("cannot write the ledger"))??;
-        let seconds = began.elapsed().as_secs_f64();
-        (self.docker_options.progress)(&format!(
-            "image {name} made of {megabytes} MiB in {seconds:.1} s"
-        ));
-        Ok(name)
-    }
-
-    /// Builds each different `build` once, and gives its machines the image.
-    fn build_images(&self, lab: &LabFolder, wanted: &mut [Wanted]) -> Result<(), LabError> {
-        let mut built = BTreeMap::new();
-        for software in wanted.iter_mut().map(|it| &mut it.software) {
-            let Some(source) = software.image.clone().zip(software.build.clone()) else {
-                continue;
-            };
-            if !built.contains_key(&source) {
-                let name = build::build(
-                    &self.engine,
-                    lab.uid(),
-                    &source.0,
-                    &source.1,
-                    self.docker_options.file_directory.as_deref(),
-                )?;
-                built.insert(source.clone(), name);
-            }
-            software.image = built.get(&source).cloned();
-        }
-        Ok(())
-    }
-
-    /// Returns the settings of the users' images by name, pulling those that are missing.
-    fn user_images(
-        &self,
-        lab: &LabFolder,
-        wanted: &mut [Wanted],
-    ) -> Result<BTreeMap<String, ImageConfig>, LabError> {
-        self.build_images(lab, wanted)?;
-        let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
-        let names: BTreeSet<&str> = names.collect();
-        let find = |name: &str| {
-            Ok((
-                name.to_owned(),
-                pull::find(&self.engine, name, self.docker_options.progress)?,
-            ))
-        };
-        names.into_iter().map(find).collect()
-    }
-
-    /// Returns the image of each machine: that of its last start if the lab resumes, or else the
-    /// one that the lab file names now.
-    fn origins(
-        &self,
-        lab: &LabFolder,
-        wanted: &mut [Wanted],
-        ledger: &mut Ledger,
-    ) -> Result<Origins, LabError> {
-        let known = kept::read(lab.path())?;
-        if !known.is_empty() {
-            return Ok(known);
-        }
-        let configs = self.user_images(lab, wanted)?;
-        let needs_ours = wanted.iter().any(|it| it.software.image.is_none());
-        let ours = needs_ours.then(|| self.image(ledger)).transpose()?;
-        let of = |machine: &Wanted| {
-            let image = machine.software.image.as_ref();
-            let origin = Origin {
-                image: image.or(ours.as_ref()).cloned().unwrap_or_default(),
-                config: image.and_then(|it| configs.get(it)).cloned(),
-                is_created: false,
-                volumes: Vec::new(),
-            };
-            (machine.name.clone(), origin)
-        };
-        Ok(wanted.iter().map(of).collect())
     }
 
     /// Creates the files that the containers mount, and returns their configurations.
@@ -399,6 +306,7 @@ impl Machines for Docker {
         }
         let origins = self.origins(folder, wanted, ledger)?;
         let bodies = self.prepare(folder, wanted, &origins)?;
+        self.check_egress(folder, &bodies, ledger)?;
         let line = |it: &Wanted| (it.name.clone(), (it.id, Arc::new(Line::default())));
         let lines: Lines = wanted.iter().map(line).collect();
         let socket = folder.part_socket(MACHINES)?;

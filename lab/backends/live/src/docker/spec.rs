@@ -67,7 +67,7 @@ impl Spec<'_> {
             true => inject::PROGRAM,
             false => image::PROGRAM,
         };
-        Ok(ContainerCreateBody {
+        let mut body = ContainerCreateBody {
             hostname: Some(self.wanted.name.clone()),
             user: Some(if self.switches_user() {
                 ROOT.to_owned()
@@ -84,7 +84,11 @@ impl Spec<'_> {
             healthcheck: Some(self.health(program)),
             host_config: Some(self.host_config()),
             ..ContainerCreateBody::default()
-        })
+        };
+        if self.wanted.software.egress {
+            super::egress::connect(&mut body, self.lab);
+        }
+        Ok(body)
     }
 
     /// Returns whether our program is mounted into the container, and is not that of its image.

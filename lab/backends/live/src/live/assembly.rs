@@ -96,6 +96,7 @@ pub(super) fn machines(
         users: plan.programs.users.clone(),
         external: plan.arrays.iter().map(|it| it.external.is_some()).collect(),
         adapters: options.expose_tun,
+        subnets: crate::nic_start::subnets(plan),
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
         file_directory: plan.programs.file_directory.clone(),

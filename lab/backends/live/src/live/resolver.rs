@@ -4,7 +4,7 @@
 //! Where the lab's Active Directory ("the directory") answers on a machine of the lab, names come
 //! from the directory's DNS, and each machine's `hosts` lists only that machine. Otherwise `hosts`
 //! has every machine and network name. The files are bind-mounted into machines, so they are
-//! changed in place.
+//! changed in place. A machine with `egress` asks a forwarder of its own.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,6 +15,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use middle::settings::NetworkRole;
+use nic::egress::{FORWARDER, HOST_NAME, NameServers};
 use plan::{Machine, Plan};
 use top::rcm::ResourceParameters;
 
@@ -129,8 +130,9 @@ impl Live {
             let relay = format!("{0}\n    kdc = tcp/{0}", docker::KDC);
             realm = realm.map(|it| it.replace(&kdc.to_string(), &relay));
         }
+        self.write_name_servers()?;
         for machine in every_machine(&self.state.plan) {
-            self.write_etc(machine, RESOLVER, &self.resolver_configuration())?;
+            self.write_etc(machine, RESOLVER, &self.resolver_configuration(machine))?;
             self.write_etc(machine, SWITCH, &self.switch())?;
             if let Ok(realm) = &realm {
                 self.write_etc(machine, KERBEROS, realm)?;
@@ -216,14 +218,47 @@ impl Live {
         for (label, addresses) in &self.resolver.names {
             addresses.iter().for_each(|it| line(it, label));
         }
+        if self.has_egress(own)
+            && let Some(host) = docker::egress::network(&self.folder).and_then(|it| it.host)
+        {
+            let _infallible = writeln!(text, "{host} {HOST_NAME}");
+        }
         text
     }
 
-    fn resolver_configuration(&self) -> String {
-        match self.resolver.server.zip(self.state.plan.directory.as_ref()) {
-            Some((server, it)) => format!("search {}\nnameserver {server}\n", it.domain),
+    fn has_egress(&self, machine: &Machine) -> bool {
+        machine.software.egress && self.options.backend == Backend::Docker
+    }
+
+    fn resolver_configuration(&self, machine: &Machine) -> String {
+        let lab = self.resolver.server.zip(self.state.plan.directory.as_ref());
+        let search = lab.map(|(_, it)| format!("search {}\n", it.domain));
+        let forwarder = self.has_egress(machine).then_some(FORWARDER.into());
+        match forwarder.or(lab.map(|it| it.0)) {
+            Some(server) => format!("{}nameserver {server}\n", search.unwrap_or_default()),
             None => "# This lab has no name server; see /etc/hosts.\n".to_owned(),
         }
+    }
+
+    /// Tells the forwarders of machines with `egress` their servers.
+    fn write_name_servers(&self) -> Result<(), LabError> {
+        let Some(network) = docker::egress::network(&self.folder) else {
+            return Ok(());
+        };
+        let servers = NameServers {
+            domain: self
+                .state
+                .plan
+                .directory
+                .as_ref()
+                .map(|it| it.domain.to_string()),
+            lab: self.resolver.server,
+            outside: network.name_servers,
+        };
+        let path = docker::egress::name_servers_file(&self.folder);
+        let written = serde_json::to_vec(&servers).map_err(io::Error::from);
+        let written = written.and_then(|it| fs::write(&path, it));
+        written.map_err(LabError::path("write to", &path))
     }
 
     /// Returns this computer's `nsswitch.conf`, with host lookups restricted to files and DNS.

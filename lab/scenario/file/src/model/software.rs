@@ -37,6 +37,8 @@ pub struct Software {
     pub tmpfs: BTreeMap<String, String>,
     /// Its further host names, in lower case.
     pub aliases: Vec<String>,
+    /// Whether its container also reaches hosts outside the lab, through the engine's network.
+    pub egress: bool,
 }
 
 /// A host file or directory that is mounted into a machine.

@@ -39,6 +39,7 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
         add_tmpfs(&mut software, layer, decoder);
         let aliases = items(&layer.aliases).map(|it| it.value.0.to_lowercase());
         software.aliases.extend(aliases);
+        software.egress = layer.egress.as_ref().map_or(software.egress, |it| it.value);
         let variables = variables(layer.env.as_ref(), decoder);
         software.environment.extend(variables);
         if layer.ports.is_some() {

@@ -140,6 +140,9 @@ record! {
         optional tmpfs: OneOrMany<At<Text>>,
         /// Further host names by which the lab's machines find it.
         optional aliases: OneOrMany<At<Name>>,
+        /// Whether its container reaches hosts outside the lab, through the engine's network;
+        /// default `false`. The lab's own addresses and names never take that way.
+        optional egress: At<bool>,
         /// When its `cmd` or its image's command is started again; default `no`.
         optional restart_policy: At<RestartWhen>,
         /// Directories that start empty and lose unsynced writes at a power-off, such as

@@ -350,6 +350,7 @@ fn the_keys_of_compose_resolve() {
     let software = lab(&text).nodes.remove(0).software;
     assert_eq!(software.tmpfs["/run"], "size=1m");
     assert_eq!(software.aliases, ["web"]);
+    assert!(!software.egress && lab(&with_node("egress: true")).nodes[0].software.egress);
     assert_eq!(software.boot.restart, file::model::RestartWhen::Failed);
     for keys in ["tmpfs: run", "tmpfs: /srv, own-disk: /srv/own"] {
         assert!(!check("x", with_node(keys).as_bytes()).is_good(), "{keys}");
