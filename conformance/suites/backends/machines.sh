@@ -7,15 +7,20 @@
 #   demo        the lab web-server is reached from this computer through a failover
 #   kept        a lab is whole after stop, SIGTERM, kill -9, a restart of the engine and a restore
 #   images      small images see the same under `docker run` and in a lab
+#   egress      a way out of the lab, to a server in a namespace of the suite's own
+#   share       a clustered share under load, after a power-off and without its reservation
+#   write-back  an own disk keeps what is older than 30 s at a power-off
 #
 # A member is only in the engine's group. It gets what distributions have by default, shared mounts
 # and devices for everybody, in namespaces with an engine of the suite's own. That engine would
-# otherwise delete the bridge of this computer's.
+# otherwise delete the bridge of this computer's. The part `egress` has such namespaces too.
 # shellcheck disable=SC2317 # Parts are called by name.
 set -eu
-if [ "$2 $(id -u) ${IS_UNSHARED:-no}" = 'member 0 no' ]; then
+case "$(id -u) ${IS_UNSHARED:-no} $* " in
+'0 no '*' member '* | '0 no '*' egress '*)
     IS_UNSHARED=yes DOCKER_HOST=unix:///nonexistent exec unshare --mount --net "$0" "$@"
-fi
+    ;;
+esac
 program=$1 user=$2
 shift 2
 here=$(cd "$(dirname "$0")" && pwd)
@@ -33,6 +38,8 @@ if [ "$user" = member ]; then
     mknod -m 666 /dev/net/tun c 10 200
     mknod -m 666 /dev/net/fuse c 10 229
     mount --bind /dev/net/fuse /dev/fuse
+fi
+if [ -n "${IS_UNSHARED:-}" ]; then
     mount --make-rshared /
     ip link set lo up
 fi
@@ -93,6 +100,20 @@ part_domain() {
     done
 }
 
+part_share() {
+    for backend in $backends; do
+        check "a share is sound under load and faults, on $backend" \
+            exits 0 '^verdict' run --backend "$backend" "$files/share.lab.yaml"
+    done
+}
+
+part_write_back() {
+    # Only root has own disks.
+    [ "$user" = root ] || return 0
+    check "old files survive a power-off, and new ones do not" \
+        exits 0 '^verdict' run --backend local --speed 5 "$files/write-back.lab.yaml"
+}
+
 part_demo() {
     for way in 0 INT KILL; do
         env --default-signal=INT "$program" run web-server --var "port=$port" >"$folder/demo" &
@@ -115,7 +136,9 @@ part_demo() {
 . "$here/machines/kept.sh"
 # shellcheck source=conformance/suites/backends/machines/images.sh
 . "$here/machines/images.sh"
+# shellcheck source=conformance/suites/backends/machines/egress.sh
+. "$here/machines/egress.sh"
 
-for part; do "part_$part"; done
+for part; do "part_$(echo "$part" | tr - _)"; done
 nothing_is_left
 finish "$failed"

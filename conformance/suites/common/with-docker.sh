@@ -8,14 +8,22 @@ engine_is_usable() {
     "$program" doctor --backend docker >"$folder/doctor" 2>&1
 }
 
-# Labs need no network of the engine's, so it leaves those of this computer alone.
+# Most labs need no network of the engine's, so it leaves those of this computer alone.
+engine_flags='--bridge none --iptables=false --ip-masq=false'
+
 start_engine() {
     export DOCKER_HOST="unix://$folder/engine.sock"
+    # shellcheck disable=SC2086 # The flags are words.
     setsid dockerd --host "$DOCKER_HOST" --data-root "$folder/data" --exec-root "$folder/exec" \
-        --pidfile "$folder/engine.pid" --bridge none --iptables=false --ip-masq=false \
-        >"$folder/engine.log" 2>&1 &
+        --pidfile "$folder/engine.pid" $engine_flags >"$folder/engine.log" 2>&1 &
     engine=$!
     running="$running $engine"
+}
+
+restarts_engine() {
+    kill "$engine" && wait "$engine"
+    start_engine
+    within 60 docker info
 }
 
 engine_has_settled() {

@@ -46,12 +46,6 @@ resumes() {
     check "and goes on" mark "$2"
 }
 
-restarts_engine() {
-    kill "$engine" && wait "$engine"
-    start_engine
-    within 60 docker info
-}
-
 survives_a_full_disk() {
     "$program" up --wait real-time && "$program" cluster create first &&
         "$program" snapshot save one && "$program" cluster create second &&
