@@ -91,7 +91,7 @@ for round in $(seq "$rounds"); do
     for subject in ours samba; do within 60 client "$subject" "mkdir r$round"; done
     measure put-large "cd r$round; lcd $folder; put large"
     measure put-small "cd r$round; lcd $folder; recurse; mkdir small; cd small; lcd small; mput *"
-    "$program" cluster move fs1 >&2
+    "$program" cluster move fs1 --wait 1m >&2
     measure get-large "cd r$round; lcd $folder/back; get large"
     measure get-small "cd r$round; lcd $folder/back; recurse; mget small"
 done

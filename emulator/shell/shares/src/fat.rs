@@ -81,7 +81,7 @@ fn below(path: &SmbPath, folder: &SmbPath) -> Option<Vec<String>> {
 
 /// Opens or creates a file or folder. Runs on the volume's thread.
 fn open(mounted: &Mounted<'_>, path: &SmbPath, options: OpenOptions) -> SmbResult<OpenAction> {
-    let there = match volume::stat(mounted.files(), path) {
+    let there = match mounted.stat(path) {
         Ok(stat) => Some(stat.info),
         Err(SmbError::NotFound) => None,
         Err(error) => return Err(error),
@@ -89,7 +89,8 @@ fn open(mounted: &Mounted<'_>, path: &SmbPath, options: OpenOptions) -> SmbResul
     let Some(there) = there else {
         return match options.intent {
             OpenIntent::Open | OpenIntent::Truncate => Err(SmbError::NotFound),
-            _ => volume::create(mounted.files(), path, options.directory)
+            _ => mounted
+                .create(path, options.directory)
                 .map(|()| OpenAction::Created),
         };
     };
@@ -203,14 +204,12 @@ impl Handle for FatHandle {
     }
 
     async fn stat(&self) -> SmbResult<FileInfo> {
-        self.run(|it, path| volume::stat(it.files(), path))
-            .await
-            .map(|it| it.info)
+        self.run(|it, path| it.stat(path)).await.map(|it| it.info)
     }
 
     async fn set_times(&self, times: FileTimes) -> SmbResult<()> {
         let (created, written) = (times.creation_time, times.last_write_time);
-        self.run(move |it, path| volume::set_times(it.files(), path, created, written))
+        self.run(move |it, path| volume::set_times(it, path, created, written))
             .await
     }
 

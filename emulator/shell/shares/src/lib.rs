@@ -14,6 +14,7 @@ mod admission;
 mod cache;
 mod disk;
 mod fat;
+mod index;
 mod listener;
 mod lun;
 mod moment;

@@ -41,7 +41,7 @@ impl Mount {
         };
         let stat = move |it: &Mounted<'_>| {
             it.drop_cache();
-            volume::stat(it.files(), &path)
+            it.stat(&path)
         };
         self.volume
             .run(stat)
@@ -93,11 +93,11 @@ fn make_folders(mounted: &Mounted<'_>, path: &SmbPath) -> SmbResult<()> {
     let mut is_new = false;
     for name in path.components() {
         at = at.join(name)?;
-        match volume::stat(mounted.files(), &at) {
+        match mounted.stat(&at) {
             Ok(there) if there.info.is_directory => {}
             Ok(_) => return Err(SmbError::NotADirectory),
             Err(SmbError::NotFound) => {
-                volume::create(mounted.files(), &at, true)?;
+                mounted.create(&at, true)?;
                 is_new = true;
             }
             Err(error) => return Err(error),

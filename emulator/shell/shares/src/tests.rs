@@ -107,6 +107,38 @@ async fn what_was_put_on_a_volume_is_there_when_it_is_mounted_again() {
 }
 
 #[tokio::test]
+async fn files_are_found_while_others_come_and_go_in_their_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    let disk = folder.path().join("disk");
+    image(&disk, 32 * MIB);
+    let (share, _) = mounted(&disk).await;
+    let made = share
+        .open(&path("d"), options(OpenIntent::Create, true))
+        .await;
+    drop(made.unwrap());
+    // Names of different lengths fit into different gaps.
+    let name = |number: u64| {
+        let width = 3 + usize::try_from(number % 3).unwrap() * 13;
+        format!("d\\{number:0width$}")
+    };
+    let (mut random, mut expected) = (base::Rng::new(1, 1), std::collections::BTreeMap::new());
+    for round in 0..600_u64 {
+        let number = random.below(80);
+        if random.below(4) == 0 {
+            let removed = share.unlink(&path(&name(number))).await;
+            assert_eq!(removed.is_ok(), expected.remove(&number).is_some());
+        } else {
+            put(&share, &name(number), round.to_string().as_bytes()).await;
+            expected.insert(number, round.to_string());
+        }
+        if let Some((number, text)) = expected.range(random.below(80)..).next() {
+            assert_eq!(content(&share, &name(*number)).await, text.as_bytes());
+        }
+    }
+    assert_eq!(names(&share, "d").await.len(), expected.len());
+}
+
+#[tokio::test]
 async fn a_file_on_a_volume_grows_shrinks_moves_and_goes() {
     let folder = tempfile::tempdir().unwrap();
     let disk = folder.path().join("disk");

@@ -16,6 +16,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::cache::Cache;
 use crate::disk::{BlockDisk, SharedCache, Window};
+use crate::index::Index;
 use crate::moment::{Clock, from_ticks, ticks};
 
 /// The maximum number of queued requests.
@@ -43,6 +44,8 @@ pub(crate) struct Mounted<'a> {
     /// The file of the last read or write. Opening it again would search its folder, and a seek
     /// follows its chain of clusters from the start.
     recent: RefCell<Option<OpenFile<'a>>>,
+    /// The index of the folder in which a name was last looked up.
+    index: RefCell<Option<Index<'a>>>,
 }
 
 struct OpenFile<'a> {
@@ -54,14 +57,67 @@ struct OpenFile<'a> {
 impl<'a> Mounted<'a> {
     /// Returns the file system, for a request that may change any file.
     pub(crate) fn files(&self) -> &'a Files {
-        self.recent.take();
+        self.forget();
         self.files
     }
 
     /// Drops what has been read, so that the next request reads from the disk.
     pub(crate) fn drop_cache(&self) {
-        self.recent.take();
+        self.forget();
         self.cache.borrow_mut().clear();
+    }
+
+    fn forget(&self) {
+        self.recent.take();
+        self.index.take();
+    }
+
+    /// Runs `work` with the index of the folder that a path is in, and the path's last component.
+    fn with_index<T>(
+        &self,
+        path: &SmbPath,
+        work: impl FnOnce(&mut Index<'a>, &str) -> io::Result<T>,
+    ) -> SmbResult<T> {
+        let (name, folders) = path.components().split_last().ok_or(SmbError::Exists)?;
+        let mut index = match self.index.take().filter(|it| it.path == folders) {
+            Some(index) => index,
+            None => Index::new(folders.to_vec(), walk(self.files, folders)?),
+        };
+        let done = work(&mut index, name).map_err(failure)?;
+        self.index.replace(Some(index));
+        Ok(done)
+    }
+
+    fn entry(&self, path: &SmbPath) -> SmbResult<DirEntry<'a, Window>> {
+        self.with_index(path, Index::find)?
+            .ok_or(SmbError::NotFound)
+    }
+
+    /// Returns the metadata at `path`. The error is `NotFound` if only the last component is
+    /// missing.
+    pub(crate) fn stat(&self, path: &SmbPath) -> SmbResult<Stat> {
+        if path.components().is_empty() {
+            return Ok(Stat::root());
+        }
+        Ok(Stat::of(
+            &self.entry(path)?,
+            self.files.cluster_size().into(),
+        ))
+    }
+
+    /// Creates a file or folder that does not exist.
+    pub(crate) fn create(&self, path: &SmbPath, is_directory: bool) -> SmbResult<()> {
+        let is_indexed = self.with_index(path, |index, name| {
+            match is_directory {
+                true => drop(index.folder.create_dir(name)?),
+                false => index.folder.create_file(name)?.flush()?,
+            }
+            Ok(index.find(name)?.is_some())
+        })?;
+        if !is_indexed {
+            self.index.take();
+        }
+        Ok(())
     }
 
     /// Makes all writes durable. Fails if this node has lost the disk.
@@ -79,7 +135,14 @@ impl<'a> Mounted<'a> {
     fn finish<T>(&self, result: SmbResult<T>) -> SmbResult<T> {
         let written = self.cache.borrow_mut().write_out().map_err(SmbError::Io);
         let result = result.and_then(|it| written.map(|()| it));
-        result.inspect_err(|_| drop(self.recent.take()))
+        // A name that is not found has changed nothing, and precedes each new file.
+        if result
+            .as_ref()
+            .is_err_and(|it| !matches!(it, SmbError::NotFound))
+        {
+            self.forget();
+        }
+        result
     }
 
     fn with_file<T>(
@@ -91,8 +154,8 @@ impl<'a> Mounted<'a> {
         let mut open = match recent.filter(|it| it.path.components() == path.components()) {
             Some(open) => open,
             None => {
-                let (folder, name) = parent(self.files, path)?;
-                let mut file = folder.open_file(name).map_err(failure)?;
+                let entry = Some(self.entry(path)?).filter(DirEntry::is_file);
+                let mut file = entry.ok_or(SmbError::IsDirectory)?.to_file();
                 let size = file.seek(SeekFrom::End(0)).map_err(failure)?;
                 let path = path.clone();
                 OpenFile { path, file, size }
@@ -108,7 +171,7 @@ impl<'a> Mounted<'a> {
             if offset >= *size {
                 // The FAT library treats the end of a file's cluster chain as the end of the file,
                 // so detect a chain that is too short here.
-                if stat(self.files, path)?.info.end_of_file > *size {
+                if self.stat(path)?.info.end_of_file > *size {
                     let why = "the file is corrupt: it has fewer clusters than its size needs";
                     return Err(SmbError::Io(io::Error::new(ErrorKind::InvalidData, why)));
                 }
@@ -212,6 +275,7 @@ fn serve(
         files: &files,
         cache: Rc::clone(&cache),
         recent: RefCell::default(),
+        index: RefCell::default(),
     };
     let (mut emptied, mut used) = (Instant::now(), Instant::now());
     while let Some(job) = waiting.blocking_recv() {
@@ -273,17 +337,6 @@ impl Stat {
     }
 }
 
-/// Returns the metadata at `path`. The error is `NotFound` if only the last component is missing.
-pub(crate) fn stat(files: &Files, path: &SmbPath) -> SmbResult<Stat> {
-    let Some((last, folders)) = path.components().split_last() else {
-        return Ok(Stat::root());
-    };
-    let folder = walk(files, folders)?;
-    let cluster_bytes = u64::from(files.cluster_size());
-    let entry = find(&folder, last)?.ok_or(SmbError::NotFound)?;
-    Ok(Stat::of(&entry, cluster_bytes))
-}
-
 fn walk<'a>(files: &'a Files, folders: &[String]) -> SmbResult<Dir<'a, Window>> {
     let mut folder = files.root_dir();
     for name in folders {
@@ -308,17 +361,6 @@ fn find<'a>(folder: &Dir<'a, Window>, name: &str) -> SmbResult<Option<DirEntry<'
 fn parent<'a, 'b>(files: &'a Files, path: &'b SmbPath) -> SmbResult<(Dir<'a, Window>, &'b str)> {
     let (last, folders) = path.components().split_last().ok_or(SmbError::Exists)?;
     Ok((walk(files, folders)?, last))
-}
-
-pub(crate) fn create(files: &Files, path: &SmbPath, is_directory: bool) -> SmbResult<()> {
-    let (folder, name) = parent(files, path)?;
-    if is_directory {
-        folder.create_dir(name).map_err(failure)?;
-    } else {
-        let mut file = folder.create_file(name).map_err(failure)?;
-        file.flush().map_err(failure)?;
-    }
-    Ok(())
 }
 
 pub(crate) fn truncate(files: &Files, path: &SmbPath, len: u64) -> SmbResult<()> {
@@ -385,16 +427,17 @@ pub(crate) fn rename(files: &Files, from: &SmbPath, to: &SmbPath, replace: bool)
 
 /// Sets a file's creation and write times. Does nothing for a folder.
 pub(crate) fn set_times(
-    files: &Files,
+    mounted: &Mounted<'_>,
     path: &SmbPath,
     created: Option<u64>,
     written: Option<u64>,
 ) -> SmbResult<()> {
-    if stat(files, path)?.info.is_directory {
+    if mounted.stat(path)?.info.is_directory {
         return Ok(());
     }
-    let (folder, name) = parent(files, path)?;
-    let mut file = folder.open_file(name).map_err(failure)?;
+    // That file would write its old times again.
+    mounted.recent.take();
+    let mut file = mounted.entry(path)?.to_file();
     // The library deprecates these setters in favour of its own clock, but the times must be those
     // that the client has set.
     #[allow(
