@@ -163,22 +163,29 @@ impl Cache {
         Ok(())
     }
 
-    /// Writes the changed blocks in the order of their last change, so that a directory entry
-    /// follows the data that it names. After an error all changes are dropped.
+    /// Writes the changed blocks, those of the latest change after all others, so that a directory
+    /// entry follows the data that it names. After an error all changes are dropped.
     pub(crate) fn write_out(&mut self) -> io::Result<()> {
-        let mut runs = Vec::from_iter(std::mem::take(&mut self.changed));
-        runs.sort_by_key(|(_, (_, change))| *change);
-        let written = runs.into_iter().try_for_each(|(start, (end, _))| {
+        self.write_changes().inspect_err(|_| self.clear())
+    }
+
+    fn write_changes(&mut self) -> io::Result<()> {
+        let mut changed = Vec::from_iter(std::mem::take(&mut self.changed));
+        changed.sort_by_key(|(_, (_, change))| *change);
+        let mut runs = Vec::new();
+        for (start, (end, _)) in changed {
             let mut bytes = vec![0; (start..end).count() * self.block_bytes];
             let mut done = 0;
             while done < bytes.len() {
                 let at = start * self.block_bytes as u64 + done as u64;
                 done += self.read(at, &mut bytes[done..])?;
             }
-            self.is_synced = false;
-            self.disk.write(self.partition.start + start, &bytes)
-        });
-        written.inspect_err(|_| self.clear())
+            runs.push((self.partition.start + start, bytes));
+        }
+        self.is_synced &= runs.is_empty();
+        let (earlier, latest) = runs.split_at(runs.len().saturating_sub(1));
+        self.disk.write_together(earlier)?;
+        self.disk.write_together(latest)
     }
 
     /// Makes all writes durable. Fails if this node has lost the disk.

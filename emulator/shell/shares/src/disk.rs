@@ -38,6 +38,15 @@ pub trait BlockDisk: Send {
         self.write(lba, from)?;
         self.sync()
     }
+
+    /// Writes several runs of blocks in any order, each from its first block on.
+    ///
+    /// # Errors
+    /// When the disk fails or refuses one of the writes.
+    fn write_together(&mut self, runs: &[(u64, Vec<u8>)]) -> io::Result<()> {
+        runs.iter()
+            .try_for_each(|(lba, from)| self.write(*lba, from))
+    }
 }
 
 /// A disk that is a file of this machine.

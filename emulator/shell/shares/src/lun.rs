@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use initiator::{Path, Settings, Timeouts};
 use scsi::iscsi::login::Identity;
 use scsi::iscsi::negotiation::Parameters;
@@ -17,6 +18,8 @@ use crate::disk::BlockDisk;
 
 /// The maximum transfer size of one command.
 const COMMAND_BYTES_MAX: usize = 64 << 10;
+/// The most commands that are sent at once. The node's health checks share their path.
+const COMMANDS_MAX: usize = 32;
 /// The maximum number of attempts for a command that gets a check condition or a busy status.
 const ATTEMPTS: u32 = 5;
 
@@ -99,19 +102,20 @@ impl Lun {
     }
 
     fn write_blocks(&self, lba: u64, from: &[u8], fua: bool) -> io::Result<()> {
-        let size = usize::try_from(self.capacity.block_bytes).map_err(io::Error::other)?;
-        let mut at = lba;
-        for piece in from.chunks(self.most_blocks() * size) {
-            let blocks = u32::try_from(piece.len() / size).map_err(io::Error::other)?;
-            self.ask(Command::Write {
-                lba: at,
-                blocks,
-                data: piece.to_vec(),
-                fua,
-            })?;
-            at += u64::from(blocks);
-        }
-        Ok(())
+        self.writes(lba, from, fua)
+            .try_for_each(|it| self.ask(it).map(drop))
+    }
+
+    /// Returns the commands that write a run of blocks.
+    fn writes(&self, lba: u64, from: &[u8], fua: bool) -> impl Iterator<Item = Command> {
+        let (size, most) = (self.capacity.block_bytes as usize, self.most_blocks());
+        let pieces = (lba..).step_by(most).zip(from.chunks(most * size));
+        pieces.map(move |(lba, piece)| Command::Write {
+            lba,
+            blocks: u32::try_from(piece.len() / size).unwrap_or(u32::MAX),
+            data: piece.to_vec(),
+            fua,
+        })
     }
 
     fn most_blocks(&self) -> usize {
@@ -192,6 +196,24 @@ impl BlockDisk for Lun {
 
     fn write_durably(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
         self.write_blocks(lba, from, true)
+    }
+
+    fn write_together(&mut self, runs: &[(u64, Vec<u8>)]) -> io::Result<()> {
+        let mut commands = runs
+            .iter()
+            .flat_map(|(lba, from)| self.writes(*lba, from, false));
+        loop {
+            let sent = commands
+                .by_ref()
+                .take(COMMANDS_MAX)
+                .map(|it| ask(&self.execute, it));
+            // All are awaited, so that none lands after an error was returned.
+            let outcomes = self.runtime.block_on(join_all(sent));
+            if outcomes.is_empty() {
+                return Ok(());
+            }
+            outcomes.into_iter().try_for_each(|it| it.map(drop))?;
+        }
     }
 
     fn sync(&mut self) -> io::Result<()> {
