@@ -54,9 +54,9 @@ impl Count {
         self.0.remove(&who);
     }
 
-    /// Clears the departures of a node.
-    pub(super) fn clear(&mut self, node: NodeId) {
-        self.0.retain(|who, _| who.0 != node);
+    /// Clears the departures of all nodes but those for which `keeps` is true.
+    pub(super) fn retain(&mut self, keeps: impl Fn(NodeId) -> bool) {
+        self.0.retain(|who, _| keeps(who.0));
     }
 
     fn insert(&mut self, who: (NodeId, Incarnation), until: Timestamp, now: Timestamp) {

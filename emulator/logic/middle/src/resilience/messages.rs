@@ -19,6 +19,8 @@ pub enum Input {
     Opened,
     /// From object: the tables of owners and states have changed.
     ObjectsChanged,
+    /// From the database: the cluster's settings have changed.
+    SettingsChanged,
     /// From membership: an administrator started `node` with the option that clears its quarantine.
     Clear { node: NodeId },
     /// From gum: the proposal has ended, whether or not it was carried out.

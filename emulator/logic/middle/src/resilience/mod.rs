@@ -139,6 +139,15 @@ impl Resilience {
         self.arm();
     }
 
+    /// Forgets the departures of evicted nodes, and applies a new threshold. Membership keeps a
+    /// node out as soon as it is due, so its quarantine must not wait for the next view.
+    fn settings_changed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        let nodes = &cx.facts.settings.nodes;
+        self.departures.retain(|node| nodes.contains_key(&node));
+        self.publish(out);
+        self.tend(cx, out);
+    }
+
     fn adopt(&mut self, cx: &Context<'_>, node: NodeId, was: NodeStanding, is: NodeStanding) {
         let (now, resiliency) = (cx.now.mono, &cx.facts.settings.resiliency);
         match is {
@@ -157,7 +166,7 @@ impl Resilience {
                 self.isolated.remove(&node);
                 if was == NodeStanding::Quarantined {
                     self.quarantined.remove(&node);
-                    self.departures.clear(node);
+                    self.departures.retain(|other| other != node);
                 }
             }
         }
@@ -244,6 +253,7 @@ impl Manager for Resilience {
             Input::ViewInstalled => self.view_installed(cx, out),
             Input::Opened => self.opened(cx, out),
             Input::ObjectsChanged => self.objects_changed(cx, out),
+            Input::SettingsChanged => self.settings_changed(cx, out),
             Input::Clear { node } => {
                 self.quarantined.remove(&node);
                 self.tend(cx, out);

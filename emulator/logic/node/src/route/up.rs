@@ -35,7 +35,7 @@
 //! | txlog Disk | shell |
 //! | txlog Recovered, Durable, CheckpointDone, Failed, Unreadable | database |
 //! | database Log | txlog |
-//! | database Publish | facts; topology, security, witness, clusdisk, quorum, membership |
+//! | database Publish | facts; the managers of `configure`, quorum, membership, resilience |
 //! | database Opened | membership |
 //! | database Prepared | gum |
 //! | database Applied | object, quorum, gum, witness, rcm |
@@ -377,6 +377,7 @@ impl Node {
                 middle!(self, quorum, handle, quorum::Input::SettingsChanged);
                 let input = membership::Input::SettingsChanged;
                 middle!(self, membership, handle, input);
+                self.tell_resilience(middle::resilience::Input::SettingsChanged);
             }
         }
     }

@@ -45,3 +45,44 @@ fn a_node_does_not_join_while_the_update_that_quarantines_it_is_under_way() {
         assert!(is_kept_out(restart, slow), "back after {restart} ms");
     }
 }
+
+/// Plays steps while n5 is off after its second departure.
+fn passes_after_two_departures(steps: &str) -> bool {
+    let text = format!(
+        "lab: 6
+name: absent
+networks: {{ lan: {{ subnet: 10.10.1.0/24 }} }}
+nodes: {{ \"n[1-5]\": {{ networks: [lan] }} }}
+cluster: {{ name: CLU1 }}
+scenario:
+  - {{ fault: {{ node: n5, do: power-off, for: 1m }}, run: 5m }}
+  - {{ fault: {{ node: n5, do: power-off }}, run: 2m }}
+{steps}"
+    );
+    let checked = file::check("x.lab.yaml", text.as_bytes());
+    play(&checked.lab.unwrap(), Options::new(1))
+        .unwrap()
+        .verdict
+        == Verdict::Passed
+}
+
+#[test]
+fn a_lower_threshold_quarantines_an_absent_node_instead_of_leaving_it_joining() {
+    assert!(passes_after_two_departures(
+        "  - { do: set, property: QuarantineThreshold, value: 2 }
+  - do: heal
+  - expect: { node: n5, is: quarantined, within: 5m }"
+    ));
+}
+
+#[test]
+fn an_eviction_clears_the_departures_of_a_node() {
+    assert!(passes_after_two_departures(
+        "  - { do: evict, node: n5 }
+  - { do: set, property: QuarantineThreshold, value: 2 }
+  - { do: heal, run: 5m }
+  - { do: clear, node: n5 }
+  - { do: add, node: n5 }
+  - expect: { node: n5, is: up, within: 5m }"
+    ));
+}
