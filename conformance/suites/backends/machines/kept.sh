@@ -82,6 +82,14 @@ opens_format_1() {
     return "$code"
 }
 
+builds_one_lab_for_two_commands() {
+    "$program" up real-time &
+    "$program" up real-time && wait $! && [ "$("$program" ps | grep -c real-time)" = 1 ]
+    code=$?
+    "$program" down --all
+    return "$code"
+}
+
 keep_on() {
     backend=$1
     # PostgreSQL takes minutes to create its database through fuse2fs.
@@ -91,10 +99,16 @@ keep_on() {
     db_port=$(published 5432)
     check "the lab takes data" mark 1
     check "up recognises it" exits 0 'already up' up "$@"
-    check "and names a change" exits 64 'at speed 1' up "$@" --speed 2
+    "$program" fault n3 power-off
+    check "but not as ready without a node" exits 3 'node n3 is not up' \
+        start --wait --timeout 1s
+    "$program" fault n3 power-on
+    check "until that is back" exits 0 'already up' start --wait --timeout 5m
+    check "up names a change" exits 64 'at speed 1' up "$@" --speed 2
     check "stop" exits 0 'is stopped' stop
     check "PostgreSQL has shut down" grep -r 'database system is shut down' \
         "$LOOKSALIVE_STATE"/*/logs
+    check "its logs can be read" exits 0 'database system' logs kept n1
     check "only its data is left" has_only_data
     check "ps lists it" is_listed 'MiB, stopped'
     check "gc leaves it" exits 0 . gc
@@ -129,6 +143,7 @@ part_kept() {
     chmod 755 "$folder"/files
     if [ "$user" = member ]; then db_user=nobody; else db_user=postgres; fi
     for each in $backends; do keep_on "$each"; done
+    [ "$user" = member ] || check "two at once build one lab" builds_one_lab_for_two_commands
     [ "$user" = member ] || check "a stored lab of format 1 opens" opens_format_1
     [ "$user" = member ] || check "a full disk loses nothing" on_a_small_disk survives_a_full_disk
 }

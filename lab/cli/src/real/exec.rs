@@ -3,6 +3,7 @@
 use std::io::IsTerminal;
 use std::os::unix::process::CommandExt;
 
+use administration::access::{Folder, client};
 use anyhow::Context;
 use clap::Args;
 use lab::cluster_exe;
@@ -36,7 +37,7 @@ pub(crate) struct Exec {
 
 impl Logs {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (folder, node) = match of_node(&self.argv) {
+        let (folder, node) = match of_node(&self.argv, running_or_stopped) {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
@@ -60,7 +61,7 @@ impl Logs {
 
 impl Exec {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (folder, node) = match of_node(&self.argv) {
+        let (folder, node) = match of_node(&self.argv, requests::find) {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
@@ -123,13 +124,16 @@ fn owner_of(role: &str, folder: &lab::LabFolder) -> anyhow::Result<String> {
 }
 
 /// Finds the lab and the node that the arguments name.
-fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
+fn of_node(
+    argv: &[String],
+    find: fn(Option<&str>) -> Result<Folder, Exit>,
+) -> Result<(lab::LabFolder, String), Exit> {
     let (name, node) = match argv {
         [name, node] => (Some(name.as_str()), node),
         [node] => (None, node),
         _ => return Err(Exit::Usage),
     };
-    let folder = requests::find(name).map(lab::LabFolder)?;
+    let folder = find(name).map(lab::LabFolder)?;
     if !folder.ledger().exists() {
         output::error(
             "a simulated lab runs no programs; use `cluster log`, or `up --backend local`",
@@ -153,4 +157,14 @@ fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
         "the lab has no node `{node}`; `looksalive inspect` shows its nodes"
     ));
     Err(Exit::Usage)
+}
+
+/// Finds a running lab, or else a stopped one if no other lab can be meant.
+fn running_or_stopped(name: Option<&str>) -> Result<Folder, Exit> {
+    let mut labs = client::labs();
+    labs.retain(|it| name.is_none_or(|name| it.is_named(name)));
+    match labs.as_slice() {
+        [only] if super::kept::is_stopped(only) => Ok(only.folder.clone()),
+        _ => requests::find(name),
+    }
 }

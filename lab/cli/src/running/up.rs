@@ -117,6 +117,8 @@ impl Up {
                 _ => daemon::keep(&self, lab, backend),
             };
         }
+        #[cfg(live)]
+        let _turn = crate::real::kept::take_turn(&self, &lab, backend)?;
         if let Some(exit) = crate::real::kept::recognise(&self, &lab, backend)? {
             return Ok(exit);
         }

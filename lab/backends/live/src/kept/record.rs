@@ -100,6 +100,9 @@ impl Record {
         folder: &LabFolder,
         change: impl FnOnce(&mut Self),
     ) -> Result<(), LabError> {
+        // At a signal, two threads of a daemon may be ending its lab.
+        static UPDATE: parking_lot::Mutex<()> = parking_lot::Mutex::new(());
+        let _alone = UPDATE.lock();
         let Some(before) = Self::read(folder)? else {
             return Ok(());
         };

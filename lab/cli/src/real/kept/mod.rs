@@ -20,7 +20,7 @@ use crate::running::show::{self, Stored};
 use crate::running::{machine_table, requests, up};
 use crate::variables::Variables;
 use crate::{built_in, output, units};
-pub(crate) use recognition::recognise;
+pub(crate) use recognition::{recognise, take_turn};
 
 /// Shut a lab down in order, and keep its data for `start`
 #[derive(Debug, Args)]

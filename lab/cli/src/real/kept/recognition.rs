@@ -1,6 +1,11 @@
 //! Decides what `up` does if a kept lab of the same name exists.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::ErrorKind;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener};
+use std::time::{Duration, Instant};
 
 use administration::access::client::{self, Found};
 use file::model::Lab;
@@ -15,6 +20,39 @@ use crate::running::up::Up;
 
 /// The most changed lines that are shown.
 const LINES_MAX: usize = 12;
+
+/// How long `up` waits for another one that builds the same lab.
+const TURN_MAX: Duration = Duration::from_secs(1_800);
+
+/// Waits until no other `up` is at work on a kept lab of this name. Others wait while the returned
+/// socket is open. Unlike a lock file, its abstract address leaves nothing behind.
+pub(crate) fn take_turn(
+    up: &Up,
+    lab: &Lab,
+    backend: Backend,
+) -> anyhow::Result<Option<UnixListener>> {
+    if up.twin || backend.machines().is_none() || !can_be_kept(lab) {
+        return Ok(None);
+    }
+    let mut hasher = DefaultHasher::new();
+    (lab::kept_root(), &lab.name).hash(&mut hasher);
+    let address = SocketAddr::from_abstract_name(format!("looksalive-up-{:x}", hasher.finish()))?;
+    let (name, began, mut is_announced) = (&lab.name, Instant::now(), false);
+    loop {
+        match UnixListener::bind_addr(&address) {
+            Err(error) if error.kind() == ErrorKind::AddrInUse => {}
+            bound => return Ok(Some(bound?)),
+        }
+        anyhow::ensure!(
+            began.elapsed() < TURN_MAX,
+            "another `up` of {name} has not ended"
+        );
+        if !std::mem::replace(&mut is_announced, true) {
+            output::error(&format!("waiting for another `up` of {name}"));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
 
 /// Starts or reports the lab that `up` has built before, or refuses a changed one. Returns `None`
 /// if a new lab is to be built.
