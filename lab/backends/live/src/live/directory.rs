@@ -128,7 +128,8 @@ fn start(
 /// domain controllers' machines, under which clients may address the controller.
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
-    for (alias, addresses) in resolver::aliases(plan) {
+    let aliases = resolver::aliases(plan).into_iter();
+    for (alias, addresses) in aliases.filter(|it| !it.0.contains('.')) {
         inside.add_host(&format!("{alias}.{}", directory.domain), &addresses)?;
     }
     // Skip a machine whose name is the value of `HOST`, the domain controller's host name: the

@@ -202,8 +202,10 @@ impl Live {
         let mut text = "127.0.0.1 localhost\n::1 localhost\n".to_owned();
         let mut line = |address: &dyn std::fmt::Display, label: &str| {
             let _infallible = match &self.state.plan.directory {
-                Some(it) => writeln!(text, "{address} {label}.{} {label}", it.domain),
-                None => writeln!(text, "{address} {label}"),
+                Some(it) if !label.contains('.') => {
+                    writeln!(text, "{address} {label}.{} {label}", it.domain)
+                }
+                _ => writeln!(text, "{address} {label}"),
             };
         };
         let is_listed = |it: &&Machine| it.name == own.name || self.resolver.server.is_none();
@@ -212,7 +214,9 @@ impl Live {
             addresses.iter().for_each(|it| line(it, &machine.name));
         }
         let aliases = aliases(&self.state.plan).into_iter();
-        for (alias, addresses) in aliases.filter(|_| self.resolver.server.is_none()) {
+        // A name with a dot may be in a zone that the lab's name server does not have.
+        let is_listed = |it: &(&str, _)| self.resolver.server.is_none() || it.0.contains('.');
+        for (alias, addresses) in aliases.filter(is_listed) {
             addresses.iter().for_each(|it| line(it, alias));
         }
         for (label, addresses) in &self.resolver.names {

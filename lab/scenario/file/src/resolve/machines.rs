@@ -233,7 +233,7 @@ impl Places<'_> {
                 .map(|size| size.value.0),
             processors: processors(&layers, decoder),
             services: services::own(self.file, &layers, kind, decoder),
-            software: software::of_machine(&layers, decoder),
+            software: software::of_machine(&layers, self.scope, decoder),
             votes: votes.map_or(1, |votes| check_votes(votes, decoder)),
             labels: labels(&layers),
             updates: super::updates::of(&layers, decoder),

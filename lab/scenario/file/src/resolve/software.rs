@@ -2,10 +2,12 @@
 //! program.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 
 use base::restype::Hosted;
 
+use super::Scope;
 use crate::diagnostic::Diagnostic;
 use crate::model::{Bind, Boot, Build, Healthcheck, Lab, Port, Software};
 use crate::rule::Rule;
@@ -13,7 +15,11 @@ use crate::syntax::{AnyScalar, At, Decoder, NodeSpec, OneOrMany, Pairs, Resource
 
 /// Resolves a machine's software from its settings layers (such as its own keys, its profile and
 /// the defaults), highest precedence first. Binds, variables and capabilities are merged.
-pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Software {
+pub(super) fn of_machine(
+    layers: &[&NodeSpec],
+    scope: &Scope,
+    decoder: &mut Decoder<'_>,
+) -> Software {
     let mut software = Software::default();
     for layer in layers.iter().rev() {
         let image = layer.image.as_ref().map(|it| it.value.0.clone());
@@ -37,8 +43,7 @@ pub(super) fn of_machine(layers: &[&NodeSpec], decoder: &mut Decoder<'_>) -> Sof
         add_binds(&mut software.binds, layer, decoder);
         add_own_disk(&mut software, layer, decoder);
         add_tmpfs(&mut software, layer, decoder);
-        let aliases = items(&layer.aliases).map(|it| it.value.0.to_lowercase());
-        software.aliases.extend(aliases);
+        add_aliases(&mut software, layer, scope, decoder);
         software.egress = layer.egress.as_ref().map_or(software.egress, |it| it.value);
         let variables = variables(layer.env.as_ref(), decoder);
         software.environment.extend(variables);
@@ -72,6 +77,28 @@ fn add_own_disk(software: &mut Software, layer: &NodeSpec, decoder: &mut Decoder
             continue;
         };
         decoder.sink.error(Rule::BadValue, given.span, message);
+    }
+}
+
+fn add_aliases(
+    software: &mut Software,
+    layer: &NodeSpec,
+    scope: &Scope,
+    decoder: &mut Decoder<'_>,
+) {
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+    let is_label = |it: &str| (1..64).contains(&it.len()) && it.chars().all(is_plain);
+    for given in items(&layer.aliases) {
+        let alias = given.value.0.to_lowercase();
+        let message = if !alias.split('.').all(is_label) || alias.parse::<IpAddr>().is_ok() {
+            format!("`{alias}` is no host name; write one such as db or api.shop.test")
+        } else if scope.nodes.all().any(|it| it.eq_ignore_ascii_case(&alias)) {
+            format!("`{alias}` is the name of a machine; choose another alias")
+        } else {
+            software.aliases.push(alias);
+            continue;
+        };
+        decoder.sink.error(Rule::BadName, given.span, message);
     }
 }
 

@@ -138,8 +138,8 @@ record! {
         /// Directories of its container that are in memory and empty after a power-off, such as
         /// `/run:size=64m`. Added to those of the profile.
         optional tmpfs: OneOrMany<At<Text>>,
-        /// Further host names by which the lab's machines find it.
-        optional aliases: OneOrMany<At<Name>>,
+        /// Further host names by which the lab's machines find it, such as `db` or `api.shop.test`.
+        optional aliases: OneOrMany<At<Text>>,
         /// Whether its container reaches hosts outside the lab, through the engine's network;
         /// default `false`. The lab's own addresses and names never take that way.
         optional egress: At<bool>,

@@ -346,13 +346,21 @@ fn only_a_doubled_dollar_before_a_brace_is_an_escape() {
 
 #[test]
 fn the_keys_of_compose_resolve() {
-    let text = with_node("tmpfs: ['/run:size=1m'], aliases: Web, restart-policy: On-failure");
+    let text = with_node(
+        "tmpfs: ['/run:size=1m'], aliases: [Web, api.shop.test], restart-policy: On-failure",
+    );
     let software = lab(&text).nodes.remove(0).software;
     assert_eq!(software.tmpfs["/run"], "size=1m");
-    assert_eq!(software.aliases, ["web"]);
+    assert_eq!(software.aliases, ["web", "api.shop.test"]);
     assert!(!software.egress && lab(&with_node("egress: true")).nodes[0].software.egress);
     assert_eq!(software.boot.restart, file::model::RestartWhen::Failed);
-    for keys in ["tmpfs: run", "tmpfs: /srv, own-disk: /srv/own"] {
+    for keys in [
+        "aliases: A",
+        "aliases: a..b",
+        "aliases: 10.0.0.1",
+        "tmpfs: run",
+        "tmpfs: /srv, own-disk: /srv/own",
+    ] {
         assert!(!check("x", with_node(keys).as_bytes()).is_good(), "{keys}");
     }
 }
