@@ -45,6 +45,14 @@ agree() {
     [ "$(wc -l <"$folder/docker")" = "$lines" ] && diff "$folder/docker" "$folder/lab"
 }
 
+is_writable_after_a_stop() {
+    "$program" up "$files/image.lab.yaml" && "$program" stop && "$program" start &&
+        "$program" exec a -- touch /scratch/new
+    code=$?
+    "$program" down image
+    return "$code"
+}
+
 keeps_its_files() {
     lab 'env: {}'
     "$program" up "$files/image.lab.yaml" &&
@@ -70,17 +78,22 @@ part_images() {
         : >/scratch/file; '$stay
     check "an image builds" build 'USER 1000' 'WORKDIR /tmp' 'STOPSIGNAL SIGUSR1'
     check "user, streams, stop signal and tmpfs agree" agree 9 'tmpfs: /scratch' --tmpfs /scratch
-    script='trap exit TERM; echo x >>/runs; echo "seen run $(wc -l </runs)"
+    lab 'tmpfs: /scratch'
+    check "tmpfs stays writable after a stop" is_writable_after_a_stop
+    script='trap exit TERM; echo x >>/runs
+        echo "seen run $(wc -l </runs), $(pidof httpd | wc -w)"
+        httpd -p 8080
         [ "$(wc -l </runs)" -gt 2 ] || exit 1; '$stay
     check "an image builds" build
-    check "restarts agree" agree 4 'restart-policy: on-failure' --restart on-failure
+    check "restarts agree, and leave no daemon" agree 4 'restart-policy: on-failure' --restart on-failure
     script='echo no such setting >&2; exit 7'
     check "an image builds" build
     lab 'env: {}'
     check "a dead command ends the wait" exits 3 'a: no such setting' \
         up --wait "$files/image.lab.yaml"
-    lab 'aliases: [web],
-        cmd: "sh -c '\''echo seen $${NAME:-default}; ping -c 1 web && sleep 99'\''"'
+    lab 'aliases: [web, api.shop.test],
+        cmd: "sh -c '\''echo seen $${NAME:-default}; ping -c 1 web &&
+        ping -c 1 api.shop.test && sleep 99'\''"'
     check "an alias resolves" exits 0 'is up' up --wait "$files/image.lab.yaml"
     check "a shell gets its own variables" exits 0 'seen default' logs a
     "$program" down --all

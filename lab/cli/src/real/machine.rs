@@ -36,6 +36,9 @@ pub(crate) struct Machine {
     /// A directory to empty at a power-off
     #[arg(long, value_name = "PATH")]
     tmpfs: Vec<PathBuf>,
+    /// The permissions of a directory in memory
+    #[arg(long = "mode", value_name = "OCTAL=PATH", value_parser = mode)]
+    modes: Vec<(u32, PathBuf)>,
     /// The user to become
     #[arg(long, value_name = "UID:GID", value_parser = user)]
     user: Option<(u32, u32)>,
@@ -48,6 +51,12 @@ fn user(text: &str) -> Result<(u32, u32), String> {
     text.split_once(':')
         .and_then(|(user, group)| user.parse().ok().zip(group.parse().ok()))
         .ok_or_else(|| "write UID:GID".to_owned())
+}
+
+fn mode(text: &str) -> Result<(u32, PathBuf), String> {
+    text.split_once('=')
+        .and_then(|(mode, path)| Some((u32::from_str_radix(mode, 8).ok()?, path.into())))
+        .ok_or_else(|| "write OCTAL=PATH".to_owned())
 }
 
 fn offer(text: &str) -> Result<(PathBuf, SocketAddr), String> {
@@ -73,6 +82,7 @@ impl Machine {
             network: self.network,
             log: self.log,
             tmpfs: self.tmpfs,
+            modes: self.modes,
             user: self.user,
             beside: self.beside,
         };

@@ -82,6 +82,10 @@ pub struct Launch {
     /// The signal that the command gets in place of SIGTERM, as in a Dockerfile's STOPSIGNAL.
     #[serde(default)]
     pub stop_signal: Option<String>,
+    /// The command's descendants are killed when it ends with at least this exit code, as in a
+    /// container that is restarted. If absent, they may go on as daemons.
+    #[serde(default)]
+    pub kills_descendants_from: Option<u8>,
 }
 
 impl Launch {

@@ -78,6 +78,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
         signals,
         relays,
         stop_signal: launch.stop_signal.as_deref().and_then(signal_named),
+        kills_descendants_from: launch.kills_descendants_from,
     };
     supervisor.run(launch.owner)?;
     exit(0)
@@ -115,6 +116,7 @@ struct Supervisor {
     signals: SignalFd,
     relays: Vec<Relay>,
     stop_signal: Option<Signal>,
+    kills_descendants_from: Option<u8>,
 }
 
 impl Supervisor {
@@ -159,6 +161,9 @@ impl Supervisor {
         if let Some(code) = code
             && let Some((_, mut line)) = self.running.take()
         {
+            if any_left && self.kills_descendants_from.is_some_and(|it| code >= it) {
+                self.kill();
+            }
             let _proxy_gone = line.write_all(&[code, any_left.into()]);
         }
         any_left

@@ -194,6 +194,11 @@ impl Run {
         }
         let launch = Launch {
             stop_signal: self.commands.stop_signal.clone(),
+            kills_descendants_from: match self.commands.boot.restart {
+                RestartWhen::Never => None,
+                RestartWhen::Failed => Some(1),
+                RestartWhen::Ended => Some(0),
+            },
             ..self.launch(&argv)
         };
         let checked = launch.check(&self.commands.program);

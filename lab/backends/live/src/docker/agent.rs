@@ -9,6 +9,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -43,6 +44,9 @@ pub struct MachineOptions {
     /// The directories that are emptied when the machine's programs are killed. That is the
     /// power-off of a machine outside the cluster, whose container keeps running.
     pub tmpfs: Vec<PathBuf>,
+    /// The permissions of directories in memory. From a container's second start on, the engine
+    /// gives them those of their mount points, which only root may write to.
+    pub modes: Vec<(u32, PathBuf)>,
     /// The user and group that the agent becomes, keeping its capabilities.
     pub user: Option<(u32, u32)>,
     /// The arguments with which this executable is started as a helper process that provides the
@@ -56,6 +60,10 @@ pub struct MachineOptions {
 /// # Errors
 /// The lab cannot be reached, or a socket or the helper process cannot be set up.
 pub fn run_machine(options: MachineOptions) -> io::Result<()> {
+    for (mode, directory) in &options.modes {
+        // The options of a mount may have given it to another user, or made it read-only.
+        let _not_ours = std::fs::set_permissions(directory, PermissionsExt::from_mode(*mode));
+    }
     options.user.map_or(Ok(()), super::users::switch_to)?;
     family::adopt();
     if let Some(log) = options.log.clone() {

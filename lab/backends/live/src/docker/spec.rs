@@ -218,6 +218,10 @@ impl Spec<'_> {
             }
             MachineId::Node(_) => {}
         }
+        for (directory, options) in &wanted.software.tmpfs {
+            let mode = options.split(',').find_map(|it| it.strip_prefix("mode="));
+            add("--mode", format!("{}={directory}", mode.unwrap_or("1777")));
+        }
         add("--log", path(lab.log(&wanted.name)));
         if let Some(station) = wanted.station() {
             add("--network", path(super::network_socket(lab, station)?));
