@@ -70,9 +70,10 @@ part_egress() {
     set -- "$files/egress.lab.yaml"
     check "an engine without a network is named" exits 3 'no default route' up "$1"
     make_outside
+    # shellcheck disable=SC2034 # with-docker.sh reads it.
     engine_flags="--iptables=false --ip-masq=false --bip 172.30.0.1/24 --dns $far"
     check "the engine restarts with a network" restarts_engine
-    check "an overlap is named" exits 3 '`back` overlaps' up "$1" --var subnet=172.30.0.0/16
+    check "an overlap is named" exits 3 "\`back\` overlaps" up "$1" --var subnet=172.30.0.0/16
     check "up" exits 0 'is up' up --wait "$1"
     has_way_out "with the key"
     check "also by TCP" asks_by_tcp packages.example "$far"

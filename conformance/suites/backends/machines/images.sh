@@ -85,7 +85,8 @@ part_images() {
         httpd -p 8080
         [ "$(wc -l </runs)" -gt 2 ] || exit 1; '$stay
     check "an image builds" build
-    check "restarts agree, and leave no daemon" agree 4 'restart-policy: on-failure' --restart on-failure
+    check "restarts agree, and leave no daemon" \
+        agree 4 'restart-policy: on-failure' --restart on-failure
     script='echo no such setting >&2; exit 7'
     check "an image builds" build
     lab 'env: {}'
