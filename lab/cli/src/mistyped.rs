@@ -4,36 +4,103 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// Commands of other tools, each with its equivalent in `looksalive`.
-const HABITS: [(&[&str], &str); 7] = [
+const HABITS: [(&[&str], &str); 10] = [
     (&["version"], "--version"),
     (&["status", "state", "stat", "show", "info"], "inspect"),
-    (&["list", "ls"], "ps"),
+    (&["ls"], "ps"),
+    (&["test", "play", "simulate"], "run"),
+    (&["gui", "ui", "web", "console", "manager"], "open"),
+    (&["tickets", "ticket", "exercises"], "lessons"),
     (&["deploy"], "up"),
     (&["destroy"], "down"),
     (&["validate", "lint"], "check"),
     (&["init", "create"], "new"),
 ];
 
-/// Replaces the parser's suggestion for an unknown command, which is based on spelling alone.
+/// Words for a fault of a node, each with the name of that fault.
+const FAULTS: [(&[&str], &str); 3] = [
+    (&["kill", "poweroff", "power-off"], "power-off"),
+    (&["crash"], "crash"),
+    (&["reboot"], "reboot"),
+];
+
+/// Replaces the parser's suggestion for an unknown command or option, which is based on spelling
+/// alone.
 pub(crate) fn advise(error: &mut clap::Error, program: &Command) {
-    let word = match error.get(ContextKind::InvalidSubcommand) {
-        Some(ContextValue::String(word)) if error.kind() == ErrorKind::InvalidSubcommand => {
-            word.clone()
+    let arguments = std::env::args_os().skip(1);
+    let arguments = Vec::from_iter(arguments.filter_map(|it| it.into_string().ok()));
+    let tip = match (error.kind(), error.get(ContextKind::InvalidSubcommand)) {
+        (ErrorKind::InvalidSubcommand, Some(ContextValue::String(word))) => {
+            let at = arguments.iter().take_while(|it| *it != word).count();
+            let (understood, rest) = arguments.split_at(at);
+            for_command(program, understood, word, rest.get(1).map(String::as_str))
         }
-        _ => return,
+        (ErrorKind::UnknownArgument, _) => for_option(program, &arguments),
+        _ => None,
     };
-    let arguments = std::env::args_os()
-        .skip(1)
-        .filter_map(|it| it.into_string().ok());
-    let understood: Vec<String> = arguments.take_while(|it| *it != word).collect();
-    if let Some(meant) = instead(program, &understood, &word) {
-        let tip = format!("did you mean `looksalive {meant}`?");
+    if let Some(tip) = tip {
         error.remove(ContextKind::SuggestedSubcommand);
+        error.remove(ContextKind::SuggestedArg);
         error.insert(
             ContextKind::Suggested,
             ContextValue::StyledStrs(vec![tip.into()]),
         );
     }
+}
+
+/// Returns the tip for the unknown command `word`. `understood` are the arguments before it.
+pub(crate) fn for_command(
+    program: &Command,
+    understood: &[String],
+    word: &str,
+    next: Option<&str>,
+) -> Option<String> {
+    let lower = word.to_lowercase();
+    let fault = FAULTS.iter().find(|it| it.0.contains(&lower.as_str()));
+    let meant = match fault {
+        _ if !understood.is_empty() => instead(program, understood, word)?,
+        Some((_, fault)) => format!("fault {} {fault}", next.unwrap_or("NODE")),
+        None if lower == "list" => {
+            let tip =
+                "`looksalive run` lists the built-in labs, and `looksalive ps` the running ones";
+            return Some(tip.to_owned());
+        }
+        None => instead(program, understood, word)?,
+    };
+    Some(format!("did you mean `looksalive {meant}`?"))
+}
+
+/// Returns the tip for an option that is spelled as in PowerShell, or that is a key of lab files.
+fn for_option(program: &Command, arguments: &[String]) -> Option<String> {
+    let mut command = program;
+    let mut options = Vec::from_iter(program.get_arguments().filter_map(clap::Arg::get_long));
+    for word in arguments.iter().take_while(|it| *it != "--") {
+        if let Some(inner) = command.find_subcommand(word) {
+            options.extend(inner.get_arguments().filter_map(clap::Arg::get_long));
+            command = inner;
+        }
+        let flag = word.split('=').next().unwrap_or(word);
+        let name = flag.trim_start_matches('-').to_lowercase();
+        if !flag.starts_with('-') || options.iter().any(|it| flag == format!("--{it}")) {
+            continue;
+        }
+        if let Some(long) = options
+            .iter()
+            .find(|it| it.replace('-', "") == name.replace('-', ""))
+        {
+            return Some(format!("write `--{long}` for `{flag}`"));
+        }
+        if command.get_name() == "new"
+            && flag.starts_with("--")
+            && file::nearest(&name, options.clone()).is_none()
+        {
+            return Some(format!(
+                "choose a lab with `--from` or `--template`, then edit `{name}` in its file; \
+                 `looksalive run` lists the built-in labs"
+            ));
+        }
+    }
+    None
 }
 
 /// Returns the arguments that the user probably meant by the unknown `word`. `understood` are the

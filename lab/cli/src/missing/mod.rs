@@ -19,15 +19,14 @@ use crate::{Arguments, mistyped, output};
 pub(crate) fn refuse(argv: &[OsString]) -> Exit {
     let name = argv.first().map(|it| it.to_string_lossy());
     let name = name.unwrap_or_default();
-    output::error(
-        &match mistyped::instead(&Arguments::command(), &[], &name) {
-            Some(meant) if meant == name => lacks(&format!("the command `{name}`")),
-            Some(meant) => {
-                format!("there is no command `{name}`; did you mean `looksalive {meant}`?")
-            }
-            None => format!("there is no command `{name}`; `looksalive --help` lists them"),
-        },
-    );
+    let (program, next) = (Arguments::command(), argv.get(1).and_then(|it| it.to_str()));
+    if mistyped::instead(&program, &[], &name).is_some_and(|it| it == name) {
+        output::error(&lacks(&format!("the command `{name}`")));
+    } else {
+        let tip = mistyped::for_command(&program, &[], &name, next);
+        let tip = tip.as_deref().unwrap_or("`looksalive --help` lists them");
+        output::error(&format!("there is no command `{name}`; {tip}"));
+    }
     Exit::Usage
 }
 

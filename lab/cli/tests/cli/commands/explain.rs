@@ -148,6 +148,10 @@ fn a_mistyped_command_gets_the_one_that_was_meant() {
     let habits = [
         ("status", "inspect"),
         ("rn", "run"),
+        ("test", "run"),
+        ("gui", "open"),
+        ("tickets", "lessons"),
+        ("kill n1", "fault n1 power-off"),
         ("cluster mvoe", "cluster move"),
         ("evict", "cluster evict"),
         ("mine.lab.yaml", "run mine.lab.yaml"),
@@ -180,5 +184,21 @@ fn help_is_asked_for_as_in_other_programs() {
         ("cluster help move", "cluster move --help"),
     ] {
         assert_eq!(printed(typed), printed(meant), "{typed}");
+    }
+}
+
+#[test]
+fn a_habit_of_another_tool_gets_its_fix() {
+    for (typed, tip) in [
+        ("list", "`looksalive run` lists the built-in labs"),
+        ("run mine -Verbose", "write `--verbose` for `-Verbose`"),
+        ("run mine -Seed 2", "write `--seed` for `-Seed`"),
+        ("new x --nodes 3", "then edit `nodes` in its file"),
+        ("new x --templat file-server", "'--template'"),
+    ] {
+        let output = looksalive(&typed.split(' ').collect::<Vec<_>>());
+        assert_eq!(output.status.code(), Some(64));
+        let printed = text(&output.stderr);
+        assert!(printed.contains(tip), "{typed}: {printed}");
     }
 }
