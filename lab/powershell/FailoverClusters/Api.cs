@@ -66,6 +66,7 @@ internal sealed class Advice(JsonNode json)
     internal string Text => (string)Json["text"];
     internal IReadOnlyList<string> Objects => Wire.List(Json["objects"], it0 => (string)it0);
     internal string Source => (string)Json["source"];
+    internal IReadOnlyList<Target> Targets => Wire.List(Json["targets"], it0 => Api.Target.Read(it0));
 }
 
 internal sealed class ClusterInfo(JsonNode json)
@@ -93,6 +94,7 @@ internal sealed class DiskInfo(JsonNode json)
     internal ulong Size => (ulong)Json["size"];
     internal uint BlockSize => (uint)Json["block-size"];
     internal string Holder => (string)Json["holder"];
+    internal string Path => (string)Json["path"];
     internal string Resource => (string)Json["resource"];
     internal Dictionary<string, VolumeAccess> Volume => Wire.Map(Json["volume"], it0 => Api.VolumeAccess.Read(it0));
 }
@@ -127,6 +129,7 @@ internal sealed class EndpointInfo(JsonNode json)
     internal string Name => (string)Json["name"];
     internal bool Cloud => (bool?)Json["cloud"] ?? false;
     internal string Path => (string)Json["path"];
+    internal bool Witness => (bool?)Json["witness"] ?? false;
 }
 
 internal sealed class Event(JsonNode json)
@@ -765,11 +768,12 @@ internal sealed class Operation(JsonNode json)
             ["resource"] = resource,
         });
 
-    internal static Operation RepairResource(string resource) =>
+    internal static Operation RepairResource(string resource, bool dnsOnly = default) =>
         new(new JsonObject
         {
             ["action"] = "repair-resource",
             ["resource"] = resource,
+            ["dns-only"] = dnsOnly,
         });
 
     internal static Operation SetMaintenance(string resource, bool on) =>
@@ -1241,6 +1245,28 @@ internal sealed class Request(JsonNode json)
             ["ignore-detached"] = ignoreDetached,
         });
 
+    internal static Request Account(string name) =>
+        new(new JsonObject
+        {
+            ["do"] = "account",
+            ["name"] = name,
+        });
+
+    internal static Request SetAccount(string name, bool enabled) =>
+        new(new JsonObject
+        {
+            ["do"] = "set-account",
+            ["name"] = name,
+            ["enabled"] = enabled,
+        });
+
+    internal static Request DiscardSavedState(string resource) =>
+        new(new JsonObject
+        {
+            ["do"] = "discard-saved-state",
+            ["resource"] = resource,
+        });
+
     internal static Request Downtime() =>
         new(new JsonObject
         {
@@ -1272,11 +1298,12 @@ internal sealed class Request(JsonNode json)
             ["follow"] = follow,
         });
 
-    internal static Request EventLog(string node = default, bool system = default) =>
+    internal static Request EventLog(string node = default, bool operational = default, bool system = default) =>
         new(new JsonObject
         {
             ["do"] = "event-log",
             ["node"] = node,
+            ["operational"] = operational,
             ["system"] = system,
         });
 
@@ -1395,6 +1422,7 @@ internal sealed class Response(JsonNode json)
     internal IReadOnlyList<RoleDowntime> Roles => Wire.List(Json["roles"], it0 => Api.RoleDowntime.Read(it0));
     internal Dictionary<string, IReadOnlyList<string>> Hosts => Wire.Map(Json["hosts"], it0 => Wire.List(it0, it1 => (string)it1));
     internal string Domain => (string)Json["domain"];
+    internal bool Enabled => (bool?)Json["enabled"] ?? false;
     internal IReadOnlyList<ProcessInfo> Processes => Wire.List(Json["processes"], it0 => Api.ProcessInfo.Read(it0));
     internal IReadOnlyList<string> Pending => Wire.List(Json["pending"], it0 => (string)it0);
     internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;

@@ -6,6 +6,7 @@ mod common;
 mod kept;
 
 pub use common::{HANG_ACTION, HANG_TIMEOUT, HANG_TIMEOUT_BEFORE_2012, Owner};
+pub use kept::SHARED_VOLUMES_ROOT;
 
 use crate::{Defaults, Generation};
 

@@ -393,7 +393,7 @@ fn advice(advice: &Advice) -> Line {
         .map(|_| format!(": {}", some_of(&advice.objects)));
     Line {
         text: format!("{level}: {}{}", advice.text, objects.unwrap_or_default()),
-        source: Some(advice.source.clone()),
+        source: Some(advice.source.clone()).filter(|it| !it.is_empty()),
     }
 }
 

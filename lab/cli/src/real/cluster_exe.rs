@@ -359,7 +359,10 @@ fn operations(
             failback: false,
             by_policy: false,
         }],
-        (Switch::RegisterDns, _) => vec![Operation::RepairResource { resource }],
+        (Switch::RegisterDns, _) => vec![Operation::RepairResource {
+            resource,
+            dns_only: true,
+        }],
         (Switch::Fail, _) => vec![Operation::FailResource { resource }],
         _ => option.settings.iter().map(set).collect(),
     }

@@ -1,13 +1,15 @@
 //! Checks of a cluster's settings against published advice. `looksalive audit` and `Test-Cluster`
 //! both report them. A check finds nothing if the snapshot lacks its data.
 
+mod found;
 mod sql;
 
 use crate::snapshot::{NetworkInfo, ResourceInfo};
 use crate::{
-    FaultDomainKind, GroupState, NetworkState, NodeState, Properties, ResourceState, Snapshot,
-    Value,
+    FaultDomainKind, GroupState, Kind, NetworkState, NodeState, Properties, ResourceState,
+    Snapshot, Target, Value,
 };
+use found::{Found, Object, names, some, when};
 
 api! {
     /// A setting or state that published advice warns of.
@@ -20,24 +22,32 @@ api! {
         pub text: String,
         /// The names of the affected objects; empty if the finding is about the whole cluster.
         pub objects: Vec<String>,
-        /// The URL of the published advice.
+        /// The objects at fault, as operations name them; the cluster if there is no other.
+        #[serde(default)]
+        pub targets: Vec<Target>,
+        /// The URL of a page that documents the rule; empty if none is known.
         pub source: String,
     }
 }
 
 const HADR: &str = "https://learn.microsoft.com/en-us/azure/azure-sql/virtual-machines/windows/\
                     hadr-cluster-best-practices";
-const DELL: &str = "https://github.com/DellProSupportGse/source";
-const DBA: &str = "https://github.com/dataplat/dbachecks";
+const QUORUM: &str =
+    "https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum";
+const EVENTS: &str =
+    "https://learn.microsoft.com/en-us/windows-server/failover-clustering/system-events";
+const VOLUMES: &str =
+    "https://learn.microsoft.com/en-us/windows-server/failover-clustering/failover-cluster-csvs";
+const UPGRADE: &str = "https://learn.microsoft.com/en-us/windows-server/failover-clustering/\
+                       cluster-operating-system-rolling-upgrade";
 const OWNERS: &str = "https://learn.microsoft.com/en-us/archive/blogs/alwaysonpro/\
                       sql-server-manages-preferred-and-possible-owner-properties-for-\
                       alwayson-availability-grouprole";
 const BOOK: &str = "https://issuhub.com/view/index?id=6089&pageIndex=441";
-const ICINGA: &str = "https://github.com/Icinga/icinga-powershell-cluster";
-const BLOG: &str = "https://github.com/jadarnel27/joshthecoder.com";
-
-/// The objects that a check reports: `None` if it finds nothing, empty for the whole cluster.
-type Found = Option<Vec<String>>;
+const MONITOR: &str =
+    "https://www.joshthecoder.com/2018/12/03/always-run-rhs-in-separate-process.html";
+/// The source of a rule that only the code of other tools has.
+const NO_PAGE: &str = "";
 
 /// A check: its name, whether a finding is an error, its text, its source, and the function that
 /// runs it.
@@ -54,7 +64,7 @@ const CHECKS: [Check; 23] = [
         "no-witness",
         true,
         "two nodes have no witness",
-        DELL,
+        QUORUM,
         |snapshot| when(snapshot.witness().is_none() && snapshot.nodes.len() == 2),
     ),
     (
@@ -68,7 +78,7 @@ const CHECKS: [Check; 23] = [
         "witness-not-online",
         true,
         "the witness is not online",
-        DBA,
+        QUORUM,
         |snapshot| names(snapshot.witness().into_iter().filter(|it| is_down(it))),
     ),
     (
@@ -76,7 +86,7 @@ const CHECKS: [Check; 23] = [
         true,
         "the witness share is served by the cluster itself",
         BOOK,
-        |snapshot| snapshot.witness_server().map(|it| vec![it.to_owned()]),
+        |snapshot| found::witness(snapshot, snapshot.witness_server()?),
     ),
     (
         "few-votes",
@@ -85,20 +95,27 @@ const CHECKS: [Check; 23] = [
         HADR,
         few_votes,
     ),
-    ("node-not-up", true, "nodes are not up", DBA, |snapshot| {
-        some(
-            snapshot
-                .nodes
-                .iter()
-                .filter(|it| it.state != NodeState::Up)
-                .map(|it| &it.name),
-        )
-    }),
+    (
+        "node-not-up",
+        true,
+        "nodes are not up",
+        NO_PAGE,
+        |snapshot| {
+            some(
+                Kind::Node,
+                snapshot
+                    .nodes
+                    .iter()
+                    .filter(|it| it.state != NodeState::Up)
+                    .map(|it| &it.name),
+            )
+        },
+    ),
     (
         "role-not-online",
         false,
         "roles are not fully online",
-        DELL,
+        NO_PAGE,
         roles_not_online,
     ),
     (
@@ -141,7 +158,7 @@ const CHECKS: [Check; 23] = [
         "health-check",
         false,
         "HealthCheckTimeout or FailureConditionLevel is stricter than the default",
-        DBA,
+        HADR,
         strict_health_check,
     ),
     (
@@ -156,14 +173,14 @@ const CHECKS: [Check; 23] = [
         "name-unwell",
         true,
         "names are not registered (StatusDNS, StatusKerberos)",
-        DBA,
+        NO_PAGE,
         unwell_names,
     ),
     (
         "one-network",
         false,
         "the cluster has only one network; in Azure that is as advised",
-        DBA,
+        HADR,
         |snapshot| {
             when(
                 snapshot.nodes.len() > 1
@@ -175,9 +192,10 @@ const CHECKS: [Check; 23] = [
         "network-not-up",
         true,
         "networks are down or partitioned",
-        DBA,
+        EVENTS,
         |snapshot| {
             some(
+                Kind::Network,
                 snapshot
                     .networks
                     .iter()
@@ -190,9 +208,10 @@ const CHECKS: [Check; 23] = [
         "network-role",
         false,
         "networks have Role None, and Storage Spaces Direct cannot use them",
-        DELL,
+        NO_PAGE,
         |snapshot| {
             some(
+                Kind::Network,
                 snapshot
                     .networks
                     .iter()
@@ -205,35 +224,35 @@ const CHECKS: [Check; 23] = [
         "migration-network",
         false,
         "live migrations may use a network of clients",
-        DELL,
+        NO_PAGE,
         migration_networks,
     ),
     (
         "volume-unwell",
         false,
         "shared volumes are redirected, or less than 10% free",
-        ICINGA,
+        VOLUMES,
         unwell_volumes,
     ),
     (
         "functional-level",
         false,
         "all nodes run a newer release than the functional level",
-        DELL,
+        UPGRADE,
         low_functional_level,
     ),
     (
         "out-of-support",
         false,
         "the release is out of support",
-        DELL,
+        NO_PAGE,
         |snapshot| when(("2003".."2016").contains(&snapshot.generation.as_str())),
     ),
     (
         "shared-monitor",
         false,
         "the witness shares its resource host with a listener (SeparateMonitor)",
-        BLOG,
+        MONITOR,
         shared_monitor,
     ),
 ];
@@ -243,8 +262,10 @@ const CHECKS: [Check; 23] = [
 pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
     let run = |(check, error, text, source, run): Check| {
         let (check, text, source) = (check.to_owned(), text.to_owned(), source.to_owned());
+        let (objects, targets) = Object::split(run(snapshot)?);
         Some(Advice {
-            objects: run(snapshot)?,
+            objects,
+            targets,
             check,
             error,
             text,
@@ -258,18 +279,6 @@ pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
         .collect();
     found.sort_by_key(|it| !it.error);
     found
-}
-
-fn when(is_so: bool) -> Found {
-    is_so.then(Vec::new)
-}
-
-fn some<'a>(names: impl Iterator<Item = &'a String>) -> Found {
-    Some(names.cloned().collect()).filter(|it: &Vec<String>| !it.is_empty())
-}
-
-fn names<'a>(resources: impl Iterator<Item = &'a ResourceInfo>) -> Found {
-    some(resources.map(|it| &it.name))
 }
 
 fn number(properties: &Properties, name: &str) -> Option<u64> {
@@ -302,7 +311,10 @@ fn few_votes(snapshot: &Snapshot) -> Found {
             .filter(|it| number(&it.properties, "NodeWeight") == Some(0))
     };
     let votes = snapshot.nodes.len() - silent().count() + usize::from(snapshot.witness().is_some());
-    some(silent().filter(|_| votes < 3).map(|it| &it.name))
+    some(
+        Kind::Node,
+        silent().filter(|_| votes < 3).map(|it| &it.name),
+    )
 }
 
 /// An address does not count if another one of its role has other owners, as in several subnets.
@@ -333,6 +345,7 @@ fn roles_not_online(snapshot: &Snapshot) -> Found {
         GroupState::PartialOnline,
     ];
     some(
+        Kind::Group,
         snapshot
             .groups
             .iter()
@@ -354,7 +367,7 @@ fn few_failovers(snapshot: &Snapshot) -> Found {
         .filter(is_low)
         .collect();
     groups.dedup();
-    some(groups.into_iter())
+    some(Kind::Group, groups.into_iter())
 }
 
 fn strict_heartbeats(snapshot: &Snapshot) -> Found {
@@ -426,7 +439,10 @@ fn migration_networks(snapshot: &Snapshot) -> Found {
     let has_other = snapshot.networks.iter().any(|it| role(it) == 1);
     let is_used =
         |it: &&NetworkInfo| has_other && role(it) == 3 && !excluded.contains(&it.id.to_lowercase());
-    some(snapshot.networks.iter().filter(is_used).map(|it| &it.name))
+    some(
+        Kind::Network,
+        snapshot.networks.iter().filter(is_used).map(|it| &it.name),
+    )
 }
 
 fn unwell_volumes(snapshot: &Snapshot) -> Found {

@@ -77,7 +77,12 @@ api! {
         /// Treats a resource as failed (Test-ClusterResourceFailure).
         FailResource { resource: String },
         /// Repairs the computer object of a network name.
-        RepairResource { resource: String },
+        RepairResource {
+            resource: String,
+            /// Only register the name in DNS again (Update-ClusterNetworkNameResource).
+            #[serde(default)]
+            dns_only: bool,
+        },
         /// Turns maintenance mode of a disk on or off (Suspend-ClusterResource).
         SetMaintenance { resource: String, on: bool },
         /// Creates an offline resource with default properties (Add-ClusterResource).
@@ -215,7 +220,8 @@ api! {
     #[serde(rename_all = "kebab-case")]
     pub enum Kind { Cluster, Node, Network, Interface, Group, Resource, Type }
 
-    /// The quorum witness. An `endpoint` is one that the lab file declares.
+    /// The quorum witness. An `endpoint` is one that the lab file declares, by name or UNC path.
+    /// A simulated lab also takes any other UNC path or storage account.
     #[serde(tag = "kind", rename_all = "kebab-case")]
     pub enum Witness {
         /// No witness.

@@ -52,6 +52,23 @@ api! {
             #[serde(default)]
             ignore_detached: bool,
         },
+        /// Reads a computer's account in the lab's domain. Answered by `account`.
+        Account {
+            /// The computer's name, with or without a final `$`.
+            name: String,
+        },
+        /// Enables or disables a computer's account in the lab's domain. Answered by `account`.
+        SetAccount {
+            /// The computer's name, with or without a final `$`.
+            name: String,
+            /// Whether it may log on.
+            enabled: bool,
+        },
+        /// Deletes the saved state of a guest, so that it is off and boots at its next start.
+        DiscardSavedState {
+            /// The virtual machine, as `GROUP/RESOURCE`.
+            resource: String,
+        },
         /// Starts to measure the downtime of each role. Answered by `downtime`, with the result of
         /// the measurement that the previous such request started.
         Downtime,
@@ -74,6 +91,9 @@ api! {
             /// Also the events that Windows logs of the cluster service and of restarts.
             #[serde(default)]
             system: bool,
+            /// Also the routine events of the channel Operational, such as 1641 for a move.
+            #[serde(default)]
+            operational: bool,
         },
         /// The cluster log. Answered by `cluster-log`.
         ClusterLog {

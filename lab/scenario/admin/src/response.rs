@@ -45,6 +45,8 @@ api! {
             /// The DNS domain of all names, if the lab has one.
             domain: Option<String>,
         },
+        /// The state of a computer's account.
+        Account { enabled: bool },
         /// The processes of nodes.
         Processes { processes: Vec<ProcessInfo> },
         /// The nodes, machines and roles that are not ready.
@@ -81,7 +83,7 @@ api! {
     pub struct TicketGrade {
         /// Why the test did not pass; absent if the ticket is solved.
         pub failure: Option<String>,
-        /// The outages and lost writes since the student began.
+        /// The outages, lost writes, deletions and needless risks since the student began.
         pub harm: Vec<String>,
         /// What had happened, and how to repair it. It gives the ticket away.
         pub cause: String,

@@ -1,5 +1,7 @@
 //! The cluster as its members report it, in the form that `looksalive cluster snapshot` prints.
 
+mod names;
+
 use std::collections::BTreeMap;
 
 use crate::{
@@ -7,6 +9,8 @@ use crate::{
     NetworkState, NodeState, PoolState, Properties, ReplicaRole, ReplicaState, ResourceState,
     VirtualDiskState, VolumeState,
 };
+use names::host_name;
+pub use names::{machine_name, providers, server_of};
 
 /// Version of the snapshot format. Later versions only add keys.
 pub const VERSION: u32 = 1;
@@ -122,7 +126,7 @@ api! {
         /// `ARRAY/LUN` of the shared volume with its files.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub volume: Option<String>,
-        /// Its memory in bytes, if the lab file gives it.
+        /// Its memory in bytes, if the lab file or the private property LabMemoryBytes gives it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub memory: Option<u64>,
     }
@@ -320,6 +324,9 @@ api! {
         pub resource: Option<String>,
         /// The node that holds its reservation.
         pub holder: Option<String>,
+        /// The folder of a Cluster Shared Volume.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub path: Option<String>,
         /// For a Cluster Shared Volume, the access mode of each running node.
         pub volume: Option<BTreeMap<String, VolumeAccess>>,
     }
@@ -334,7 +341,7 @@ api! {
 
     /// A file share or cloud account that can be a witness.
     pub struct EndpointInfo {
-        /// Its name in the lab file.
+        /// Its name in the lab file, or the path or account that an administrator has given.
         pub name: String,
         /// The UNC path of a share.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -342,6 +349,9 @@ api! {
         /// Whether it is a cloud account.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         pub cloud: bool,
+        /// Whether it is the witness now.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub witness: bool,
     }
 }
 
@@ -453,41 +463,6 @@ impl Snapshot {
         let group = self.group(&self.resources.iter().find(answers)?.group)?;
         Some((&group.name, group.owner.as_deref()))
     }
-}
-
-/// Returns the name of the virtual machine in a resource name that Windows has generated.
-#[must_use]
-pub fn machine_name(resource: &str) -> &str {
-    resource.trim_start_matches("Virtual Machine ")
-}
-
-/// Returns the server in a UNC path.
-#[must_use]
-pub fn server_of(path: &str) -> Option<&str> {
-    let (server, _share) = path.strip_prefix(r"\\")?.split_once('\\')?;
-    Some(server)
-}
-
-fn host_name(name: &str) -> &str {
-    name.split('.').next().unwrap_or(name)
-}
-
-/// Parses a DependencyExpression into lists of alternatives. One resource of each list is required.
-#[must_use]
-pub fn providers(expression: &str) -> Vec<Vec<String>> {
-    let mut all: Vec<Vec<String>> = Vec::new();
-    let mut rest = expression;
-    while let Some((before, after)) = rest.split_once('[') {
-        let (name, after) = after.split_once(']').unwrap_or((after, ""));
-        match all.last_mut() {
-            Some(alternatives) if before.to_lowercase().contains("or") => {
-                alternatives.push(name.to_owned())
-            }
-            _ => all.push(vec![name.to_owned()]),
-        }
-        rest = after;
-    }
-    all
 }
 
 #[cfg(test)]

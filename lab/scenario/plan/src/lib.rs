@@ -318,10 +318,10 @@ impl Plan {
     }
 
     /// Updates groups, resources and settings from an active member's cluster database, to reflect
-    /// administrators' changes.
-    pub fn follow(&mut self, hive: &Hive, tag: PaxosTag) {
+    /// administrators' changes. Returns whether that database is newer than the last one.
+    pub fn follow(&mut self, hive: &Hive, tag: PaxosTag) -> bool {
         if self.followed.is_none_or(|followed| tag <= followed) {
-            return;
+            return false;
         }
         self.followed = Some(tag);
         let read = match &self.model_source {
@@ -336,7 +336,14 @@ impl Plan {
             self.products = Arc::new(Products::of(&model, &self.names, pools));
             self.model = model;
             self.follow_settings(&Settings::read(hive));
+            for id in self.products.machines.keys() {
+                match top::rcm::memory_in(hive, &ResourceSettings::key(*id)) {
+                    Some(bytes) => self.memory.insert(*id, bytes),
+                    None => self.memory.remove(id),
+                };
+            }
         }
+        true
     }
 
     /// Returns the groups and resources as a node with this database sees them. The node may be

@@ -7,7 +7,9 @@ use base::NetworkId;
 use crate::{Machine, Plan, PlanError};
 
 /// The most stations: a set of them is a 128-bit mask.
-const STATIONS_MAX: usize = 128;
+pub(crate) const STATIONS_MAX: usize = 128;
+/// The stations, as messages call them.
+pub(crate) const STATIONS: &str = "machines, arrays and endpoints";
 
 impl Plan {
     /// Returns the machines in station order: members and spare servers, then the others.
@@ -41,7 +43,6 @@ impl Plan {
 
     pub(crate) fn check_stations(&self) -> Result<(), PlanError> {
         let count = self.adapters().map(|(station, _)| station + 1).max();
-        let what = "machines, arrays and endpoints";
-        PlanError::check_count(what, count.unwrap_or(0), STATIONS_MAX)
+        PlanError::check_count(STATIONS, count.unwrap_or(0), STATIONS_MAX)
     }
 }

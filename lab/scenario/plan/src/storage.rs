@@ -7,6 +7,7 @@ use base::restype::Hosted;
 use base::{DiskId, NetworkId};
 use file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
 
+use crate::stations::{STATIONS, STATIONS_MAX};
 use crate::{Names, PlanError, cluster};
 
 /// A storage array.
@@ -196,6 +197,30 @@ pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShar
     let mut free = lab.nodes.len() + lab.storage.len();
     all.map(|it| witness_share(lab, names, it, &mut free))
         .collect()
+}
+
+impl crate::Plan {
+    /// Adds an endpoint of `lab` to the possible witnesses while the lab runs, and returns it.
+    ///
+    /// # Errors
+    /// It refers to an unknown name, or a limit is exceeded.
+    pub fn add_witness_share(
+        &mut self,
+        lab: &Lab,
+        endpoint: &model::Endpoint,
+    ) -> Result<WitnessShare, PlanError> {
+        let used = self.witness_shares.iter().map(|it| it.station + 1);
+        let mut free = used.fold(self.array_station(self.arrays.len()), usize::max);
+        let mut share = witness_share(lab, &self.names, endpoint, &mut free)?;
+        PlanError::check_count(STATIONS, free, STATIONS_MAX)?;
+        PlanError::check_count("endpoints", self.witness_shares.len() + 1, u8::MAX.into())?;
+        // In a lab without a network for clients, the server has no other way to the members.
+        if endpoint.host == EndpointHost::Internet && share.own_networks.is_empty() {
+            share.own_networks.extend(self.settings.networks.keys());
+        }
+        self.witness_shares.push(share.clone());
+        Ok(share)
+    }
 }
 
 /// Plans one endpoint. `free` is the next unused station number.

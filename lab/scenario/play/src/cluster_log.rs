@@ -27,6 +27,18 @@ const PROCESSES: u32 = 0x400;
 const COMPONENTS: u32 = 0x800;
 const RESOURCES: u32 = 0x1000;
 
+/// Returns the id and the text of each event that the node `me` writes to the channel Operational
+/// for a notice, in a lab that began at `start`.
+#[must_use]
+pub fn operational_events(
+    plan: &Plan,
+    start: WallTime,
+    me: NodeId,
+    notice: &Notice,
+) -> Vec<(u16, String)> {
+    events::operational(&routes::Routes { plan, start, me }, notice)
+}
+
 /// Returns the name and the whole log of every member, for a lab that began at `start`.
 #[must_use]
 pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {

@@ -19,6 +19,7 @@ mod random;
 mod select;
 mod sides;
 mod tried;
+mod witness;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -122,6 +123,8 @@ pub struct Session<W: ?Sized = dyn Backend> {
     tried: Vec<Tried>,
     /// The nodes that could not be cleaned up at their eviction.
     uncleared: NodeSet,
+    /// The nodes that an administrator has started with ForceQuorum.
+    forced: NodeSet,
     world: W,
 }
 
@@ -158,6 +161,7 @@ impl<W: Backend> Session<W> {
 
             tried: Vec::new(),
             uncleared: NodeSet::EMPTY,
+            forced: NodeSet::EMPTY,
         };
         session.apply_permanent_impairments();
         session
@@ -255,6 +259,7 @@ impl Session {
             settling: self.settling.clone(),
             tried: self.tried.clone(),
             uncleared: self.uncleared,
+            forced: self.forced,
             world,
         }
     }
@@ -264,7 +269,8 @@ impl Session {
         // The log grows with the run, so lend it to the copy instead of cloning it.
         let mut log = std::mem::replace(&mut self.world.state_mut().log, Log::new(true));
         let count = log.entries().len();
-        let result = self.world.copy_session(self).map(|mut copy| {
+        let result = self.world.copy_session(self).map(|copy| {
+            let mut copy: Box<Self> = copy;
             std::mem::swap(&mut log, &mut copy.world.state_mut().log);
             let result = play(&mut copy);
             std::mem::swap(&mut log, &mut copy.world.state_mut().log);

@@ -39,6 +39,11 @@ impl Shares {
         }
     }
 
+    /// Adds the server of the next endpoint.
+    pub fn add(&mut self, share: &WitnessShare) {
+        self.servers.push(Share::new(share));
+    }
+
     /// Returns the server of an endpoint.
     #[must_use]
     pub fn get(&self, endpoint: u8) -> Option<&Share> {

@@ -7,6 +7,8 @@
 use super::{Form, NONE, Owner, Property, Unset};
 use crate::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 
+/// The folder that has a folder for each Cluster Shared Volume.
+pub const SHARED_VOLUMES_ROOT: &str = r"C:\ClusterStorage";
 const DAY_SECONDS: u32 = 24 * 60 * 60;
 
 /// Declares a read-only string.
@@ -47,7 +49,7 @@ const CLUSTER: &[Property] = &[
     Property::dword("EnableSharedVolumes", 0, 1, 1)
         .since(V2008R2)
         .read_only(),
-    fixed("SharedVolumesRoot", "C:\\ClusterStorage").since(V2008R2),
+    fixed("SharedVolumesRoot", SHARED_VOLUMES_ROOT).since(V2008R2),
     Property::dword("SharedVolumeBlockCacheSizeInMB", 0, NONE, 0)
         .since(V2008R2)
         .until(V2012),

@@ -58,7 +58,7 @@ use crate::Context;
 use config::{Config, Reread};
 use deadlines::{Deadlines, Due, NodeTimer};
 use model::Model;
-pub use owners::balance::MEMORY_VALUE;
+pub use owners::balance::{MEMORY_VALUE, memory_in};
 pub use owners::drain::DrainStatus;
 pub use owners::preempt::is_out_of_resources;
 use report::Report;

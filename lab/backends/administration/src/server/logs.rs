@@ -14,8 +14,13 @@ const SERVICES: &str = "Service Control Manager";
 
 /// Returns the events in the event log of `node`, or of all nodes if it is `None`, oldest first. A
 /// node's log includes the events that other nodes have replicated to it. With `system`, events of
-/// providers other than the cluster are included.
-pub(super) fn events(world: &dyn Backend, node: Option<&str>, system: bool) -> Response {
+/// providers other than the cluster are included, and with `operational` its routine ones.
+pub(super) fn events(
+    world: &dyn Backend,
+    node: Option<&str>,
+    system: bool,
+    operational: bool,
+) -> Response {
     let node = node.unwrap_or_default();
     let names = &world.plan.names;
     let start = world.wall_start().0;
@@ -54,8 +59,20 @@ pub(super) fn events(world: &dyn Backend, node: Option<&str>, system: bool) -> R
                 ..of_cluster(time_ms, names.of_node(by), id, text.to_owned())
             })
         });
+    let notices = world.log.notices(0).filter(|_| operational);
+    let routine = notices.flat_map(|(at, by, notice)| {
+        let events = cluster_log::operational_events(&world.plan, WallTime(start), by, notice);
+        let new = events
+            .into_iter()
+            .filter(|it| notice.event_id() != Some(it.0));
+        new.map(move |(id, text)| LoggedEvent {
+            level: EventLevel::Information,
+            ..of_cluster(start + at.as_millis(), names.of_node(by), id, text)
+        })
+    });
     let own = own
         .chain(others)
+        .chain(routine)
         .filter(|it| node.is_empty() || it.node == node);
     let reader = names.node(node).and_then(|node| world.snapshot(node));
     let heard = reader.into_iter().flat_map(|it| it.events.iter());

@@ -5,6 +5,7 @@ mod logs;
 mod maintenance;
 mod pending;
 mod watch;
+mod windows;
 
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
@@ -100,6 +101,16 @@ impl Server {
 
     /// Lets a simulated lab run until a request has its first response.
     pub fn call(&mut self, session: &mut Session, request: Request) -> Response {
+        self.call_watched(session, request, &mut |_| {})
+    }
+
+    /// Does what [`Self::call`] does, and passes the lab to `watch` after each change.
+    pub fn call_watched(
+        &mut self,
+        session: &mut Session,
+        request: Request,
+        watch: &mut dyn FnMut(&Session),
+    ) -> Response {
         let (responses, received) = mpsc::channel();
         self.accept(
             session,
@@ -111,6 +122,7 @@ impl Server {
         );
         let limit = session.world().now() + WAIT_MAX;
         loop {
+            watch(session);
             match received.try_recv() {
                 Ok(response) => return response,
                 Err(mpsc::TryRecvError::Empty) if session.world().now() < limit => {
@@ -198,7 +210,6 @@ impl Server {
             | Request::Heal
             | Request::HealNode { .. }
             | Request::Events { .. }
-            | Request::Recording { .. }
                 if self.ticket.is_some() =>
             {
                 return Err(HIDDEN.to_owned().into());
@@ -251,6 +262,13 @@ impl Server {
                 maintenance::set(world, pool, drives, *on, *ignore_detached)?;
                 Response::Done
             }
+            Request::Account { name } => windows::account(session, name, None)?,
+            Request::SetAccount { name, enabled } => {
+                windows::account(session, name, Some(*enabled))?
+            }
+            Request::DiscardSavedState { resource } => {
+                windows::discard_saved_state(session, resource)?
+            }
             Request::Hosts => Response::Hosts {
                 hosts: status::hosts(world),
                 domain: world
@@ -270,7 +288,11 @@ impl Server {
                 let roles = ended.map(|it| it.by_role(world)).unwrap_or_default();
                 Response::Downtime { roles }
             }
-            Request::EventLog { node, system } => logs::events(world, node.as_deref(), *system),
+            Request::EventLog {
+                node,
+                system,
+                operational,
+            } => logs::events(world, node.as_deref(), *system, *operational),
             Request::ClusterLog {
                 node,
                 minutes,

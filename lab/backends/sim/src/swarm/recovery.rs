@@ -213,6 +213,7 @@ fn name_repairs(seen: &Observation, plan: &Plan) -> Vec<Operation> {
     let all = plan.model.resources.iter();
     let names = all.filter(|(_, it)| has_domain && it.kind() == ResourceKind::NetworkName);
     let repair = |(id, _): (&ResourceId, _)| Operation::RepairResource {
+        dns_only: false,
         resource: plan.names.of_resource(*id),
     };
     names

@@ -155,7 +155,7 @@ impl Backend for World {
         share.ok_or_else(|| self.unable("tell how much memory this process has used"))
     }
 
-    fn copy_session(&self, session: &Session) -> Option<Box<Session>> {
+    fn copy_session(&self, session: &Session) -> Option<Box<Session<dyn Backend + Send>>> {
         Some(Box::new(session.with_backend(self.clone())))
     }
 

@@ -117,7 +117,10 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             with_resources,
         } => delete(what, with_resources)?,
         Action::Fail { resource } => Operation::FailResource { resource },
-        Action::Repair { resource } => Operation::RepairResource { resource },
+        Action::Repair { resource } => Operation::RepairResource {
+            resource,
+            dns_only: false,
+        },
         Action::Depend {
             resource,
             provider,

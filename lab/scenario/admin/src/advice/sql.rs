@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use super::{Check, Found, names, role, some, sql_servers};
+use super::{Check, Found, found, names, role, some, sql_servers};
 use crate::snapshot::{NetworkInfo, ResourceInfo, server_of};
-use crate::{ResourceState, Snapshot};
+use crate::{Kind, ResourceState, Snapshot};
 
 const DEPENDENCIES: &str = "https://learn.microsoft.com/en-us/sql/sql-server/failover-clusters/\
                             windows/add-dependencies-to-a-sql-server-resource";
@@ -90,7 +90,10 @@ fn listeners_without_subnet(snapshot: &Snapshot) -> Found {
                 .flatten()
                 .any(|it| is_unserved(&it.node))
     };
-    some(sql_servers(snapshot).filter(lacks).map(|it| &it.group))
+    some(
+        Kind::Group,
+        sql_servers(snapshot).filter(lacks).map(|it| &it.group),
+    )
 }
 
 /// Returns whether an address resource belongs to a network; `None` if the snapshot lacks the data.
@@ -119,5 +122,5 @@ fn witness_on_dfs(snapshot: &Snapshot) -> Found {
             .any(|it| it.eq_ignore_ascii_case(server)),
         None => server.split('.').count() == 2,
     };
-    is_domain.then(|| vec![path.clone()])
+    found::witness(snapshot, &path).filter(|_| is_domain)
 }

@@ -139,7 +139,9 @@ forms! {
             /// The resource.
             required resource: At<ResourceName>,
         } => {
-            on_resource(&resource, cx, decoder, |resource| Operation::RepairResource { resource })
+            on_resource(&resource, cx, decoder, |resource| {
+                Operation::RepairResource { resource, dns_only: false }
+            })
         };
         /// Pauses nodes, so that they accept no more groups. Windows: Suspend-ClusterNode.
         "pause" {

@@ -177,7 +177,7 @@ pub trait Backend: Any + Deref<Target = LabState> {
     }
     /// Returns a copy of the session that owns this backend; `None` if the backend cannot be
     /// copied.
-    fn copy_session(&self, _session: &Session) -> Option<Box<Session>> {
+    fn copy_session(&self, _session: &Session) -> Option<Box<Session<dyn Backend + Send>>> {
         None
     }
     /// Returns the shell that runs commands on machines. A backend has a shell if

@@ -238,8 +238,8 @@ impl LabState {
     pub fn follow(&mut self, snapshot: &NodeSnapshot) {
         self.changes += 1;
         self.outside.names_mut().follow(&snapshot.hive);
-        if is_active(snapshot) {
-            self.plan.follow(&snapshot.hive, snapshot.tag);
+        if is_active(snapshot) && self.plan.follow(&snapshot.hive, snapshot.tag) {
+            self.outside.set_memory_needs(&self.plan.memory);
         }
     }
 

@@ -99,8 +99,8 @@ pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
     values.iter().fold((*template).to_owned(), fill)
 }
 
-/// Returns the rows of the Operational log for a notice of `routes.me`.
-pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
+/// Returns the events of the Operational log for a notice of `routes.me`, each as id and text.
+pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<(u16, String)> {
     let (plan, names) = (routes.plan, &routes.plan.names);
     let route = |network, peer| {
         let [local, remote] = routes.ends(network, peer);
@@ -112,15 +112,25 @@ pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
         } => {
             let [local, remote] = routes.ends(network, peer);
             let ends = format!("Local endpoint: {local} Remote endpoint: {remote}");
-            format!("NetFT has missed more than 40 percent of its heartbeats. {ends}")
+            (
+                1650,
+                format!("NetFT has missed more than 40 percent of its heartbeats. {ends}"),
+            )
         }
-        Notice::RouteDown { network, peer, .. } => format!("lost the {}", route(network, peer)),
-        Notice::RouteUp { network, peer } => format!("established a {}", route(network, peer)),
-        Notice::Joined { formed: true } => "successfully formed the cluster".to_owned(),
-        Notice::Joined { formed: false } => "successfully joined the cluster".to_owned(),
+        Notice::RouteDown { network, peer, .. } => {
+            (1650, format!("lost the {}", route(network, peer)))
+        }
+        Notice::RouteUp { network, peer } => {
+            (1650, format!("established a {}", route(network, peer)))
+        }
+        Notice::Joined { formed: true } => (1061, "successfully formed the cluster".to_owned()),
+        Notice::Joined { formed: false } => (1062, "successfully joined the cluster".to_owned()),
         Notice::Halted {
             reason: HaltReason::Stopped,
-        } => "the Cluster service was successfully stopped".to_owned(),
+        } => (
+            1063,
+            "the Cluster service was successfully stopped".to_owned(),
+        ),
         Notice::ResourceState {
             resource, from, to, ..
         } => {
@@ -130,16 +140,20 @@ pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
                 state_word(from),
                 state_word(to)
             );
-            format!("resource '{resource}' in clustered role '{role}' has transitioned {change}")
+            let resource = format!("resource '{resource}' in clustered role '{role}'");
+            (1637, format!("{resource} has transitioned {change}"))
         }
         Notice::GroupState { group, state } => {
-            let state = match state {
-                GroupState::Online => "online",
-                GroupState::Offline => "offline",
+            let (id, state) = match state {
+                GroupState::Online => (1201, "online"),
+                GroupState::Offline => (1204, "offline"),
                 _ => return Vec::new(),
             };
             let role = names.of_group(group);
-            format!("successfully brought the clustered role '{role}' {state}")
+            (
+                id,
+                format!("successfully brought the clustered role '{role}' {state}"),
+            )
         }
         Notice::GroupMoved {
             group,
@@ -147,20 +161,24 @@ pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<String> {
             to,
             cause,
         } if from != to => {
-            let (role, from, to) = (
-                names.of_group(group),
-                names.of_node(from),
-                names.of_node(to),
+            return moved(
+                &names.of_group(group),
+                [from, to].map(|it| names.of_node(it)),
+                cause,
             );
-            let nodes = format!("from cluster node '{from}' to cluster node '{to}'");
-            let failover = (cause == StateChangeCause::Failover)
-                .then(|| format!("attempting to fail over the clustered role '{role}'"));
-            let moving = format!("role '{role}' is moving {nodes}");
-            return failover.into_iter().chain([moving]).collect();
         }
         _ => return Vec::new(),
     };
     vec![row]
+}
+
+/// Returns the events of a role's move between two nodes.
+fn moved(role: &str, [from, to]: [String; 2], cause: StateChangeCause) -> Vec<(u16, String)> {
+    let attempt = format!("attempting to fail over the clustered role '{role}'");
+    let failover = (cause == StateChangeCause::Failover).then_some((1153, attempt));
+    let nodes = format!("from cluster node '{from}' to cluster node '{to}'");
+    let moving = (1641, format!("role '{role}' is moving {nodes}"));
+    failover.into_iter().chain([moving]).collect()
 }
 
 /// Returns the name, the type and the role of a resource; empty strings if the plan lacks it.

@@ -51,7 +51,7 @@ pub(super) fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: Wall
     };
     let operational = |notice: &Notice| {
         let texts = events::operational(&routes, notice).into_iter();
-        texts.map(|text| (Level::Information, text)).collect()
+        texts.map(|(_, text)| (Level::Information, text)).collect()
     };
     all.push(("System", event_rows(&routes, "System", entries, system)));
     let rows = event_rows(&routes, "Operational", entries, operational);

@@ -23,6 +23,8 @@ use top::api::{AVAILABLE_STORAGE, Described, Object};
 
 use crate::backend::Backend;
 pub use guid::guid;
+pub(crate) use storage::share_path;
+pub use storage::volume_path;
 
 /// The members' descriptions of the cluster's objects.
 #[derive(Debug)]
@@ -79,7 +81,7 @@ pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         interfaces: each(&all, |it| objects::interface(world, it)),
         types: each(&all, objects::kind),
         disks: storage::disks(world, &all),
-        endpoints: storage::endpoints(lab),
+        endpoints: storage::endpoints(lab, plan),
         fault_domains: objects::fault_domains(plan, told.fault_domains),
         pools: products::pools(world),
         advice: Vec::new(),

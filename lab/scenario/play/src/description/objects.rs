@@ -215,7 +215,7 @@ pub(super) fn disk_guid(plan: &Plan, disk: base::DiskId) -> String {
 fn share_path(plan: &Plan) -> Option<String> {
     let share = plan.witness_share()?;
     let host = plan.machine_name(share.station);
-    Some(unc(host.unwrap_or(&share.endpoint), &share.path))
+    Some(unc(&share.endpoint, host, &share.path))
 }
 
 pub(super) fn network(world: &dyn Backend, described: &Described) -> Option<NetworkInfo> {

@@ -4,9 +4,11 @@
 use std::collections::BTreeMap;
 
 use admin::VolumeState;
-use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess};
+use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess, server_of};
 use base::DiskId;
 use file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
+use middle::settings::Witness;
+use plan::Plan;
 use surroundings::volumes::is_shared;
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
@@ -14,9 +16,16 @@ use top::rcm::ResourceParameters;
 use super::objects::disk_guid;
 use crate::backend::Backend;
 
+/// Returns the folder of the Cluster Shared Volume whose resource has this name.
+#[must_use]
+pub fn volume_path(resource: &str) -> String {
+    format!("{}\\{resource}", base::property::SHARED_VOLUMES_ROOT)
+}
+
 /// Describes every disk of the plan.
 pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = &world.plan;
+    let path = |resource: &Described| Some(volume_path(resource.entry.name.split_once('/')?.1));
     let disk = |disk: &plan::Disk| {
         let name = plan.names.of_disk(disk.id);
         let user = user(world, objects, disk.id);
@@ -31,6 +40,7 @@ pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo
             block_size: disk.block_bytes,
             resource: user.map(|it| it.entry.name.clone()),
             holder: world.holder(disk.id).map(|node| plan.names.of_node(node)),
+            path: user.filter(|_| is_shared(plan, disk.id)).and_then(path),
             volume: volumes(world, disk.id).filter(|_| is_shared(plan, disk.id)),
         }
     };
@@ -38,24 +48,34 @@ pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo
 }
 
 /// Describes the file shares and cloud accounts that can be witnesses; shares have a UNC path.
-pub(super) fn endpoints(lab: &Lab) -> Vec<EndpointInfo> {
-    let endpoint = |endpoint: &Endpoint| {
-        let host = match &endpoint.host {
-            EndpointHost::Node(node) => node,
-            EndpointHost::Address { .. } | EndpointHost::Internet => &endpoint.name,
-        };
-        let path = match &endpoint.kind {
-            EndpointKind::SmbShare { path } => Some(unc(host, path)),
-            EndpointKind::CloudBlob => None,
-        };
-        let (name, cloud) = (endpoint.name.clone(), path.is_none());
-        EndpointInfo { name, path, cloud }
+pub(super) fn endpoints(lab: &Lab, plan: &Plan) -> Vec<EndpointInfo> {
+    let has_endpoint = matches!(plan.settings.witness, Witness::Share | Witness::Cloud);
+    let in_use = plan.witness_share().filter(|_| has_endpoint);
+    let endpoint = |endpoint: &Endpoint| EndpointInfo {
+        name: endpoint.name.clone(),
+        path: share_path(endpoint),
+        cloud: endpoint.kind == EndpointKind::CloudBlob,
+        witness: in_use.is_some_and(|it| it.endpoint == endpoint.name),
     };
     lab.endpoints.iter().map(endpoint).collect()
 }
 
-/// Returns the UNC path of a share on a host.
-pub(super) fn unc(host: &str, path: &str) -> String {
+/// Returns the UNC path of an endpoint that is a share.
+pub(crate) fn share_path(endpoint: &Endpoint) -> Option<String> {
+    let host = match &endpoint.host {
+        EndpointHost::Node(node) => Some(node.as_str()),
+        EndpointHost::Address { .. } | EndpointHost::Internet => None,
+    };
+    match &endpoint.kind {
+        EndpointKind::SmbShare { path } => Some(unc(&endpoint.name, host, path)),
+        EndpointKind::CloudBlob => None,
+    }
+}
+
+/// Returns the UNC path of a share. An endpoint that an administrator has added is named by its
+/// path. Any other gives its name to its server, unless that is a `machine` of the lab.
+pub(super) fn unc(endpoint: &str, machine: Option<&str>, path: &str) -> String {
+    let host = server_of(endpoint).or(machine).unwrap_or(endpoint);
     format!("\\\\{host}\\{}", path.trim_matches(['\\', '/']))
 }
 

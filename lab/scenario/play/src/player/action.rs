@@ -141,7 +141,10 @@ fn resource_text(operation: &Operation, key: &str) -> Option<String> {
         Operation::OnlineResource { resource } => ("online", resource, String::new()),
         Operation::OfflineResource { resource } => ("offline", resource, String::new()),
         Operation::FailResource { resource } => ("fail", resource, String::new()),
-        Operation::RepairResource { resource } => ("repair", resource, String::new()),
+        Operation::RepairResource {
+            resource,
+            dns_only: false,
+        } => ("repair", resource, String::new()),
         Operation::DeleteResource { resource } => ("delete", resource, String::new()),
         Operation::AddSharedVolume { resource } => ("add-volume", resource, String::new()),
         Operation::RemoveSharedVolume { resource } => ("remove-volume", resource, String::new()),

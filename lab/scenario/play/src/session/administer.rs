@@ -2,8 +2,7 @@
 
 use admin::StartOption;
 use base::{Generation, NodeId, NodeSet, NodeState, StartMode};
-use file::model;
-use middle::settings::{NodeSettings, Witness};
+use middle::settings::NodeSettings;
 use surroundings::RunState;
 use top::api::AdminCommand;
 
@@ -52,6 +51,9 @@ impl Session {
             }
         }
         let listed: NodeSet = nodes.iter().copied().collect();
+        if option == StartOption::ForceQuorum {
+            self.forced = self.forced.union(listed);
+        }
         let start = match option {
             StartOption::Plain => StartMode::Normal,
             StartOption::ForceQuorum => StartMode::ForceQuorum { nodes: listed },
@@ -76,6 +78,11 @@ impl Session {
         Ok(Underway::of_services(waits))
     }
 
+    /// Returns the nodes that an administrator has started with ForceQuorum.
+    pub(crate) fn forced_nodes(&self) -> NodeSet {
+        self.forced
+    }
+
     /// Returns whether the cluster database requires a node to be started so that it can join a
     /// cluster but not form one (NeedsPreventQuorum; reference section 4.3).
     fn needs_prevent_quorum(&self, node: NodeId) -> bool {
@@ -91,44 +98,5 @@ impl Session {
         let nodes = self.select(nodes)?;
         let command = |node| self.world.addition(node);
         Ok(nodes.into_iter().filter_map(command).collect())
-    }
-
-    pub(super) fn set_quorum(
-        &self,
-        witness: &admin::Witness,
-        disk_only: bool,
-    ) -> Result<AdminCommand, Unfit> {
-        let (declared, witness) = match witness {
-            admin::Witness::None => (model::Witness::None, Witness::None),
-            admin::Witness::Disk { disk } => (
-                witness.clone().into(),
-                Witness::Disk(self.disk_named(disk)?),
-            ),
-            admin::Witness::Share { endpoint } => (
-                model::Witness::Share(self.endpoint(endpoint)?),
-                Witness::Share,
-            ),
-            admin::Witness::Cloud { endpoint } => (
-                model::Witness::Cloud(self.endpoint(endpoint)?),
-                Witness::Cloud,
-            ),
-        };
-        file::words::check_witness(&self.lab, &declared).map_err(Unfit::Unplanned)?;
-        let is_declared = |it: &plan::WitnessShare| {
-            use model::Witness::{Cloud, Share};
-            matches!(&declared, Share(name) | Cloud(name) if *name == it.endpoint)
-        };
-        let mut shares = (0..).zip(&self.world.plan.witness_shares);
-        let endpoint = shares.find(|(_, it)| is_declared(it)).map_or(0, |it| it.0);
-        Ok(AdminCommand::SetQuorum {
-            witness,
-            endpoint,
-            disk_only,
-        })
-    }
-
-    fn endpoint(&self, name: &str) -> Result<String, Unfit> {
-        let endpoint = self.lab.endpoint(name).map(|it| it.name.clone());
-        endpoint.ok_or_else(|| Unfit::Unknown(format!("endpoint `{name}`")))
     }
 }

@@ -6,10 +6,11 @@
 
 use std::collections::BTreeMap;
 
+use admin::{Target, Value};
 use base::ResourceId;
 use file::model::{Group, Resource};
 use middle::settings::NetworkRole;
-use top::api::AdminCommand;
+use top::api::{AdminCommand, Object};
 use top::rcm::model::{GroupSettings, ResourceSettings};
 use top::rcm::{Dependencies, ResourceKind, ResourceParameters};
 use top::restype::Runner;
@@ -35,6 +36,27 @@ impl Session {
         let planned = self.world.plan.later_resource(&self.lab, group, it);
         let settings = Box::new(planned.map_err(|why| Unfit::Unplanned(why.to_string()))?);
         Ok(AdminCommand::CreateResource { settings })
+    }
+
+    /// Installs a service on the machines of a simulated lab, if a private property names the first
+    /// service of a new Generic Service. As in a lab file, a service that some machine declares is
+    /// only there.
+    pub(super) fn install_service(&mut self, target: &Target, property: &str, value: &Value) {
+        let Ok(Object::Resource { resource }) = self.target(target) else {
+            return;
+        };
+        let (plan, service) = (&self.world.plan, value.to_string());
+        let is_first = plan.model.resources.get(&resource).is_some_and(|it| {
+            matches!(it.parameters.runner(), Runner::Service { name, .. }
+                if name.eq_ignore_ascii_case(property))
+                && it.parameters.service().is_none_or(str::is_empty)
+        });
+        let is_declared = plan.machines().any(|it| it.services.contains_key(&service));
+        if self.world.info.is_simulated && is_first && !is_declared && !service.is_empty() {
+            for member in &mut self.world.state_mut().plan.members {
+                member.machine.modelled_services.push(service.clone());
+            }
+        }
     }
 
     pub(super) fn empty_group(&self, name: &str) -> AdminCommand {

@@ -84,7 +84,11 @@ impl Session {
         disk.ok_or_else(|| Unfit::Unknown(format!("disk `{name}`")))
     }
 
-    pub(super) fn resource_at(&self, path: &str) -> Result<ResourceId, Unfit> {
+    /// Resolves `GROUP/RESOURCE`, or a name that only one group has, to a resource.
+    ///
+    /// # Errors
+    /// There is no such resource, or more than one.
+    pub fn resource_at(&self, path: &str) -> Result<ResourceId, Unfit> {
         let (group, name) = self.split(path)?;
         self.resource(&group, &name)
     }

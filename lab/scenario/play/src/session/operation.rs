@@ -6,7 +6,7 @@
 use admin::Operation;
 use base::NodeId;
 use bottom::csvfs::PageIo;
-use surroundings::names::REPAIR_OBJECT;
+use surroundings::names::{REGISTER_DNS_RECORDS, REPAIR_OBJECT};
 use top::api::fault_domains::FaultDomainChange;
 use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 
@@ -91,6 +91,19 @@ impl Session {
                 self.for_each(nodes, |node| AdminCommand::EvictNode { node })
             }
             Operation::AddNodes { nodes } => self.additions(nodes),
+            Operation::SetQuorum { witness, disk_only } => {
+                Ok(vec![self.set_quorum(witness, *disk_only)?])
+            }
+            Operation::SetPrivateProperty {
+                target,
+                name,
+                value: Some(value),
+                ..
+            } => {
+                let command = self.command(operation)?;
+                self.install_service(target, name, value);
+                Ok(vec![command])
+            }
             Operation::SetPossibleOwners {
                 resource,
                 nodes,
@@ -182,9 +195,13 @@ impl Session {
             Operation::FailResource { resource } => AdminCommand::FailResource {
                 resource: self.resource_at(resource)?,
             },
-            Operation::RepairResource { resource } => AdminCommand::ControlResource {
+            Operation::RepairResource { resource, dns_only } => AdminCommand::ControlResource {
                 resource: self.resource_at(resource)?,
-                code: REPAIR_OBJECT,
+                code: if *dns_only {
+                    REGISTER_DNS_RECORDS
+                } else {
+                    REPAIR_OBJECT
+                },
                 input: Vec::new(),
             },
             Operation::SetMaintenance { resource, on } => AdminCommand::SetMaintenanceMode {
@@ -295,15 +312,15 @@ impl Session {
                 of_tree(FaultDomainChange::Replace(domains.collect()))
             }
             Operation::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
-            Operation::SetQuorum { witness, disk_only } => self.set_quorum(witness, *disk_only)?,
             Operation::StartNodes { .. }
             | Operation::StopNodes { .. }
             | Operation::ClearNodes { .. }
             | Operation::UpgradeNodes { .. }
             | Operation::EvictNodes { .. }
             | Operation::AddNodes { .. }
+            | Operation::SetQuorum { .. }
             | Operation::SetPossibleOwners { .. } => {
-                unreachable!("`operate` and `commands` take lists of nodes")
+                unreachable!("`operate` and `commands` take these")
             }
         })
     }

@@ -6,15 +6,15 @@
 
 use base::{Feature, code};
 use directory::computer::{Event, status};
-use directory::store::Guid;
+use directory::store::{Call, Caller, Fault, Guid, LogonFailure};
 use top::rcm::ResourceParameters;
 use top::restype::{NameReport, NameSettings, RESOURCE_DELETE};
 
 use super::account::{self, LifecycleResult};
-use super::{Asker, Names, Outcome};
+use super::{Asker, Clocks, Names, Outcome};
 
 /// Register the records again now.
-const REGISTER_DNS_RECORDS: u32 = 0x0100_0172;
+pub const REGISTER_DNS_RECORDS: u32 = 0x0100_0172;
 /// The full DNS name.
 const GET_DNS_NAME: u32 = 0x0100_0175;
 /// Delete the computer object; the input is its GUID as text.
@@ -80,6 +80,34 @@ impl Names {
             }
             _ => Err(code::INVALID_FUNCTION),
         }
+    }
+
+    /// Enables or disables a computer's account if `enable` is given, as an administrator of the
+    /// domain does. Returns whether it is enabled; `None` if the domain has no such account.
+    pub fn switch_account(
+        &mut self,
+        name: &str,
+        enable: Option<bool>,
+        clocks: Clocks,
+    ) -> Option<bool> {
+        let account = format!("{}$", name.trim_end_matches('$').to_uppercase());
+        let change = enable.map(|on| match on {
+            true => Fault::Enabled(account.clone()),
+            false => Fault::Disabled(account.clone()),
+        });
+        let mut is_enabled = None;
+        self.services.accounts(&mut |store, entropy| {
+            let mut call = Call::new(Caller::System, clocks.directory, entropy);
+            if change
+                .as_ref()
+                .is_none_or(|it| store.fail(it, &mut call).is_ok())
+            {
+                let object = store.by_account(&account);
+                let logon = object.map(|it| store.usable(it, clocks.directory));
+                is_enabled = logon.map(|it| it != Err(LogonFailure::Disabled));
+            }
+        });
+        is_enabled
     }
 
     /// Registers an online name in DNS again, after its addresses have changed.

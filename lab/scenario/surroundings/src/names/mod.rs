@@ -33,7 +33,7 @@ use plan::Plan;
 use top::rcm::ResourceParameters;
 use top::restype::{NameEvent, NameReport, NameSettings};
 
-pub use control::REPAIR_OBJECT;
+pub use control::{REGISTER_DNS_RECORDS, REPAIR_OBJECT};
 pub use controllers::Reach;
 pub use fault::{AccountFault, DirectoryFault};
 pub use job::{Done, Job, Task};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{NetworkId, Rng};
 use plan::Plan;
 
-use super::{Networks, Router, Segment, Station};
+use super::{Networks, Router, Segment, Station, Stations};
 
 impl Networks {
     /// Creates the networks of a plan, without faults; a datagram takes `delay` on each.
@@ -19,6 +19,16 @@ impl Networks {
         };
         let segments = plan.settings.networks.keys().map(segment).collect();
         Self::routed(segments, routers(plan), rng).around(plan.all())
+    }
+
+    /// Gives a station that was added to the plan an adapter on each of these networks.
+    pub fn attach(&mut self, station: Station, networks: &[NetworkId]) {
+        for network in networks {
+            if let Some(segment) = self.segments.get_mut(usize::from(network.0)) {
+                segment.attached = segment.attached.union(Stations::one(station));
+            }
+        }
+        self.recompute_reachability();
     }
 }
 

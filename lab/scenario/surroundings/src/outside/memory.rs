@@ -42,6 +42,20 @@ impl Outside {
         self
     }
 
+    /// Changes the memory needs of resources, also of those that run.
+    pub fn set_memory_needs(&mut self, needs: &BTreeMap<ResourceId, u64>) {
+        if self.memory.needs == *needs {
+            return;
+        }
+        self.memory.needs.clone_from(needs);
+        self.memory.used.clear();
+        for resource in needs.keys() {
+            for node in self.runs(*resource).iter() {
+                self.memory.set_running(node, *resource, true);
+            }
+        }
+    }
+
     /// Returns the bytes of memory that a resource needs, if the lab gives them.
     #[must_use]
     pub fn memory_of(&self, resource: ResourceId) -> Option<u64> {

@@ -151,6 +151,13 @@ impl Guest {
         self.host().filter(|it| self.phase == Phase::Running(*it))
     }
 
+    pub(super) fn discard_saved_state(&mut self) -> bool {
+        if self.phase == Phase::Saved {
+            self.phase = Phase::Off;
+        }
+        self.state() == GuestState::Off
+    }
+
     pub(super) fn prepare_offline(&mut self) {
         self.stops_gracefully = true;
     }

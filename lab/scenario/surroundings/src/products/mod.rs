@@ -222,6 +222,13 @@ impl Products {
         }
     }
 
+    /// Turns a saved guest off; returns whether the guest is off.
+    pub fn discard_saved_state(&mut self, resource: ResourceId) -> bool {
+        self.seen = None;
+        let guest = self.guests.change(resource);
+        guest.is_some_and(Guest::discard_saved_state)
+    }
+
     /// Records that a node has begun to save a guest that it runs, or has given that up.
     pub fn set_saving(&mut self, node: NodeId, resource: ResourceId, is_saving: bool) {
         let guest = self.guests.change(resource);

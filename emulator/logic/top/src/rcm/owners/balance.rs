@@ -9,11 +9,13 @@ use std::collections::BTreeMap;
 use base::{
     Feature, GroupId, NodeId, NodeSet, Placement, PlacementRule, ResourceState, StateChangeCause,
 };
+use middle::database::{Hive, Value};
 use middle::settings::NodeSettings;
 
 use super::orphans::log_choice;
 use super::owner::members;
 use super::placement::{Balance, Reason};
+use crate::api::private;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
 use crate::rcm::model::{GroupSettings, ResourceSettings};
@@ -23,6 +25,18 @@ use crate::rcm::turn::Turn;
 /// The name of the database value that stores the memory of a node or a resource, in bytes. The
 /// name is our own.
 pub const MEMORY_VALUE: &str = "LabMemoryBytes";
+
+/// Returns the memory of the node or resource with this key, in bytes. A user-defined private
+/// property of the name [`MEMORY_VALUE`] overrides the value that setup has written.
+#[must_use]
+pub fn memory_in(hive: &Hive, key: &str) -> Option<u64> {
+    let read = |key: &str| match hive.value(key, MEMORY_VALUE)? {
+        Value::Qword(bytes) => Some(*bytes),
+        Value::Dword(bytes) => Some((*bytes).into()),
+        _ => None,
+    };
+    read(&[key, private::SUBKEY, private::NAMED].join("\\")).or_else(|| read(key))
+}
 
 type Scores = BTreeMap<NodeId, i64>;
 
@@ -214,8 +228,5 @@ fn volumes(turn: &Turn<'_, '_>) -> Vec<GroupId> {
 }
 
 fn memory(turn: &Turn<'_, '_>, key: &str) -> Option<i64> {
-    match turn.middle().hive.value(key, MEMORY_VALUE)? {
-        middle::database::Value::Qword(bytes) => i64::try_from(*bytes).ok(),
-        _ => None,
-    }
+    memory_in(&turn.middle().hive, key)?.try_into().ok()
 }
