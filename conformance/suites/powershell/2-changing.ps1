@@ -35,16 +35,15 @@ it 'refuses a move that cannot be, with the number of the product' {
     $refused[0].Exception.InnerException.NativeErrorCode -eq 5960
 }
 it 'stops and starts groups and resources' {
-    $stopped = Stop-ClusterGroup app
-    $started = Start-ClusterGroup app
-    $one = Stop-ClusterResource prog
-    $again = Start-ClusterResource prog
-    "$($stopped.State) $($started.State) $($one.State) $($again.State)" -eq
-    'Offline Online Offline Online'
+    $stopped = (Stop-ClusterGroup app).State
+    $started = (Start-ClusterGroup app).State
+    $one = (Stop-ClusterResource prog).State
+    $again = (Start-ClusterResource prog).State
+    "$stopped $started $one $again" -eq 'Offline Online Offline Online'
 }
 it 'drains a node, patches it and brings its groups back' {
     $node = (Get-ClusterGroup app).OwnerNode.Name
-    $paused = Suspend-ClusterNode $node -Drain -Wait
+    $paused = Suspend-ClusterNode $node -Drain -Wait | Select-Object State, DrainStatus
     $away = (Get-ClusterGroup app).OwnerNode -ne $node
     $null = Resume-ClusterNode $node -Failback Immediate
     $paused.State -eq 'Paused' -and $paused.DrainStatus -eq 'Completed' -and $away -and
@@ -164,13 +163,13 @@ it 'changes the witness' {
     !$none.QuorumResource
 }
 it 'stops a node, starts it, and puts it out of the cluster and in again' {
-    $stopped = Stop-ClusterNode n3
-    $started = Start-ClusterNode n3
+    $stopped = (Stop-ClusterNode n3).State
+    $started = (Start-ClusterNode n3).State
     Remove-ClusterNode n3 -Force
     $left = @(Get-ClusterNode).Count
     (Get-Cluster).AddEvictDelay = 0
     $added = Add-ClusterNode n3
-    $seen = "$($stopped.State) $($started.State) $left $($added.State)"
+    $seen = "$stopped $started $left $($added.State)"
     if ($seen -eq 'Down Up 2 Up') { $true } else { $seen }
 }
 it 'says plainly what a lab has not' {

@@ -28,6 +28,23 @@ it 'leads from a role to its machine, its files and its memory, and back' {
     (same "$(Get-VM -Id $id -ComputerName n3 | Get-ClusterGroup)" web) -and
     (refuses { Get-VM web -ComputerName n2 } InvalidParameter)
 }
+it 'stops, saves, starts and moves a guest, and a kept machine shows it' {
+    $machine = Get-ClusterGroup web | Get-VM
+    $seen = foreach ($command in 'Stop-VM', 'Start-VM', 'Save-VM', 'Start-VM', 'Restart-VM') {
+        $machine | & $command -ErrorAction Stop
+        $machine.State
+    }
+    Move-VM web n2 -ComputerName n3 -ErrorAction Stop
+    $moved = $machine.ComputerName
+    $machine | Move-VM -DestinationHost n3 -ErrorAction Stop
+    (same "$seen $moved" 'Off Running Saved Running Running n2') -and
+    (refuses { $machine | Remove-VMSavedState } Remove-VMSavedState) -and
+    (refuses { Stop-VM -ComputerName n3 } Stop-VM InvalidArgument)
+}
+it 'gives a guest one adapter and no replica' {
+    $adapters = @(Get-VMNetworkAdapter web -ComputerName n3)
+    same "$($adapters.VMName) $(@(Get-VMReplication -ComputerName n3).Count)" 'web 0'
+}
 it 'reports a start that fails' {
     $null = Stop-ClusterGroup web, vol
     $code = try { Start-ClusterGroup web -ErrorAction Stop } catch {

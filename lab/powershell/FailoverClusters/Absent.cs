@@ -59,8 +59,8 @@ internal static class Lacks
     internal const string Checkpoints = "cmdlets for checkpoints; declare them in the lab file";
     internal const string ExcludedAdapters = "excluded adapters";
     internal const string CredentialsOfNodes = "node credentials";
-    internal const string Accounts = "computer objects that are made or repaired by hand; "
-        + "Update-ClusterNetworkNameResource repairs them";
+    internal const string Accounts = "cmdlet that creates the cluster's computer object; "
+        + "Repair-ClusterNameAccount repairs it";
     internal const string ClearingReservations = "cmdlet that clears reservations; "
         + "`looksalive fault` does";
     internal const string AddressesByDhcp = "DHCP addresses";

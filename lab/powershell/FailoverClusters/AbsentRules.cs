@@ -196,11 +196,3 @@ public class NewClusterNameAccountCommand : Absent
         Lacks.Accounts,
         "Cluster Credentials Domain Name") { }
 }
-
-[Cmdlet("Repair", "ClusterNameAccount", SupportsShouldProcess = true)]
-public class RepairClusterNameAccountCommand : Absent
-{
-    public RepairClusterNameAccountCommand() : base(
-        Lacks.Accounts,
-        "Cluster Credentials Domain") { }
-}

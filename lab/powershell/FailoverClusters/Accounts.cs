@@ -48,8 +48,28 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
             {
                 WriteVerbose($"The lab has no domain in which '{resource}' could register.");
             }
-            else { seen.Lab.Run(Operation.RepairResource(resource.Path)); }
+            else { seen.Lab.Run(Operation.RepairResource(resource.Path, dnsOnly: true)); }
             WriteObject(resource.In(seen.Lab.Look()));
         });
+    }
+}
+
+[Cmdlet("Repair", "ClusterNameAccount", SupportsShouldProcess = true)]
+public class RepairClusterNameAccountCommand : ClusterCommand
+{
+    [Parameter]
+    [NoEffect("the domain's administrator repairs the account")]
+    public PSCredential Credentials { get; set; }
+
+    [Parameter]
+    [NoEffect("a lab has one domain")]
+    public string Domain { get; set; }
+
+    protected override void Run()
+    {
+        var seen = Look();
+        var name = seen.Resources.Find(it => it.IsCoreResource && it.Info.Type == "Network Name")
+            ?? throw seen.Missing("resource", "Cluster Name", 5007);
+        if (ShouldProcess(seen.Cluster.Name)) { seen.Lab.Run(Operation.RepairResource(name.Path)); }
     }
 }

@@ -57,6 +57,17 @@ public abstract class ClusterObject : IComparable
     /// Reads all properties again.
     public void Update() => Become(Seen.Lab.Look());
 
+    /// This object as the cluster has it now, for the properties that Windows reads anew each time.
+    /// It stays as it was if the cluster cannot be asked or has lost it.
+    internal T Present<T>() where T : ClusterObject
+    {
+        try { return (T)(Seen.Lab.Recent() is var now && now != Seen ? In(now) : this); }
+        catch (Exception gone) when (gone is ClusterCmdletException or InvalidOperationException)
+        {
+            return (T)this;
+        }
+    }
+
     void Become(Snapshot seen) => (Source, Seen, common) = (In(seen).Source, seen, null);
 
     /// Whether a script that gives this name or id means this object.

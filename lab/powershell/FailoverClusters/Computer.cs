@@ -193,7 +193,9 @@ public static class SystemDrive
             "SystemDrive", "C:", "SystemRoot", @"C:\Windows",
             "windir", @"C:\Windows", "ProgramData", @"C:\ProgramData",
             "ProgramFiles", @"C:\Program Files", "TEMP", temp, "TMP", temp,
-            "USERNAME", Environment.UserName,
+            "USERNAME", Environment.UserName, "OS", "Windows_NT",
+            "PROCESSOR_ARCHITECTURE", "AMD64",
+            "NUMBER_OF_PROCESSORS", $"{Environment.ProcessorCount}",
         ];
         for (var at = 0; at < variables.Length; at += 2)
         {

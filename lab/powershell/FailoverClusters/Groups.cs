@@ -59,12 +59,18 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
     [Parameter]
     public SwitchParameter Cancel { get; set; }
 
-    /// A guest that does not run, or one of 2008, cannot migrate live, and moves like any group.
-    private protected override Operation Move(Snapshot seen, ClusterGroup group, string to)
+    private protected override Operation Move(Snapshot seen, ClusterGroup group, string to) =>
+        (IgnoreLocked ? null : Migration(seen, group, MigrationType, to))
+        ?? base.Move(seen, group, to);
+
+    /// Nothing for a role that moves like any group: a guest that does not run, or one of 2008,
+    /// cannot migrate live.
+    internal static Operation Migration(
+        Snapshot seen, ClusterGroup group, VmMigrationType type, string to)
     {
         var runs = seen.Info.Resources.Any(
             it => it.Group == group.Name && it.Guest?.State == GuestState.Running);
-        Api.MigrationType? kind = MigrationType switch
+        Api.MigrationType? kind = type switch
         {
             VmMigrationType.Quick => null,
             VmMigrationType.Live when seen.Info.Generation == "2008" => null,
@@ -72,9 +78,8 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
             VmMigrationType.TurnOff => Api.MigrationType.TurnOff,
             _ => Api.MigrationType.Shutdown,
         };
-        return runs && !IgnoreLocked && kind is { } known
-            ? Operation.MigrateVirtualMachine(group.Name, known, to)
-            : base.Move(seen, group, to);
+        return runs && kind is { } known
+            ? Operation.MigrateVirtualMachine(group.Name, known, to) : null;
     }
 
     internal override ClusterGroup Chosen(Snapshot seen)

@@ -104,6 +104,7 @@ internal sealed class Lab
     internal Response Send(Request request)
     {
         var response = Exchange(request) ?? throw NotRunning($"the lab '{Name}' does not answer");
+        latest = null;
         return response.Refusal is { } refusal ? throw Error(refusal) : response;
     }
 
@@ -139,6 +140,19 @@ internal sealed class Lab
         return new(this, response?.Snapshot
             ?? throw NotRunning(response?.Refusal?.Reason ?? $"the lab '{Name}' does not answer"));
     }
+
+    /// The latest snapshot of any lab with its time, until a request may have changed something.
+    static Tuple<Snapshot, long> latest;
+
+    /// Milliseconds for which a snapshot stands for the present. Without that, a listing would ask
+    /// for the whole cluster once for each of its cells.
+    const int RecentAge = 250;
+
+    internal static void Remember(Snapshot seen) => latest = new(seen, Environment.TickCount64);
+
+    /// As Look, but the latest snapshot will do if it is recent.
+    internal Snapshot Recent() => latest is { Item1: var seen, Item2: var at }
+        && seen.Lab.Folder == Folder && Environment.TickCount64 - at < RecentAge ? seen : Look();
 
     /// The lab from outside, which needs no quorum.
     internal Status Status() => Send(Request.Show()).Status;

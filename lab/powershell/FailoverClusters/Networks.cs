@@ -26,7 +26,8 @@ public class ClusterNetwork : ClusterObject
     public string Name { get => Label; set => Set("Name", value); }
     public string Id => Info.Id;
     public string Description { get => T("Description"); set => Set("Description", value); }
-    public ClusterNetworkState State => As<ClusterNetworkState>(Info.State);
+    public ClusterNetworkState State =>
+        As<ClusterNetworkState>(Present<ClusterNetwork>().Info.State);
     public ClusterNetworkRole Role
     {
         get => (ClusterNetworkRole)(U("Role") ?? 0);
@@ -93,7 +94,7 @@ public class ClusterNetworkInterface : ClusterObject
     public ClusterNetwork Network => Seen.Network(Info.Network);
     public ClusterNode Node => Seen.Node(Info.Node);
     public ClusterNetworkInterfaceState State =>
-        As<ClusterNetworkInterfaceState>(Info.State);
+        As<ClusterNetworkInterfaceState>(Present<ClusterNetworkInterface>().Info.State);
     public bool DhcpEnabled => false;
     public StringCollection Ipv4Addresses => new() { Address };
     public StringCollection Ipv6Addresses => new();

@@ -17,6 +17,7 @@ public class ClusterNode : ClusterObject
     private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
     internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Node(Name);
+    ClusterNode Now => Present<ClusterNode>();
 
     public Cluster Cluster => Seen.Cluster;
     public string Name => Label;
@@ -24,16 +25,16 @@ public class ClusterNode : ClusterObject
     public string Id => Key;
     public Guid NodeInstanceID => Guid.Parse(Info.Instance);
     public NodeType Type => NodeType.Node;
-    public ClusterNodeState State => Info.State switch
+    public ClusterNodeState State => Now.Info.State switch
     {
         // An isolated node runs on its own, a quarantined one is kept out.
         NodeState.Isolated or NodeState.Quarantined => ClusterNodeState.Down,
         var state => As<ClusterNodeState>(state),
     };
     public ClusterNodeStatusInformation StatusInformation =>
-        (ClusterNodeStatusInformation)(U("StatusInformation") ?? 0);
+        (ClusterNodeStatusInformation)(Now.U("StatusInformation") ?? 0);
     public ClusterNodeDrainStatus DrainStatus =>
-        (ClusterNodeDrainStatus)(U("NodeDrainStatus") ?? 0);
+        (ClusterNodeDrainStatus)(Now.U("NodeDrainStatus") ?? 0);
     public uint? DrainTarget => U("NodeDrainTarget");
     public string[] FaultDomain => new Topology(Seen).Around(Name);
     public uint? NodeHighestVersion => U("NodeHighestVersion");
@@ -43,7 +44,7 @@ public class ClusterNode : ClusterObject
     public uint? BuildNumber => U("BuildNumber");
     public string CSDVersion => T("CSDVersion");
     public uint? NodeWeight { get => U("NodeWeight"); set => Set("NodeWeight", value); }
-    public uint? DynamicWeight => U("DynamicWeight");
+    public uint? DynamicWeight => Now.U("DynamicWeight");
     public uint? NeedsPreventQuorum
     {
         get => U("NeedsPreventQuorum");
@@ -63,7 +64,7 @@ public class ClusterNode : ClusterObject
         Name, failback: how != ResumeClusterNodeFailbackType.NoFailback,
         byPolicy: how == ResumeClusterNodeFailbackType.Policy);
 
-    internal bool IsUp => State is ClusterNodeState.Up or ClusterNodeState.Paused;
+    internal bool IsUp => Info.State is NodeState.Up or NodeState.Paused;
 }
 
 public class ClusterGroup : ClusterObject
@@ -80,15 +81,16 @@ public class ClusterGroup : ClusterObject
         !Seen.Volumes.Any(it => it.Info.Group == Name && Name.StartsWith(it.Name));
     internal override ClusterObject In(Snapshot seen) =>
         seen.Groups.FirstOrDefault(it => it.Id == Id) ?? seen.Group(Name);
+    ClusterGroup Now => Present<ClusterGroup>();
 
     public Cluster Cluster => Seen.Cluster;
     public string Name { get => Label; set => Set("Name", value); }
     public string Id => Info.Id;
     public bool IsCoreGroup => Info.Core;
-    public ClusterNode OwnerNode => Seen.NodeOrNone(Info.Owner);
-    public ClusterGroupState State => As<ClusterGroupState>(Info.State);
+    public ClusterNode OwnerNode => Seen.NodeOrNone(Now.Info.Owner);
+    public ClusterGroupState State => As<ClusterGroupState>(Now.Info.State);
     public GroupType GroupType => (GroupType)(U("GroupType") ?? (uint)GroupType.Unknown);
-    public ulong StatusInformation => U("StatusInformation") ?? 0;
+    public ulong StatusInformation => Now.U("StatusInformation") ?? 0;
     public uint? AutoFailbackType
     {
         get => U("AutoFailbackType");

@@ -24,7 +24,7 @@ public class SetClusterQuorumCommand : ClusterCommand
     public string FileShareWitness { get; set; }
 
     [Parameter]
-    [NoEffect("the lab file says how a share is accessed")]
+    [NoEffect("a share of a lab checks no credentials")]
     public PSCredential Credential { get; set; }
 
     [Parameter]
@@ -34,11 +34,11 @@ public class SetClusterQuorumCommand : ClusterCommand
     public string AccountName { get; set; }
 
     [Parameter]
-    [NoEffect("the lab file says how a cloud account is accessed")]
+    [NoEffect("a cloud account of a lab checks no key")]
     public string AccessKey { get; set; }
 
     [Parameter]
-    [NoEffect("the lab file gives the address of a cloud account")]
+    [NoEffect("a lab reaches no real cloud")]
     public string Endpoint { get; set; }
 
     protected override void Run()
@@ -50,8 +50,8 @@ public class SetClusterQuorumCommand : ClusterCommand
 
     Witness Chosen(Snapshot seen) =>
         (DiskWitness ?? DiskOnly) is { } disk ? Witness.Disk(Unit(seen, disk))
-        : FileShareWitness != null ? Witness.Share(Known(seen, FileShareWitness))
-        : CloudWitness ? Witness.Cloud(Known(seen, AccountName))
+        : FileShareWitness != null ? Witness.Share(FileShareWitness)
+        : CloudWitness ? Witness.Cloud(AccountName ?? throw Invalid("Specify -AccountName."))
         : NoWitness ? Witness.None()
         : throw new ClusterCmdletException(
             "Specify -NoWitness, -DiskWitness, -FileShareWitness or -CloudWitness.",
@@ -60,16 +60,4 @@ public class SetClusterQuorumCommand : ClusterCommand
     static string Unit(Snapshot seen, string name) =>
         seen.Disks.FirstOrDefault(it => it.Answers(name) || it.Unit == name)?.Unit
         ?? throw seen.Missing("disk", name, 5007);
-
-    /// A lab knows its shares and clouds by their endpoints; scripts say \\HOST\SHARE.
-    static string Known(Snapshot seen, string name)
-    {
-        var endpoints = seen.Info.Endpoints;
-        var found = endpoints.FirstOrDefault(it =>
-            Lab.Same(it.Name, name) || Lab.Same(it.Path ?? it.Name, name));
-        return found?.Name ?? throw new ClusterCmdletException(
-            $"The lab has no endpoint for '{name}'. Its file declares what can be a witness: "
-            + string.Join(", ", endpoints.Select(it => it.Path ?? it.Name)) + ".",
-            "ClusterObjectNotFound", ErrorCategory.ObjectNotFound, 53);
-    }
 }

@@ -96,13 +96,14 @@ public abstract class ManagedResource : ClusterObject
     internal override string Path => Info.Group + "/" + Label;
     internal override ClusterObject In(Snapshot seen) =>
         seen.Resources.FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
+    internal ManagedResource Now => Present<ManagedResource>();
     internal override bool Answers(string name) => base.Answers(name) || Lab.Same(name, Path);
 
     public string Name { get => Label; set => Set("Name", value); }
     public string Id => Info.Id;
-    public ClusterResourceState State => As<ClusterResourceState>(Info.State);
+    public ClusterResourceState State => As<ClusterResourceState>(Now.Info.State);
     public ClusterGroup OwnerGroup => Seen.Group(Info.Group);
-    public ClusterNode OwnerNode => Seen.NodeOrNone(Info.Owner);
+    public ClusterNode OwnerNode => Seen.NodeOrNone(Now.Info.Owner);
     public ClusterResourceType ResourceType => Seen.Type(Info.Type);
     public bool IsCoreResource => Info.Core;
     public bool IsStorageClassResource => Info.Type == "Physical Disk";
@@ -115,7 +116,7 @@ public abstract class ManagedResource : ClusterObject
     }
     public bool PersistentState => U("PersistentState") != 0;
     public bool MaintenanceMode => PrivateValue("MaintenanceMode") is uint and not 0;
-    public ulong StatusInformation => U("StatusInformation") ?? 0;
+    public ulong StatusInformation => Now.U("StatusInformation") ?? 0;
     public uint? DeadlockTimeout
     {
         get => U("DeadlockTimeout");

@@ -17,7 +17,11 @@ internal sealed class Snapshot
     List<ClusterNetwork> networks;
     List<ProcessInfo> processes;
 
-    internal Snapshot(Lab lab, Api.Snapshot info) => (Lab, Info) = (lab, info);
+    internal Snapshot(Lab lab, Api.Snapshot info)
+    {
+        (Lab, Info) = (lab, info);
+        Lab.Remember(this);
+    }
 
     internal Cluster Cluster => cluster ??= new Cluster(this, Info.Cluster);
     internal List<ClusterNode> Nodes =>

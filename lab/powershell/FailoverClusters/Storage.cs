@@ -32,8 +32,7 @@ public class ClusterDiskInfo : ClusterObject
     internal string Serial => System.Guid.Parse(Id).ToString("N");
     internal string VolumePath => $@"\\?\Volume{Id}\";
     internal string FileSystem => User?.Info.SharedVolume == true ? "CSVFS" : "FAT";
-    internal string[] MountPoints => User?.Info.SharedVolume == true
-        ? [$@"{Seen.Cluster.SharedVolumesRoot}\{Name}"] : [];
+    internal string[] MountPoints => Info.Path is { } path ? [path] : [];
     /// Also by the path of its CIM instance, which is how the output of Get-Disk prints.
     internal override bool Answers(string name) => base.Answers(name) || name?.Contains(Id) == true;
     internal bool IsFree => Info.Resource == null && Info.Holder == null;

@@ -78,8 +78,14 @@ internal sealed record Test(
     /// What `looksalive audit` reports too.
     static IEnumerable<(string, string)> Advice(Snapshot seen, bool ofQuorum) => seen.Info.Advice
         .Where(it => (it.Check.Contains("witness") || it.Check.Contains("votes")) == ofQuorum)
-        .Select(it => (Odd, string.Join(": ", it.Objects.Count == 0
-            ? [it.Text] : new[] { it.Text, string.Join(", ", it.Objects) }) + $" ({it.Source})"));
+        .Select(it => (Odd, it.Text
+            + (it.Objects.Count == 0
+                ? "" : ": " + string.Join(", ", it.Objects.Zip(it.Targets, Culprit)))
+            + (it.Source == "" ? "" : $" ({it.Source})")));
+
+    /// A resource is named with its role, since several roles may have one of that name.
+    static string Culprit(string label, Api.Target target) =>
+        (string)target.Json["name"] is { } path && path.EndsWith("/" + label) ? path : label;
 
     internal bool IsMeant(string[] names) => names.Any(name =>
         Lab.Same(name, Name) || Lab.Same(name, Category));

@@ -22,7 +22,8 @@ public sealed class NodeEvent
     internal static IEnumerable<NodeEvent> Of(Computer computer)
     {
         var counts = new Dictionary<string, long>();
-        return [.. computer.Lab.Send(Request.EventLog(computer.Name, system: true)).Events
+        var request = Request.EventLog(node: computer.Name, system: true, operational: true);
+        return [.. computer.Lab.Send(request).Events
             .Select(it => new NodeEvent(it, counts[it.Node] = counts.GetValueOrDefault(it.Node) + 1))];
     }
 

@@ -18,7 +18,7 @@ public sealed class NodeVM
         seen.Resources.Where(it => it.Info.Guest != null).Select(it => new NodeVM(it));
 
     internal ManagedResource Resource { get; }
-    GuestInfo Guest => Resource.Info.Guest;
+    GuestInfo Guest => Resource.Now.Info.Guest ?? Resource.Info.Guest;
 
     public string Name =>
         Resource.Name.StartsWith(Prefix) ? Resource.Name[Prefix.Length..] : Resource.Info.Group;
@@ -28,7 +28,7 @@ public sealed class NodeVM
     public string State => $"{Guest.State}";
     public string Status => Guest.State == GuestState.PausedCritical
         ? "Disk(s) encountered critical IO errors" : "Operating normally";
-    public string ComputerName => Resource.Info.Owner;
+    public string ComputerName => Resource.Now.Info.Owner;
     public bool IsClustered => true;
     public long MemoryStartup => (long)(Guest.Memory ?? 0);
     public long MemoryAssigned =>
@@ -44,6 +44,7 @@ public sealed class NodeVM
     public string SmartPagingFilePath => Path;
     public NodeVMDrive[] HardDrives =>
         [new(Name, Id, ComputerName, $@"{Path}\Virtual Hard Disks\{Name}.vhdx")];
+    public NodeVMAdapter[] NetworkAdapters => [new(Name, Id, ComputerName)];
 
     public override string ToString() => Name;
 }
@@ -54,6 +55,17 @@ public sealed record NodeVMDrive(string VMName, Guid VMId, string ComputerName, 
     public string ControllerType => "SCSI";
     public int ControllerNumber => 0;
     public int ControllerLocation => 0;
+}
+
+/// Stands in for VMNetworkAdapter. A guest has no addresses.
+public sealed record NodeVMAdapter(string VMName, Guid VMId, string ComputerName)
+{
+    public string Name => "Network Adapter";
+    public string SwitchName => "Virtual Switch";
+    /// Hyper-V's prefix, and the end of the machine's id.
+    public string MacAddress => "00155D" + $"{VMId:N}"[^6..].ToUpperInvariant();
+    public string[] IPAddresses => [];
+    public bool IsManagementOs => false;
 }
 
 /// A cmdlet for machines that a host has by name or id, or that a role of the cluster has.
@@ -120,6 +132,126 @@ public class GetVMCommand : VMCommand
 public class GetVMHardDiskDriveCommand : VMCommand
 {
     private protected override void Write(NodeVM machine) => WriteObject(machine.HardDrives, true);
+}
+
+[Cmdlet("Get", "VMNetworkAdapter")]
+public class GetVMNetworkAdapterCommand : VMCommand
+{
+    private protected override void Write(NodeVM machine) =>
+        WriteObject(machine.NetworkAdapters, true);
+}
+
+/// No machine of a lab has a replica.
+[Cmdlet("Get", "VMReplication")]
+public class GetVMReplicationCommand : VMCommand
+{
+    private protected override void Write(NodeVM machine) =>
+        WriteVerbose($"Replication is not enabled for '{machine}'.");
+}
+
+/// A cmdlet that changes machines, through their resources in the cluster.
+public abstract class ChangeVMCommand : VMCommand
+{
+    [Parameter]
+    public SwitchParameter Passthru { get; set; }
+
+    private protected abstract void Change(Lab lab, ManagedResource resource);
+
+    protected override void Run()
+    {
+        if (Name == null && Id == null) { throw ClusterCommand.Invalid("Name a virtual machine."); }
+        base.Run();
+    }
+
+    private protected override void Write(NodeVM machine)
+    {
+        if (!ShouldProcess(machine.Name)) { return; }
+        Change(machine.Resource.Seen.Lab, machine.Resource);
+        if (Passthru) { WriteObject(machine); }
+    }
+
+    private protected void Await(Lab lab, Operation operation) =>
+        Settle(lab, operation, SettlingCommand.DefaultTimeout);
+}
+
+[Cmdlet("Start", "VM", SupportsShouldProcess = true)]
+public class StartVMCommand : ChangeVMCommand
+{
+    private protected override void Change(Lab lab, ManagedResource resource) =>
+        Await(lab, Operation.OnlineResource(resource.Path));
+}
+
+[Cmdlet("Save", "VM", SupportsShouldProcess = true)]
+public class SaveVMCommand : ChangeVMCommand
+{
+    private protected override void Change(Lab lab, ManagedResource resource) =>
+        Await(lab, Operation.OfflineResource(resource.Path));
+}
+
+[Cmdlet("Remove", "VMSavedState", SupportsShouldProcess = true)]
+public class RemoveVMSavedStateCommand : ChangeVMCommand
+{
+    private protected override void Change(Lab lab, ManagedResource resource) =>
+        lab.Send(Request.DiscardSavedState(resource.Path));
+}
+
+/// A cmdlet after which a guest has to boot.
+public abstract class ShutDownVMCommand : ChangeVMCommand
+{
+    [Parameter]
+    [NoEffect("a guest has no users or unsaved data", Quiet = true)]
+    public SwitchParameter Force { get; set; }
+
+    private protected void ShutDown(Lab lab, ManagedResource resource, bool save)
+    {
+        Await(lab, Operation.OfflineResource(resource.Path));
+        if (!save) { lab.Send(Request.DiscardSavedState(resource.Path)); }
+    }
+}
+
+[Cmdlet("Stop", "VM", SupportsShouldProcess = true)]
+public class StopVMCommand : ShutDownVMCommand
+{
+    [Parameter]
+    public SwitchParameter Save { get; set; }
+
+    [Parameter]
+    [NoEffect("a guest is off afterwards either way", Quiet = true)]
+    public SwitchParameter TurnOff { get; set; }
+
+    private protected override void Change(Lab lab, ManagedResource resource) =>
+        ShutDown(lab, resource, Save);
+}
+
+[Cmdlet("Restart", "VM", SupportsShouldProcess = true)]
+public class RestartVMCommand : ShutDownVMCommand
+{
+    private protected override void Change(Lab lab, ManagedResource resource)
+    {
+        if (resource.Info.Guest.State != GuestState.Running)
+        {
+            throw new ClusterCmdletException(
+                $"'{resource.Info.Group}' does not run; use Start-VM.",
+                "InvalidState", ErrorCategory.InvalidOperation);
+        }
+        ShutDown(lab, resource, save: false);
+        Await(lab, Operation.OnlineResource(resource.Path));
+    }
+}
+
+[Cmdlet("Move", "VM", SupportsShouldProcess = true)]
+public class MoveVMCommand : ChangeVMCommand
+{
+    [Parameter(Position = 1, Mandatory = true)]
+    public string DestinationHost { get; set; }
+
+    private protected override void Change(Lab lab, ManagedResource resource)
+    {
+        var (seen, role) = (resource.Seen, resource.OwnerGroup);
+        var to = seen.Node(DestinationHost).Name;
+        Await(lab, MoveClusterVirtualMachineRoleCommand.Migration(
+            seen, role, VmMigrationType.Live, to) ?? Operation.MoveGroup(role.Name, to: to));
+    }
 }
 
 [Cmdlet("Get", "VMHost")]

@@ -30,7 +30,10 @@
         'Get-StorageNode', 'Get-StorageSubSystem', 'Get-VMHardDiskDrive', 'Get-VMHost',
         'Resolve-DnsName', 'Debug-StorageSubSystem', 'New-CimInstance', 'Get-NetAdapterRdma',
         'Get-NetAdapterAdvancedProperty', 'Get-NetAdapterVmq', 'Get-NetConnectionProfile',
-        'Get-NetIPConfiguration', 'Get-NetIPInterface', 'Get-NetLbfoTeam', 'Get-NetRoute'
+        'Get-NetIPConfiguration', 'Get-NetIPInterface', 'Get-NetLbfoTeam', 'Get-NetRoute',
+        'Disable-ADAccount', 'Enable-ADAccount', 'Get-ADComputer', 'Get-VMNetworkAdapter',
+        'Get-VMReplication', 'Move-VM', 'Remove-VMSavedState', 'Restart-VM', 'Save-VM', 'Start-VM',
+        'Stop-VM'
     )
     VariablesToExport = @()
     AliasesToExport = @(

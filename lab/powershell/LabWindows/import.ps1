@@ -7,8 +7,17 @@ if ($env:LOOKSALIVE_CLUSTER_ONLY) {
         [IO.Directory]::Exists("$_/LabWindows") -or
         -not [IO.Directory]::Exists("$_/FailoverClusters")
     } -join [IO.Path]::PathSeparator
-    [Console]::Error.WriteLine('Only the cmdlets of FailoverClusters act on the lab. Every other ' +
-        'command, such as Restart-Computer or cluster.exe, acts on real computers.')
+    # The hints of tickets name these, which must not reach the real domain of this computer.
+    foreach ($name in 'Get-ADComputer', 'Enable-ADAccount', 'Disable-ADAccount') {
+        $type = [type]"Microsoft.FailoverClusters.PowerShell.$($name -replace '-')Command"
+        $cmdlet = [Management.Automation.CmdletInfo]::new($name, $type)
+        Set-Item "function:global:$name" {
+            if ($MyInvocation.ExpectingInput) { $input | & $cmdlet @args } else { & $cmdlet @args }
+        }.GetNewClosure()
+    }
+    [Console]::Error.WriteLine('Only the cmdlets of FailoverClusters, Get-ADComputer, ' +
+        'Enable-ADAccount and Disable-ADAccount act on the lab. Every other command, such as ' +
+        'Restart-Computer or cluster.exe, acts on real computers.')
 } else {
     Import-Module "$PSScriptRoot/LabWindows.psd1" -DisableNameChecking -ErrorAction Stop
 }

@@ -31,7 +31,8 @@ const SHADOWED: [&str; 7] = [
 
 /// The Windows modules that scripts import by name. They are empty here, because our module
 /// LabWindows defines their commands.
-const EMPTY_MODULES: [&str; 10] = [
+const EMPTY_MODULES: [&str; 11] = [
+    "ActiveDirectory",
     "CimCmdlets",
     "DnsClient",
     "Hyper-V",
@@ -100,6 +101,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Structure.cs"),
     file!("FailoverClusters/Topology.cs"),
     file!("FailoverClusters/Validation.cs"),
+    file!("FailoverClusters/WindowsDirectory.cs"),
     file!("FailoverClusters/WindowsEnvironment.cs"),
     file!("FailoverClusters/WindowsEvents.cs"),
     file!("FailoverClusters/WindowsHyperV.cs"),
