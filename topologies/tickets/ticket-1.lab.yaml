@@ -12,6 +12,7 @@ ticket:
   hints:
     - PRINT runs on n2, so the cluster works. What keeps FS1 away from there?
     - A role can run only on a node that all of its resources allow.
+    - Get-ClusterOwnerNode -Resource shows those nodes, and Set-ClusterOwnerNode sets them.
   cause: >-
     n2 was not a possible owner of the disk of FS1, so the role had nowhere to go. Add it with
     Set-ClusterOwnerNode.
@@ -23,4 +24,10 @@ ticket:
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
     - name: FS1 comes back after a failure of its server
       fault: { resource: FS1/server, do: fail }
+      expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }
+    - name: n1 joins when it has power again
+      fault: { node: n1, do: power-on }
+      expect: { node: n1, is: up, within: 5m }
+    - name: FS1 then survives the loss of its node
+      fault: { node: owner-of(FS1), do: power-off }
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

@@ -15,6 +15,7 @@ ticket:
   hints:
     - Look at the state of each replica, in the list of roles or with Get-LabAvailabilityReplica.
     - Another forced failover would lose all orders since the test.
+    - Resume-SqlAvailabilityDatabase acts on one replica.
   cause: >-
     The forced failover suspended the replica on SQL1, which has received nothing since.
     Resume-SqlAvailabilityDatabase lets it catch up.

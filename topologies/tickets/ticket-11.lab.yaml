@@ -26,6 +26,7 @@ ticket:
   hints:
     - Try a live migration, and read its error.
     - Look at the core resources of the cluster.
+    - Use Repair in the menu of the cluster name, or from 2025 on Repair-ClusterNameAccount.
   cause: >-
     The password of the cluster's computer account was out of sync, and live migration logs on
     with it. Repair the cluster name, bring it online, and resume HV1.

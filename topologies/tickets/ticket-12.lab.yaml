@@ -14,6 +14,7 @@ ticket:
   hints:
     - One of three votes is no majority.
     - You know that the other nodes are dead. How do you tell the cluster?
+    - Start-ClusterNode has a switch for this.
     - A cluster that forms waits 2 minutes for the last owner of each role.
   cause: >-
     n3 had no quorum. Start-ClusterNode -ForceQuorum starts it alone, which is safe only because the

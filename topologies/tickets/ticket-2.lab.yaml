@@ -14,6 +14,7 @@ ticket:
   hints:
     - Read the events that follow the failure.
     - Compare the properties of FS1 and its resources with those of PRINT.
+    - Get-ClusterGroup and Get-ClusterResource show them with Format-List *. Assign a new value.
   cause: >-
     RestartThreshold of the resource and FailoverThreshold of the role were both 0, so the cluster
     neither restarted nor moved it. Raising either one helps.

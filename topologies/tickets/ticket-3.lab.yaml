@@ -13,6 +13,7 @@ ticket:
   hints:
     - Look for event 1135.
     - How long does this cluster wait for heartbeats?
+    - Get-Cluster | Format-List *Subnet* shows the settings. Assign a new value.
   cause: >-
     SameSubnetThreshold had been lowered to 5, so five silent seconds removed a node. The default of
     20 outlasts the snapshot, and still finds a dead node soon.

@@ -11,11 +11,12 @@ ticket:
     reboot the nodes tonight, and would we survive a crash?
   hints:
     - Validate the cluster, and count its votes.
-    - Two nodes need a third vote. Is there a free disk?
+    - Two nodes need a third vote. Is there a free disk, or a server for a share?
+    - Set-ClusterQuorum takes -DiskWitness, -FileShareWitness or -CloudWitness.
   cause: >-
     The witness disk was deleted, so the cluster was one failure away from losing quorum. Without
     any witness it survives the loss of only one particular node. Set-ClusterQuorum names another
-    disk.
+    disk, a share or a cloud account.
   repair:
     - { do: quorum, witness: { disk: san/spare } }
   test:

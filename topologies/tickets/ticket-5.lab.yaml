@@ -15,6 +15,7 @@ ticket:
   hints:
     - Look for event 1177.
     - Which nodes have a vote?
+    - Get-ClusterNode | Format-Table Name, NodeWeight shows it. Assign a new value.
   cause: >-
     n2 and n3 had NodeWeight 0, so n1 had the only vote. A majority that survives any one loss needs
     three votes.

@@ -10,7 +10,8 @@ ticket:
   vary: [n1, n2]
   complaint: >-
     n2 crashed three times this morning. Its faulty driver has been replaced, but it stays out of
-    the cluster. We cannot run on one node until the afternoon.
+    the cluster. We cannot run on one node for more than 90 minutes.
+  deadline: 90m
   hints:
     - Read the state of n2, and its latest events.
     - Start-ClusterNode has a switch for this.

@@ -13,10 +13,10 @@ ticket:
   hints:
     - Which resource fails first, and what does its event say?
     - A network name has a computer account in the domain.
-    - Use Repair in its menu, or Update-ClusterNetworkNameResource.
+    - Use Repair in its menu, or Get-ADComputer and Enable-ADAccount.
   cause: >-
-    The clean-up disabled the computer account of FS1. Repair, in the menu of the network name,
-    enables it; in a lab, so does Update-ClusterNetworkNameResource.
+    The clean-up disabled the computer account of FS1. Enable-ADAccount enables it, and so does
+    Repair in the menu of the network name.
   repair:
     - { do: repair, resource: FS1/fs-name }
     - { do: online, role: FS1 }

@@ -12,6 +12,7 @@ ticket:
   hints:
     - The nodes are in different subnets. How does a client learn the new address?
     - Look at the private properties of the listener.
+    - Get-ClusterParameter shows them, and Set-ClusterParameter changes them.
   cause: >-
     Clients kept the old address for HostRecordTTL, 20 minutes. Lower that, or set
     RegisterAllProvidersIP so that they know both addresses, and restart the name.

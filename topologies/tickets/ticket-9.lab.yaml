@@ -18,6 +18,7 @@ ticket:
   hints:
     - Why does the resource of the file server stay offline?
     - A resource that fails also takes its role with it.
+    - See Get-ClusterResourceDependency, Remove-ClusterResourceDependency, Remove-ClusterResource.
   cause: >-
     The file server still depended on the archive disk. Remove the dependency, and then the disk,
     whose failures would go on moving the role.

@@ -35,6 +35,28 @@ fi
 "$keeper" lessons check
 "$keeper" down
 
+# solves TICKET SCRIPT
+solves() {
+    "$program" pwsh -- -Command "\$ErrorActionPreference = 'Stop'; $2"
+    "$keeper" lessons check "$1"
+    "$keeper" down
+}
+if [ $# = 1 ]; then
+    "$keeper" up ticket-4 --speed 10
+    solves ticket-4 'Set-ClusterQuorum -CloudWitness -AccountName any
+        Set-ClusterQuorum -FileShareWitness \\dc\witness'
+    "$keeper" up ticket-11 --speed 10
+    solves ticket-11 'Repair-ClusterNameAccount; Start-ClusterResource "Cluster Name"
+        Resume-ClusterNode HV1'
+    "$keeper" up ticket-7 --speed 10
+    LOOKSALIVE_CLUSTER_ONLY=1 pwsh -NoProfile -Command \
+        ". '$("$program" pwsh --path)/../LabWindows/import.ps1'
+        exit [int]((Get-ADComputer FS1 | Disable-ADAccount -PassThru).Enabled -ne \$false)"
+    solves ticket-7 'Update-ClusterNetworkNameResource fs-name -ErrorAction Ignore
+        if ((Get-ADComputer FS1).Enabled) { exit 1 }
+        Get-ADComputer FS1 | Enable-ADAccount; Start-ClusterGroup FS1'
+fi
+
 if [ $# != 1 ]; then
     "$program" import "$(dirname "$0")/../../../fixtures/listings/one-possible-owner.txt" \
         >"$folder/real.lab.yaml"

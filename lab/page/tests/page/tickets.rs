@@ -41,7 +41,9 @@ fn a_stored_history_is_graded_with_its_harm_and_cannot_heal() {
         {"do": "cluster", "operation": {"action": "offline-group", "group": "PRINT"}},
         {"do": "cluster", "operation":
             {"action": "set-possible-owners", "resource": "FS1/data", "nodes": ["n2"]}},
-        {"do": "cluster", "operation": {"action": "online-group", "group": "FS1"}}]}]"#;
+        {"do": "cluster", "operation": {"action": "online-group", "group": "FS1"}}]},
+        {"requests": [
+        {"do": "cluster", "operation": {"action": "online-group", "group": "PRINT"}}]}]"#;
     let solved = graded(1, history);
     assert!(
         solved.failure.is_none() && solved.harm.concat().starts_with("PRINT was down"),

@@ -1,5 +1,7 @@
 //! Tickets: exercises in which a student repairs a cluster.
 
+use std::time::Duration;
+
 use super::{Lab, Step};
 
 /// The ticket of a lab. The lab's scenario is its set-up, one repair and its test, in that order.
@@ -15,6 +17,10 @@ pub struct Ticket {
     pub varied: Vec<String>,
     /// The steps that break the cluster.
     pub setup: Vec<Step>,
+    /// The author's repair.
+    pub repair: Vec<Step>,
+    /// The time after the set-up by which the test has to pass.
+    pub deadline: Option<Duration>,
     /// The steps that must pass after a repair.
     pub test: Vec<Step>,
 }

@@ -44,6 +44,8 @@ pub(super) fn add(file: &LabFile, lab: &mut Lab, scope: &Scope, decoder: &mut De
             .map(|it| it.value.0.clone())
             .collect(),
         setup: lab.scenario.clone(),
+        repair: repair.clone(),
+        deadline: spec.deadline.as_ref().map(|it| it.value),
         test: test.clone(),
     });
     lab.scenario.extend(repair.into_iter().chain(test));

@@ -1,5 +1,7 @@
 //! The syntax of `ticket`.
 
+use std::time::Duration;
+
 use super::macros::record;
 use super::{At, Name, OneOrMany, StepSpec, Text};
 
@@ -14,7 +16,9 @@ record! {
         required cause: At<Text>,
         /// Nodes whose names the seed rotates throughout the file.
         optional vary: OneOrMany<At<Name>>,
-        /// One repair. Only `run` plays it, to show that the ticket can be solved.
+        /// The time that the student has, for a fault that ends by itself; default: no limit.
+        optional deadline: At<Duration>,
+        /// One repair. Any other must serve the same clients, and survive the same losses of nodes.
         required repair: Vec<StepSpec>,
         /// The steps that must pass after any repair. The student sees the `name` of a failed one.
         required test: Vec<StepSpec>,

@@ -1,24 +1,62 @@
 //! A ticket that a student works on: plays its set-up, watches for harm, and grades a copy of the
 //! lab.
 
+mod grading;
+mod service;
+
+use std::cell::OnceCell;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use admin::{TicketGrade, TicketInfo};
 use base::Timestamp;
-use file::model::{Lab, Start, Step, StepKind};
+use file::model::{Lab, Start, Step, StepKind, Ticket};
 
 use super::{Acts, Downtime, Nobody, Player, Watcher};
 use crate::report::{self, Verdict};
 use crate::workload::Record;
-use crate::{Emulated, Session};
+use crate::{Backend, Emulated, Session};
+use grading::Standard;
+use service::Identity;
 
 /// A ticket whose set-up has been played.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct OpenTicket {
     seed: u64,
     /// The lab's clients, which have run since the set-up began.
     clients: Vec<Record>,
     downtime: Downtime,
+    origin: Shared<Origin>,
+    /// The ticket's deadline, until it has come.
+    deadline: Option<Timestamp>,
+    /// A copy of the lab as it was at the deadline.
+    at_deadline: Option<Shared<Stored>>,
+}
+
+/// A copy of a lab that is kept. The page continues a ticket on any of its threads.
+type Stored = Box<Session<dyn Backend + Send>>;
+/// What the copies of a ticket have in common. A session cannot be read by two threads at once.
+type Shared<T> = Arc<Mutex<T>>;
+
+fn locked<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The lab as the student has found it.
+struct Origin {
+    broken: Stored,
+    /// The resources that it had before or after the set-up.
+    known: Vec<Identity>,
+    /// Played when the first grade is asked for.
+    standard: OnceCell<Option<Standard>>,
+}
+
+impl std::fmt::Debug for OpenTicket {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("OpenTicket")
+            .field("seed", &self.seed)
+            .finish_non_exhaustive()
+    }
 }
 
 impl OpenTicket {
@@ -32,18 +70,29 @@ impl OpenTicket {
             play(session, &[], seed, false);
             return Ok(None);
         };
-        match play(session, &ticket.setup, seed, true) {
-            (Some(row), _) => Err(format!(
+        let mut known = Vec::from_iter(Identity::all(&session.world().plan));
+        let (failed, clients) = play(session, &ticket.setup, seed, true);
+        if let Some(row) = failed {
+            return Err(format!(
                 "the ticket's set-up fails in {}: {}",
                 row.place(),
                 row.detail.unwrap_or_default()
-            )),
-            (None, clients) => Ok(Some(Self {
-                seed,
-                clients,
-                downtime: Downtime::of_all_outages(session.world()),
-            })),
+            ));
         }
+        known.extend(Identity::all(&session.world().plan));
+        let origin = Origin {
+            broken: store(session).ok_or("a ticket needs the simulator")?,
+            known,
+            standard: OnceCell::new(),
+        };
+        Ok(Some(Self {
+            seed,
+            clients,
+            downtime: Downtime::of_all_outages(session.world()),
+            origin: Arc::new(Mutex::new(origin)),
+            deadline: ticket.deadline.map(|it| session.world().now() + it),
+            at_deadline: None,
+        }))
     }
 
     /// Runs the clients. Call it after every change, and at [`Self::due`].
@@ -52,34 +101,82 @@ impl OpenTicket {
             .iter_mut()
             .for_each(|it| it.work(session.world_mut()));
         self.downtime.check(session.world());
+        let now = session.world().now();
+        if self.deadline.take_if(|it| *it <= now).is_some() {
+            self.at_deadline = store(session).map(Mutex::new).map(Arc::new);
+        }
     }
 
     /// Returns when a client has to run even if nothing changes.
     #[must_use]
     pub fn due(&self) -> Option<Timestamp> {
-        self.clients.iter().filter_map(Record::next).min()
+        let clients = self.clients.iter().filter_map(Record::next);
+        clients.chain(self.deadline).min()
     }
 
     /// Describes the ticket, with the result of its test if `is_graded`. The lab stays as it is.
     pub fn describe(&self, session: &mut Session, is_graded: bool) -> Option<TicketInfo> {
         let ticket = session.lab().ticket.clone()?;
-        let grade = |copy: &mut Session| TicketGrade {
-            harm: self.harm(copy),
-            failure: self.failure(copy, &ticket.test),
-            cause: ticket.cause,
-        };
         Some(TicketInfo {
-            grade: if is_graded {
-                Some(session.with_copy(grade)?)
-            } else {
-                None
+            grade: match is_graded {
+                true => Some(self.grade(session, &ticket)?),
+                false => None,
             },
             complaint: ticket.complaint,
             hints: ticket.hints,
         })
     }
 
-    fn failure(&self, copy: &mut Session, test: &[Step]) -> Option<String> {
+    fn grade(&self, session: &mut Session, ticket: &Ticket) -> Option<TicketGrade> {
+        let Origin {
+            broken,
+            known,
+            standard,
+        } = &*locked(&self.origin);
+        let standard =
+            standard.get_or_init(|| Standard::of(&**broken, &ticket.repair, known, self.seed));
+        let standard = standard.as_ref()?;
+        let deletions = standard.deletions(session);
+        let failure = (deletions
+            .first()
+            .map(|it| format!("every service is kept: {it}")))
+        .or_else(|| session.with_copy(|it| self.failed_test(it, standard, &ticket.test))?)
+        .or_else(|| session.with_copy(|it| standard.failure(it))?)
+        .or_else(|| self.missed_deadline(standard, ticket));
+        let mut harm = session.with_copy(|it| self.harm(it))?;
+        harm.extend(deletions);
+        let forced = session.forced_nodes();
+        if !forced.is_empty() && !standard.forces_quorum() {
+            harm.push(format!(
+                "{} was started with ForceQuorum without need, which risks a split brain and the \
+                 loss of changes to the configuration",
+                session.world().plan.names.of_nodes(forced)
+            ));
+        }
+        Some(TicketGrade {
+            failure,
+            harm,
+            cause: ticket.cause.clone(),
+        })
+    }
+
+    fn missed_deadline(&self, standard: &Standard, ticket: &Ticket) -> Option<String> {
+        let mut copy = copy_of(&**locked(self.at_deadline.as_ref()?))?;
+        let why = self.failed_test(&mut copy, standard, &ticket.test)?;
+        let deadline = file::span_text(ticket.deadline?);
+        Some(format!(
+            "the cluster is repaired within {deadline}: by then this did not hold: {why}"
+        ))
+    }
+
+    /// Plays the ticket's own test, and returns why it does not pass.
+    fn failed_test(
+        &self,
+        copy: &mut Session,
+        standard: &Standard,
+        test: &[Step],
+    ) -> Option<String> {
+        standard.restore_names(copy);
         let (row, clients) = play(copy, test, self.seed, true);
         let Some(row) = row else {
             return losses(clients, copy).pop();
@@ -111,6 +208,14 @@ impl OpenTicket {
         });
         outages.chain(losses(self.clients.clone(), copy)).collect()
     }
+}
+
+fn store(session: &Session) -> Option<Stored> {
+    session.world().copy_session(session)
+}
+
+fn copy_of(session: &Session) -> Option<Box<Session>> {
+    Some(store(session)?)
 }
 
 fn losses(clients: Vec<Record>, session: &mut Session) -> Vec<String> {
