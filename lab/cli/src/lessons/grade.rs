@@ -14,7 +14,7 @@ use serde::Serialize;
 use sim::Options;
 
 use super::csv;
-use super::hand_in::{self, Class, Given, HandIn, folded};
+use super::hand_in::{self, Class, Given, HandIn, Help, folded};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::variables::Variables;
@@ -50,6 +50,8 @@ struct Row {
     /// The answer was not understood, so the trainer has to grade it.
     review: bool,
     reason: Option<String>,
+    #[serde(flatten)]
+    help: Help,
 }
 
 impl Grade {
@@ -130,7 +132,7 @@ fn students<'a>(
             all.len() - 1
         });
         all[at].left.extend(hand_in.answers);
-        all[at].history = hand_in.history;
+        (all[at].history, all[at].help) = (hand_in.history, hand_in.help);
     }
     all
 }
@@ -184,6 +186,7 @@ struct Student<'a> {
     /// Answers whose question has not been asked yet.
     left: Vec<Given>,
     history: Vec<page::manager::Action>,
+    help: Help,
     /// The questions that were asked and are not graded yet. For a task, which is answered with
     /// commands, the entry also has the outcome of those commands.
     open: Vec<(String, Option<Result<Outcome, String>>)>,
@@ -198,6 +201,7 @@ impl<'a> Student<'a> {
             seed,
             left: Vec::new(),
             history: Vec::new(),
+            help: Help::default(),
             open: Vec::new(),
             rows: Vec::new(),
         }
@@ -230,6 +234,7 @@ impl<'a> Student<'a> {
                 .unwrap_or_default(),
             right: grade.as_ref().is_ok_and(|it| it.failure.is_none()),
             review: grade.is_err(),
+            help: self.help,
             reason: Some(grade.map_or_else(
                 |why| why,
                 |it| Vec::from_iter(it.failure.into_iter().chain(it.harm)).join("; "),
@@ -244,8 +249,17 @@ impl<'a> Student<'a> {
             open => format!(", {open} to review"),
         };
         let (name, right) = (self.name.escape_debug(), count(|it| it.right));
+        let hints = match self.help.hints {
+            None | Some(0) => String::new(),
+            Some(1) => ", 1 hint".to_owned(),
+            Some(count) => format!(", {count} hints"),
+        };
+        let revealed = match self.help.revealed {
+            Some(true) => ", the cause was shown",
+            _ => "",
+        };
         format!(
-            "{name}, {}: {right} of {}{review}\n",
+            "{name}, {}: {right} of {}{review}{hints}{revealed}\n",
             self.lab.name,
             self.rows.len()
         )
@@ -291,19 +305,22 @@ impl Pupil for Student<'_> {
             answer: answered.answer.clone(),
             right: answered.right == Some(true),
             review,
+            help: Help::default(),
             reason: why_not.or(explain.map(str::to_owned)),
         });
     }
 }
 
 fn sheet(rows: &[Row]) -> String {
-    let mut text = "name,lesson,question,given,answer,right,reason\r\n".to_owned();
+    let mut text = "name,lesson,question,given,answer,right,reason,hints,revealed\r\n".to_owned();
     for row in rows {
         let right = match (row.right, row.review) {
             (true, _) => "yes",
             (_, true) => "review",
             _ => "no",
         };
+        let hints = row.help.hints.map(|it| it.to_string()).unwrap_or_default();
+        let revealed = row.help.revealed.map(|it| if it { "yes" } else { "no" });
         let cells = [
             row.name.as_str(),
             row.lesson.as_str(),
@@ -312,6 +329,8 @@ fn sheet(rows: &[Row]) -> String {
             row.answer.as_str(),
             right,
             row.reason.as_deref().unwrap_or_default(),
+            &hints,
+            revealed.unwrap_or_default(),
         ];
         text.push_str(&csv::line(&cells));
     }

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::csv;
 
-/// Version 2 adds `history`, and is written only for tickets.
-const VERSION: u32 = 2;
+/// Version 2 adds `history`, and version 3 `hints` and `revealed`. Only tickets have them.
+const VERSION: u32 = 3;
 const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
 /// The last line on which the header is looked for.
 const HEADER_LINE_MAX: usize = 50;
@@ -37,6 +37,17 @@ pub(super) struct HandIn {
     /// The student's actions in a ticket.
     #[serde(default)]
     pub(super) history: Vec<page::manager::Action>,
+    #[serde(flatten)]
+    pub(super) help: Help,
+}
+
+/// The help that a student has had with a ticket; unknown before version 3.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
+pub(super) struct Help {
+    /// The number of hints that were shown.
+    pub(super) hints: Option<u32>,
+    /// Whether the cause was shown before the ticket was solved.
+    pub(super) revealed: Option<bool>,
 }
 
 /// One answer.
@@ -156,6 +167,7 @@ fn of_row(line: usize, head: &[String], cells: &[String]) -> anyhow::Result<Hand
         lab: needed("lesson")?,
         seed: cell("seed"),
         history: Vec::new(),
+        help: Help::default(),
         answers: vec![Given {
             question: needed("question")?,
             given: cell("given"),

@@ -121,3 +121,15 @@ fn hand_in_is_graded() {
     let rights = rows.as_array().unwrap().iter().map(|it| &it["right"]);
     assert_eq!(Vec::from_iter(rights), [true, false, true]);
 }
+
+#[test]
+fn hand_in_of_tickets_is_graded() {
+    let rows = json(&["lessons", "grade", "fixtures/released/hand-in-2.json"]);
+    let rows = rows.as_array().unwrap();
+    let rights = rows.iter().map(|it| &it["right"]);
+    assert_eq!(Vec::from_iter(rights), [true, true, false]);
+    assert!(
+        rows.iter()
+            .all(|it| it["hints"].is_null() && it["revealed"].is_null())
+    );
+}

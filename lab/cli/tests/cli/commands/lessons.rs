@@ -83,6 +83,25 @@ fn a_hand_in_of_the_release_is_graded_though_its_questions_are_worded_otherwise_
 }
 
 #[test]
+fn the_sheet_shows_hints_and_a_revealed_cause() {
+    let hand_in = r#"[{ "version": 3, "name": "Ada", "lab": "ticket-1", "seed": "1",
+        "history": [], "answers": [], "hints": 2, "revealed": true }]"#;
+    let output = grade(hand_in.as_bytes(), &[]);
+    let rows: Json = serde_json::from_slice(&output.stdout).unwrap();
+    assert!(
+        rows[0]["hints"] == 2 && rows[0]["revealed"] == true,
+        "{rows}"
+    );
+    assert!(text(&output.stderr).contains("0 of 1, 2 hints, the cause was shown"));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, hand_in).unwrap();
+    let sheet = text(&looksalive(&["lessons", "grade", file.path().to_str().unwrap()]).stdout);
+    assert!(sheet.contains("reason,hints,revealed\r\n") && sheet.ends_with(",\"2\",\"yes\"\r\n"));
+    let newer = hand_in.replace("\"version\": 3", "\"version\": 4");
+    assert_eq!(grade(newer.as_bytes(), &[]).status.code(), Some(64));
+}
+
+#[test]
 fn a_withdrawn_question_costs_no_point_and_a_reworded_one_keeps_its_answer() {
     let hand_in = r#"[{ "version": 1, "name": "Ada", "lab": "a-node-dies", "answers": [
       { "question": "1", "given": "10" }, { "question": "2", "given": "yes" },
