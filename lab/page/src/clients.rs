@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use base::GroupId;
 use play::{Backend, CORE_GROUP, serving};
 use serde::Serialize;
+use top::rcm::model::GroupSettings;
 
 /// The state of a role as its clients see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -16,28 +16,29 @@ pub(crate) enum Service {
     Outage(String),
 }
 
-/// The last known service state of each role.
+/// The last known service state of each role, by its name: to the page, a renamed role is new.
 #[derive(Debug, Default)]
-pub(crate) struct Clients(BTreeMap<GroupId, Service>);
+pub(crate) struct Clients(BTreeMap<String, Service>);
 
 impl Clients {
-    /// Returns the roles whose service has changed since the last call, by their names.
-    pub(crate) fn changes(&mut self, world: &dyn Backend) -> BTreeMap<String, Service> {
+    /// Returns the roles whose service has changed since the last call, by their names. With
+    /// `hides_causes`, an outage has an empty reason.
+    pub(crate) fn changes(
+        &mut self,
+        world: &dyn Backend,
+        hides_causes: bool,
+    ) -> BTreeMap<String, Service> {
         let (names, mut changes) = (&world.plan.names, BTreeMap::new());
-        for &role in world
-            .plan
-            .model
-            .groups
-            .keys()
-            .filter(|it| **it != CORE_GROUP)
-        {
+        let roles = world.plan.model.groups.iter();
+        for (&role, GroupSettings { name, .. }) in roles.filter(|it| *it.0 != CORE_GROUP) {
             let service = match serving::group(world, role) {
                 Ok(node) => Service::By(names.of_node(node)),
+                Err(_) if hides_causes => Service::Outage(String::new()),
                 Err(outage) => Service::Outage(outage.to_string()),
             };
-            if self.0.get(&role) != Some(&service) {
-                self.0.insert(role, service.clone());
-                changes.insert(names.of_group(role), service);
+            if self.0.get(name) != Some(&service) {
+                self.0.insert(name.clone(), service.clone());
+                changes.insert(name.clone(), service);
             }
         }
         changes

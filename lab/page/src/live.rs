@@ -1,6 +1,7 @@
 //! Records a running lab as frames, one for each moment with a change. The recording has no end,
 //! and a page fetches it incrementally.
 
+use file::model::Lab;
 use play::{Backend, Session};
 use serde::Serialize;
 
@@ -13,25 +14,32 @@ const FRAMES_MAX: usize = 2_000;
 const PAST_MAX: usize = 1_000;
 
 /// The most recent frames of a running lab.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Reel(Recorder);
 
 /// The frames that a page has not fetched yet, with the lab's description.
 #[derive(Debug, Serialize)]
-pub struct News<'r> {
+pub struct News {
     lab: Card,
     backend: &'static str,
     generation: &'static str,
     topology: Topology,
+    /// Whether the frames have only what an administrator can see.
+    hides_causes: bool,
     /// Milliseconds since the lab began.
     now: f64,
-    frames: &'r [Frame],
+    frames: Vec<Frame>,
 }
 
 impl Reel {
+    /// Returns an empty reel. That of a ticket records only what an administrator can see.
+    #[must_use]
+    pub fn of(lab: &Lab) -> Self {
+        Self(Recorder::without_end(lab.ticket.is_some()))
+    }
+
     /// Records the changes in the world since the last call.
     pub fn look(&mut self, world: &dyn Backend) {
-        self.0.is_live = true;
         self.0.look(world);
         shorten(&mut self.0.frames, FRAMES_MAX);
     }
@@ -39,15 +47,21 @@ impl Reel {
     /// Returns the frames after a time in milliseconds. The oldest kept frame holds the complete
     /// state, and later frames only changes.
     #[must_use]
-    pub fn since(&self, time: f64, session: &Session) -> News<'_> {
+    pub fn since(&self, time: f64, session: &Session) -> News {
         let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);
+        let mut card = Card::of(lab);
+        if lab.ticket.is_some() {
+            // The file has the cause.
+            card.text.clear();
+        }
         News {
-            lab: Card::of(lab),
+            lab: card,
             backend: world.info.name,
             generation: world.functional_level().label(),
             topology: Topology::of(lab, world),
+            hides_causes: lab.ticket.is_some(),
             now: millis(world.now()),
-            frames: &frames[frames.partition_point(|it| it.at <= time)..],
+            frames: frames[frames.partition_point(|it| it.at <= time)..].to_vec(),
         }
     }
 }

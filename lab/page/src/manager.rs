@@ -1,9 +1,9 @@
-//! The requests of the page's cluster manager to a simulated lab.
+//! The requests of the page's console to a simulated lab.
 //!
 //! The lab is defined by its text, a seed and the history of the user's actions, so a shorter
 //! history is an undo, and a trainer can replay it. Time passes only during actions.
 
-use std::cell::RefCell;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use admin::Response;
@@ -12,6 +12,9 @@ use play::Backend;
 use serde::{Deserialize, Serialize};
 
 use crate::length::{self, LENGTH_MAX};
+use crate::live::{News, Reel};
+use crate::recording::millis;
+use crate::run_request::{RunRequest, checked_lab, moment};
 
 /// The most actions of a history, and requests of an action.
 const COUNT_MAX: usize = 500;
@@ -19,16 +22,26 @@ const COUNT_MAX: usize = 500;
 const SETTLE_MAX: Duration = Duration::from_secs(120);
 
 /// Questions about a lab after a history.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 pub struct Request {
     /// The text of a lab file that includes no other file.
     pub lab: String,
     /// The seed, which also varies a ticket.
     pub seed: u32,
+    /// A run of the lab's scenario, with its own seed. The history begins at its time `until`.
+    /// Without it, the history begins when the cluster has formed.
+    #[serde(default)]
+    pub start: Option<RunRequest>,
     /// The user's actions, oldest first.
     pub history: Vec<Action>,
-    /// Requests to a copy of the lab.
+    /// An action that is tried on a copy of the lab, before the queries.
+    #[serde(default)]
+    pub trial: Option<Action>,
+    /// Requests to that copy.
     pub queries: Vec<admin::Request>,
+    /// Asks for the frames after this time, in milliseconds.
+    #[serde(default)]
+    pub since: Option<f64>,
 }
 
 /// One click: requests up to the first that fails, and then a wait. Hand-ins store these.
@@ -48,21 +61,39 @@ pub struct Action {
 pub struct Answer {
     /// The last response of each action.
     pub outcomes: Vec<Response>,
+    /// The time at which each action began, in milliseconds.
+    pub times: Vec<f64>,
+    /// The last response of the trial.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trial: Option<Response>,
     /// The response to each query.
     pub responses: Vec<Response>,
+    /// The frames, if they were asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recording: Option<News>,
 }
 
-struct Replay {
-    lab: (String, u32),
-    history: Vec<Action>,
-    outcomes: Vec<Response>,
+/// A simulated lab with its server.
+struct Administered {
     session: sim::Session,
     server: Server,
 }
 
-thread_local! {
+struct Replay {
+    /// The request that it answers, without queries.
+    request: Request,
+    outcomes: Vec<Response>,
+    times: Vec<f64>,
+    lab: Administered,
+    reel: Reel,
+}
+
 /// The lab of the previous request, which the next one usually continues.
-static LAST: RefCell<Option<Replay>> = const { RefCell::new(None) };
+static LAST: Mutex<Option<Replay>> = Mutex::new(None);
+
+fn replace_last(replay: Option<Replay>) -> Option<Replay> {
+    let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
+    std::mem::replace(&mut last, replay)
 }
 
 impl Request {
@@ -71,9 +102,8 @@ impl Request {
     /// # Errors
     /// The lab is invalid, or the history too long. The text is ready to print.
     pub fn answer(&self) -> Result<Answer, String> {
-        if self
-            .history
-            .iter()
+        let actions = self.history.iter().chain(&self.trial);
+        if actions
             .map(|it| it.requests.len())
             .chain([self.history.len(), self.queries.len()])
             .any(|it| it > COUNT_MAX)
@@ -82,68 +112,124 @@ impl Request {
                 "a lab takes at most {COUNT_MAX} actions; start it again"
             ));
         }
-        let last = LAST.take().filter(|it| {
-            it.lab.0 == self.lab && it.lab.1 == self.seed && self.history.starts_with(&it.history)
-        });
+        let last = replace_last(None).filter(|it| self.continues(&it.request));
         let mut replay = last.map_or_else(|| self.open(), Ok)?;
-        for action in &self.history[replay.history.len()..] {
+        for action in &self.history[replay.request.history.len()..] {
             replay.perform(action)?;
         }
-        let (mut copy, mut server) = (
-            replay.session.with_backend(replay.session.world().clone()),
-            replay.server.fork(),
-        );
-        let answer = Answer {
+        let answer = self.ask(&replay);
+        replace_last(Some(replay));
+        answer
+    }
+
+    fn continues(&self, earlier: &Self) -> bool {
+        (&self.lab, self.seed, &self.start) == (&earlier.lab, earlier.seed, &earlier.start)
+            && self.history.starts_with(&earlier.history)
+    }
+
+    fn ask(&self, replay: &Replay) -> Result<Answer, String> {
+        let Replay { lab, reel, .. } = replay;
+        let mut answer = Answer {
             outcomes: replay.outcomes.clone(),
-            responses: self
-                .queries
-                .iter()
-                .map(|it| server.call(&mut copy, it.clone()))
-                .collect(),
+            times: replay.times.clone(),
+            trial: None,
+            responses: Vec::new(),
+            recording: self.since.map(|it| reel.since(it, &lab.session)),
         };
-        LAST.set(Some(replay));
+        if self.trial.is_none() && self.queries.is_empty() {
+            return Ok(answer);
+        }
+        let mut copy = Administered {
+            session: lab.session.with_backend(lab.session.world().clone()),
+            server: lab.server.fork(),
+        };
+        let trial = self.trial.as_ref().map(|it| copy.perform(it, &mut |_| {}));
+        answer.trial = trial.transpose()?;
+        let respond = |it: &admin::Request| copy.server.call(&mut copy.session, it.clone());
+        answer.responses = self.queries.iter().map(respond).collect();
         Ok(answer)
     }
 
     fn open(&self) -> Result<Replay, String> {
-        let (mut checked, seed) = (
-            file::check("the lab", self.lab.as_bytes()),
-            self.seed.into(),
-        );
-        let lab = checked
-            .lab
-            .take()
-            .ok_or_else(|| file::render::render(&checked, false))?
-            .varied(seed)?;
-        if lab.ticket.is_some() {
-            length::check(&lab)?;
-        }
-        let mut session = sim::open(lab, sim::Options::new(seed)).map_err(|why| why.to_string())?;
+        let lab = checked_lab(&self.lab)?;
+        let mut reel = Reel::of(&lab);
+        let lab = match &self.start {
+            Some(start) => Administered::during_run(lab, start, &mut reel)?,
+            None => Administered::formed(lab, self.seed.into())?,
+        };
+        reel.look(lab.session.world());
         Ok(Replay {
-            server: Server::of_simulated(&mut session, seed)?,
-            session,
-            lab: (self.lab.clone(), self.seed),
-            history: Vec::new(),
+            request: Self {
+                lab: self.lab.clone(),
+                seed: self.seed,
+                start: self.start.clone(),
+                ..Self::default()
+            },
             outcomes: Vec::new(),
+            times: Vec::new(),
+            lab,
+            reel,
         })
     }
 }
 
 impl Replay {
     fn perform(&mut self, action: &Action) -> Result<(), String> {
-        let (session, mut outcome, wait) = (
-            &mut self.session,
-            Response::Done,
-            Duration::from_secs(action.seconds.into()),
-        );
+        let began = millis(self.lab.session.world().now());
+        let record = &mut |it: &play::Session| self.reel.look(it.world());
+        self.outcomes.push(self.lab.perform(action, record)?);
+        self.times.push(began);
+        self.request.history.push(action.clone());
+        Ok(())
+    }
+}
+
+impl Administered {
+    /// Lets the cluster form, and plays the set-up of its ticket.
+    fn formed(lab: file::model::Lab, seed: u64) -> Result<Self, String> {
+        let lab = lab.varied(seed)?;
+        if lab.ticket.is_some() {
+            length::check(&lab)?;
+        }
+        let mut session = sim::open(lab, sim::Options::new(seed)).map_err(|why| why.to_string())?;
+        let server = Server::of_simulated(&mut session, seed)?;
+        Ok(Self { session, server })
+    }
+
+    /// Plays and records a run up to its time `until`.
+    fn during_run(
+        lab: file::model::Lab,
+        run: &RunRequest,
+        reel: &mut Reel,
+    ) -> Result<Self, String> {
+        let (lab, seed, acts) = run.resolve(lab)?;
+        let at = moment(run.until)?;
+        let mut session = sim::open(lab, sim::Options::new(seed)).map_err(|why| why.to_string())?;
+        play::play_until(&mut session, seed, acts.list, at, &mut |world| {
+            reel.look(world);
+            world.now() <= base::Timestamp::ZERO + LENGTH_MAX
+        });
+        let server = Server::default();
+        Ok(Self { session, server })
+    }
+
+    /// Carries an action out, and returns its last response. `watch` sees every change.
+    fn perform(
+        &mut self,
+        action: &Action,
+        watch: &mut dyn FnMut(&play::Session),
+    ) -> Result<Response, String> {
+        let Self { session, server } = self;
+        let wait = Duration::from_secs(action.seconds.into());
         if session.world().now() + wait > base::Timestamp::ZERO + LENGTH_MAX {
             return Err(format!(
                 "a lab on the page runs for at most {}; undo a wait, or start it again",
                 file::span_text(LENGTH_MAX)
             ));
         }
+        let mut outcome = Response::Done;
         for request in &action.requests {
-            outcome = self.server.call(session, request.clone());
+            outcome = server.call_watched(session, request.clone(), watch);
             if let Response::Snapshot { snapshot, .. } = &mut outcome {
                 *snapshot = None;
             }
@@ -159,15 +245,17 @@ impl Replay {
             }
         }
         let end = session.world().now() + wait;
-        self.server.run_to(session, end);
+        while session.world().now() < end {
+            server.run(session, end);
+            watch(session);
+        }
         while let Some(next) = session.unsettled_until(play::Rest::Settled)
             && session.world().now() < end + SETTLE_MAX
         {
-            self.server.run(session, next.min(end + SETTLE_MAX));
+            server.run(session, next.min(end + SETTLE_MAX));
+            watch(session);
         }
-        self.history.push(action.clone());
-        self.outcomes.push(outcome);
-        Ok(())
+        Ok(outcome)
     }
 }
 
@@ -181,6 +269,7 @@ pub fn grade(lab: &str, seed: u32, history: Vec<Action>) -> Result<admin::Ticket
         seed,
         history,
         queries: vec![admin::Request::Ticket { grade: true }],
+        ..Request::default()
     };
     match request.answer()?.responses.pop() {
         Some(Response::Ticket {

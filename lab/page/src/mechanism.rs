@@ -122,7 +122,7 @@ fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, 
 }
 
 /// A wait that begins with an event.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Wait {
     /// `challenge` while a node challenges the reservation of a disk, or `lost-owner` while a group
     /// waits for its lost owner to stop. The latter is specific to this emulator; Windows has no

@@ -149,6 +149,9 @@ impl Source<'_> {
             .map(|it| self.plan.names.of_node(it))
             .collect();
         values.insert("PossibleOwners", possible.join(", "));
+        if let Some(expression) = values.get_mut("DependencyExpression") {
+            *expression = self.with_resource_names(expression);
+        }
         let label = settings.type_name().to_owned();
         let of_type = Object::Type { label };
         for property in of_type.properties(self.release) {
@@ -161,6 +164,26 @@ impl Source<'_> {
                 values.entry(property.name).or_insert_with(|| text(value));
             }
         }
+        if let Some(network) = values.get_mut("Network")
+            && let Ok(number) = network.parse()
+        {
+            *network = self.plan.names.of_network(NetworkId(number));
+        }
+    }
+
+    /// Replaces the numbers by which the database refers to resources in a dependency expression.
+    fn with_resource_names(&self, expression: &str) -> String {
+        let name = |number: &str| {
+            let resource = ResourceId(number.parse().ok()?);
+            Some(self.plan.model.resources.get(&resource)?.name.as_str())
+        };
+        let parts = expression.split_inclusive('[').map(|part| {
+            let named = part
+                .split_once(']')
+                .and_then(|(number, rest)| Some(format!("{}]{rest}", name(number)?)));
+            named.unwrap_or_else(|| part.to_owned())
+        });
+        parts.collect()
     }
 
     /// Returns the names of the nodes in a property, which the database stores as node numbers.

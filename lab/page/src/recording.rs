@@ -141,7 +141,7 @@ impl Chapter {
 }
 
 /// The events and changes of one moment.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Frame {
     /// The time in milliseconds, with decimals down to the nanosecond.
     pub at: f64,
@@ -208,7 +208,7 @@ impl Frame {
 }
 
 /// A line of the timeline, with its sentence in the run's plain-language narrative if it has one.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct TimelineLine {
     #[serde(flatten)]
     pub(crate) event: Event,
@@ -259,7 +259,9 @@ impl Recording {
 pub struct Recorder {
     pub(crate) frames: Vec<Frame>,
     /// Whether frames are handed out during the run, so that they must not be merged afterwards.
-    pub(crate) is_live: bool,
+    is_live: bool,
+    /// Whether faults and their reasons are left out, as in a ticket.
+    hides_causes: bool,
     heard: usize,
     seen: Option<u64>,
     scenery: Scenery,
@@ -269,6 +271,15 @@ pub struct Recorder {
 }
 
 impl Recorder {
+    /// Returns a recorder whose frames are handed out while the lab runs.
+    pub(crate) fn without_end(hides_causes: bool) -> Self {
+        Self {
+            is_live: true,
+            hides_causes,
+            ..Self::default()
+        }
+    }
+
     /// Returns whether the recording can take more frames.
     #[must_use]
     pub fn has_room(&self) -> bool {
@@ -286,10 +297,20 @@ impl Recorder {
         if before == self.seen && events.is_empty() {
             return;
         }
-        let changes = self.scenery.look(world);
-        let served = self.clients.changes(world);
+        let mut changes = self.scenery.look(world);
+        if self.hides_causes {
+            changes.hide_causes();
+        }
+        let served = self.clients.changes(world, self.hides_causes);
         let only_served = events.is_empty() && changes.is_empty();
-        if only_served && served.is_empty() {
+        let is_idle = only_served && served.is_empty();
+        // In a recording, property changes alone create no frame, because shared links to the page
+        // refer to its frames by number and must stay valid.
+        if is_idle && !self.is_live {
+            return;
+        }
+        let properties = self.properties.changes(world);
+        if is_idle && properties.is_empty() {
             return;
         }
         let at = millis(world.now());
@@ -299,9 +320,7 @@ impl Recorder {
             at,
             events,
             changes,
-            // Property changes alone create no frame, because shared links to the page refer to
-            // frames by number and must stay valid.
-            properties: self.properties.changes(world),
+            properties,
             served,
             only_served,
             asks,
@@ -332,13 +351,21 @@ impl Recorder {
         let entries = world.log.entries();
         let new = entries.get(self.heard..).unwrap_or_default();
         let first = std::mem::replace(&mut self.heard, entries.len());
-        let plan = &world.plan;
+        let (plan, hides_causes) = (&world.plan, self.hides_causes);
+        // An administrator has the nodes' logs, but no record of what was done to the lab.
+        let is_shown = |entry: &Entry| !hides_causes || matches!(entry.what, What::Notice(..));
+        let is_past = hides_causes && first == 0;
         let timeline_line = |(place, entry): (usize, &Entry)| TimelineLine {
             entry: place,
             event: words::event(entry, &plan.names),
             told: Some(entry)
                 .filter(|it| !is_outdated(it, world))
-                .and_then(|it| self.story.tell(it, plan)),
+                .and_then(|it| self.story.tell(it, plan))
+                .filter(|_| !is_past)
+                .map(|it| Sentence {
+                    why: it.why.filter(|_| !hides_causes),
+                    ..it
+                }),
             news: News::of(entry),
             fault: fault_of(entry),
             wait: Wait::of(entry, plan),
@@ -346,7 +373,7 @@ impl Recorder {
         new.iter().for_each(|it| self.scenery.apply_entry(it));
         (first..)
             .zip(new)
-            .filter(|it| !it.1.is_routine())
+            .filter(|it| !it.1.is_routine() && is_shown(it.1))
             .map(timeline_line)
             .collect()
     }

@@ -24,7 +24,7 @@ const ASKED_EVERY: u64 = 1_024;
 const ASKED_AFTER: Duration = Duration::from_secs(10);
 
 /// A page's request to run a lab.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RunRequest {
     /// The text of a lab file that includes no other file.
@@ -43,7 +43,7 @@ pub struct RunRequest {
 }
 
 /// A fault or step that the user adds to a run.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RequestedAct {
     /// The time, in milliseconds of virtual time.
@@ -57,6 +57,12 @@ pub struct RequestedAct {
     /// A step that a question offers: the line of the question, and the index in its `try` list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offer: Option<(u32, usize)>,
+    /// Its sentence in the page's list of actions; it has no effect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
+    /// Its cmdlet in that list; it has no effect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shell: Option<String>,
 }
 
 impl RunRequest {
@@ -79,14 +85,7 @@ impl RunRequest {
     /// The lab file or an act is invalid, or the client has disconnected. The text is ready to
     /// print.
     pub fn play(&self, is_awaited: &dyn Fn() -> bool) -> Result<Recording, String> {
-        let checked = file::check("the lab", self.lab.as_bytes());
-        let Some(lab) = checked.lab else {
-            return Err(file::render::render(&checked, false));
-        };
-        let lab = self.with_task(lab)?;
-        let seed = self.seed(&lab)?;
-        let acts = self.acts(&lab)?;
-        length::check(&lab)?;
+        let (lab, seed, acts) = self.resolve(checked_lab(&self.lab)?)?;
         let options = recording::sim_options(&lab, seed, acts.until);
         let mut session = sim::open(lab, options).map_err(|why| why.to_string())?;
         session.world_mut().stop_while_idle();
@@ -113,6 +112,14 @@ impl RunRequest {
             cut_short: recording.cut_short || is_too_long,
             ..recording
         })
+    }
+
+    /// Returns the lab with the commands of the task, the seed and the acts.
+    pub(crate) fn resolve(&self, lab: Lab) -> Result<(Lab, u64, Acts), String> {
+        let lab = self.with_task(lab)?;
+        let (seed, acts) = (self.seed(&lab)?, self.acts(&lab)?);
+        length::check(&lab)?;
+        Ok((lab, seed, acts))
     }
 
     fn with_task(&self, lab: Lab) -> Result<Lab, String> {
@@ -185,8 +192,15 @@ impl RequestedAct {
     }
 }
 
+/// Reads the text of a lab file. An error is ready to print.
+pub(crate) fn checked_lab(text: &str) -> Result<Lab, String> {
+    let mut checked = file::check("the lab", text.as_bytes());
+    let lab = checked.lab.take();
+    lab.ok_or_else(|| file::render::render(&checked, false))
+}
+
 /// Converts a page's time, in milliseconds with decimals down to the nanosecond, to a timestamp.
-fn moment(millis: f64) -> Result<Timestamp, String> {
+pub(crate) fn moment(millis: f64) -> Result<Timestamp, String> {
     let span = Duration::try_from_secs_f64(millis / 1e3);
     match span {
         // The quotient may differ slightly from a whole nanosecond; the conversion rounds it.

@@ -33,7 +33,7 @@ struct FailedCount {
 }
 
 /// A node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct NodeScene {
     /// `off`, `stopped` (without a cluster service), `frozen` or `running`.
     #[serde(rename = "life")]
@@ -60,6 +60,22 @@ pub struct NodeScene {
     /// The last count of votes, if its cluster service has stopped for lack of votes.
     #[serde(skip_serializing_if = "Option::is_none")]
     failed_count: Option<FailedCount>,
+    /// Whether `off` means only that its machine does not answer.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unreachable: bool,
+}
+
+impl NodeScene {
+    /// Keeps only what other nodes know of this one: its state in the cluster.
+    fn become_unreachable(&mut self) {
+        *self = Self {
+            run_state: "off",
+            state: self.state,
+            quorum: "none",
+            unreachable: true,
+            ..Self::default()
+        };
+    }
 }
 
 /// A group.
@@ -130,6 +146,20 @@ impl Changes {
             && network_faults.is_none()
             && cluster.is_none()
             && silences.is_none()
+    }
+
+    /// Removes what an administrator cannot see: faults, and why a machine does not answer.
+    pub(crate) fn hide_causes(&mut self) {
+        self.dead.clear();
+        self.network_faults = None;
+        if let Some(cluster) = &mut self.cluster {
+            cluster.pathless.clear();
+        }
+        for node in self.nodes.values_mut() {
+            if matches!(node.run_state, "off" | "frozen") {
+                node.become_unreachable();
+            }
+        }
     }
 
     /// Merges later changes into these.
@@ -284,6 +314,7 @@ impl Scenery {
             voters,
             forced,
             witness: snapshot.is_some_and(|it| it.witness_held),
+            unreachable: false,
         }
     }
 }

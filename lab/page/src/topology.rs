@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NetworkId, NetworkState};
+use base::{NetworkId, NetworkState, QuorumModel};
 use file::model::{EndpointHost, Lab, NetworkRole, Witness};
 use middle::settings;
 use plan::Plan;
@@ -14,6 +14,8 @@ use top::rcm::ResourceParameters;
 /// The objects of a lab that the page draws.
 #[derive(Debug, Serialize)]
 pub struct Topology {
+    /// The name of the cluster.
+    cluster: String,
     sites: Vec<Site>,
     networks: Vec<Network>,
     routers: Vec<Router>,
@@ -108,6 +110,9 @@ struct Resource {
     /// The LUN of a disk.
     #[serde(skip_serializing_if = "Option::is_none")]
     disk: Option<String>,
+    /// The path of a Cluster Shared Volume.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    volume: Option<String>,
 }
 
 /// The cluster-wide configuration and state that a scenario can change.
@@ -115,11 +120,14 @@ struct Resource {
 pub(crate) struct Configuration {
     members: Vec<String>,
     witness: Option<WitnessPlace>,
+    /// Whether only the witness disk has a vote.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    disk_only: bool,
     /// The state of each network; empty while no node has quorum.
     networks: BTreeMap<String, &'static str>,
     /// For each array, the nodes that reach none of its disks while other nodes do.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pathless: BTreeMap<String, Vec<String>>,
+    pub(crate) pathless: BTreeMap<String, Vec<String>>,
 }
 
 impl Configuration {
@@ -135,9 +143,11 @@ impl Configuration {
                 .settings
                 .nodes
                 .keys()
+                .filter(|it| !world.machine(**it).is_some_and(|it| it.evicted))
                 .map(|it| plan.names.of_node(*it))
                 .collect(),
             witness: current_witness(plan),
+            disk_only: plan.settings.model == QuorumModel::DiskOnly,
             networks: networks.filter_map(state).collect(),
             pathless: pathless(world),
         }
@@ -188,6 +198,7 @@ impl Topology {
         let voting = witness.as_ref().map(|it| it.name.clone());
         let disks = world.plan.names.disks.iter().map(ToString::to_string);
         Self {
+            cluster: lab.cluster.name.clone(),
             sites: lab.sites.iter().map(site).collect(),
             networks: lab.networks.iter().map(network).collect(),
             routers: lab.routers.iter().map(router).collect(),
@@ -302,6 +313,12 @@ fn groups(world: &dyn Backend) -> Vec<Group> {
             disk: match settings.parameters {
                 ResourceParameters::PhysicalDisk { disk, .. } => {
                     Some(world.plan.names.of_disk(disk))
+                }
+                _ => None,
+            },
+            volume: match settings.parameters {
+                ResourceParameters::PhysicalDisk { shared: true, .. } => {
+                    Some(play::description::volume_path(&settings.name))
                 }
                 _ => None,
             },

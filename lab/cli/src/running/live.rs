@@ -30,7 +30,7 @@ impl Recorder {
     }
 
     pub(crate) fn frames(&mut self, session: &Session, since: f64) -> Value {
-        let reel = self.0.get_or_insert_default();
+        let reel = self.0.get_or_insert_with(|| Reel::of(session.lab()));
         reel.look(session.world());
         json!(reel.since(since, session))
     }

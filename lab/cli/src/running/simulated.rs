@@ -123,11 +123,9 @@ fn pace(
         match call.request {
             Request::Down => return call,
             Request::Show => call.respond(status(server, session, folder)),
-            Request::Recording { since } if session.lab().ticket.is_none() => {
-                call.respond(Response::Recording {
-                    recording: recorder.frames(session, since),
-                })
-            }
+            Request::Recording { since } => call.respond(Response::Recording {
+                recording: recorder.frames(session, since),
+            }),
             _ => server.accept(session, call),
         }
     }

@@ -48,8 +48,8 @@ pub use machines::Due;
 pub use node::NodeSnapshot;
 pub use player::{
     Act, Acts, Answered, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Outage, Played,
-    Pupil, Watcher, ahead, is_disruptive, picture, play_in, play_lesson, play_on, play_watched,
-    play_with, prepare, status_messages,
+    Pupil, Watcher, ahead, is_disruptive, picture, play_in, play_lesson, play_on, play_until,
+    play_watched, play_with, prepare, status_messages,
 };
 pub use products::update_products;
 pub use session::Session;

@@ -1,11 +1,14 @@
 //! Faults and actions that a user performs manually during a run, outside the scenario.
 
-use base::Timestamp;
-use file::model::Step;
+use std::time::Duration;
 
-use super::Player;
+use base::Timestamp;
+use file::model::{Step, StepKind};
+
 use super::task::{Task, begin};
+use super::{Nobody, Player, Watcher};
 use crate::report::Verdict;
+use crate::{Emulated, Session};
 
 /// A manual fault or action at a given time.
 #[derive(Clone, Debug)]
@@ -24,6 +27,31 @@ pub struct Acts {
     pub list: Vec<Act>,
     /// The earliest time at which the run may end.
     pub until: Timestamp,
+}
+
+/// Plays the scenario and the `acts` before the time `at`, and leaves the lab running with its
+/// faults. It ends later than `at` if one of those acts is still under way then.
+pub fn play_until(
+    session: &mut Session,
+    seed: u64,
+    mut acts: Vec<Act>,
+    at: Timestamp,
+    watch: &mut Watcher<'_>,
+) {
+    acts.retain(|it| it.at < at);
+    let step = Step::manual(StepKind::Run(Duration::ZERO), "");
+    acts.push(Act { at, step });
+    let acts = Acts {
+        list: acts,
+        until: at,
+    };
+    let lab = session.lab().clone();
+    let (mut target, mut pupil) = (Emulated(session), Nobody);
+    let mut progress = |_: &crate::report::Step| {};
+    let mut player = Player::new(&mut target, (&mut progress, watch, &mut pupil));
+    player.seed = seed;
+    player.create_clients(&lab);
+    player.play_steps(&lab, &acts);
 }
 
 /// The progress of the manual acts.

@@ -60,7 +60,7 @@ use crate::{Emulated, Target};
 
 pub use action::is_disruptive;
 use acts::ManualActs;
-pub use acts::{Act, Acts};
+pub use acts::{Act, Acts, play_until};
 use check::Check;
 use confirmation::Unconfirmed;
 pub use downtime::{Downtime, Outage};
@@ -247,6 +247,11 @@ impl<'p> Player<'p> {
     }
 
     fn play(&mut self, lab: &Lab, acts: &Acts) {
+        self.play_steps(lab, acts);
+        self.close();
+    }
+
+    fn play_steps(&mut self, lab: &Lab, acts: &Acts) {
         if let Some(world) = self.target.world_mut() {
             let checkers = &mut world.state_mut().checkers;
             checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
@@ -257,7 +262,7 @@ impl<'p> Player<'p> {
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
                 self.run_clients();
             }
-            return self.close();
+            return;
         }
         let mut task = Task::serial(&lab.scenario);
         if (lab.checks_when_settled || lab.start == Start::Settled)
@@ -300,7 +305,6 @@ impl<'p> Player<'p> {
                 break;
             }
         }
-        self.close();
     }
 
     fn create_clients(&mut self, lab: &Lab) {
