@@ -2,6 +2,8 @@
 
 mod builder;
 mod course;
+mod grading;
 mod limits;
+mod managed;
 mod spellings;
 mod tickets;
