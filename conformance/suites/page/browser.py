@@ -62,7 +62,7 @@ class Browser:
         message, self.left = self.left.split(b"\0", 1)
         return json.loads(message)
 
-    def open(self, url, width=1366, height=900, scheme="light"):
+    def open(self, url, width=1366, height=900, scheme="light", moves=False):
         """Opens a page of that size."""
         target = self.ask("Target.createTarget", url="about:blank")["targetId"]
         session = self.ask("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
@@ -70,7 +70,8 @@ class Browser:
         page.ask("Runtime.enable")
         page.ask("Emulation.setDeviceMetricsOverride", width=width, height=height,
                  deviceScaleFactor=1, mobile=width < 600)
-        features = [{"name": "prefers-color-scheme", "value": scheme}]
+        features = [{"name": "prefers-color-scheme", "value": scheme},
+                    {"name": "prefers-reduced-motion", "value": "" if moves else "reduce"}]
         page.ask("Emulation.setEmulatedMedia", features=features)
         page.ask("Page.navigate", url=url)
         return page
@@ -100,6 +101,16 @@ class Page:
             raise Failure(f"{script}: {why}")
         return answer["result"].get("value")
 
+    def reload(self):
+        """Reloads the page, and waits until the new one has loaded."""
+        self.ask("Page.enable")
+        said = self.browser.said
+        known = len(said)
+        self.ask("Page.reload")
+        wanted = ("Page.loadEventFired", self.session)
+        while wanted not in [(it.get("method"), it.get("sessionId")) for it in said[known:]]:
+            said.append(self.browser.hear())
+
     def until(self, script, patience=180):
         """Waits until an expression is true."""
         end = time.monotonic() + patience
@@ -120,6 +131,8 @@ class Page:
             params.update(text="\r", windowsVirtualKeyCode=13)
         if key == "Escape":
             params.update(windowsVirtualKeyCode=27)
+        if key == "Tab":
+            params.update(windowsVirtualKeyCode=9)
         self.ask("Input.dispatchKeyEvent", type="keyDown", **params)
         params.pop("text", None)
         self.ask("Input.dispatchKeyEvent", type="keyUp", **params)

@@ -5,7 +5,7 @@
   const { go } = await import("page/player.mjs");
   const all = (selector, within = document) => [...within?.querySelectorAll(selector) ?? []];
   const text = (selector) => document.querySelector(selector)?.textContent ?? "";
-  const word = (node) => text(`:is([data-node="${node}"], [data-machine="${node}"]) .state`).split(",")[0];
+  const word = (node) => (document.querySelector(`[data-machine="${node}"]`)?.dataset.state ?? text(`[data-node="${node}"] .state`)).split(",")[0];
   const counts = (kind, ...words) => all(`.countdown.${kind}`).some((it) => words.every((one) => it.textContent.includes(one)));
   const hasWitness = (node) => text(`.side[data-nodes~="${node}"] .coin.here:last-child`).includes("witness");
   const chip = (role, node) => document.querySelector(`[data-node="${node}"] [data-key="group ${role}"]`);

@@ -11,7 +11,10 @@ import page_building
 import page_lessons
 import page_manager
 import page_picture
+import page_sheets
 import page_summary
+import page_work
+import page_workspace
 from page_driver import Suite, check
 
 LAB = "topologies/two-node-disk-witness.lab.yaml"
@@ -39,7 +42,7 @@ def breaks_undoes_and_shares(suite):
         page.click("[data-key=undo]")
         page.sees(SAY, "detected as down")
         check(page.count(".pale") == 0, "the undone future stays")
-        page.button("Copy as lab file")
+        page.tool("Copy as lab file")
         copied = page.value("dialog textarea")
         check(re.search(r"fault: \{ node: owner-of\(fs1\), do: power-off \}", copied), copied)
 
@@ -48,10 +51,12 @@ def every_menu_entry_can_be_done(suite):
     refusals = """(async () => {
       const { request } = await import('page/backend.mjs');
       const things = [...document.querySelectorAll('#lab [data-key]')].map(it => it.dataset.key);
-      const refused = [];
+      const usable = all => all.filter(one => !one.isDisabled)
+        .flatMap(one => one.entries ? usable(one.entries) : [one]);
+      const [scene, refused] = [{ run: state.run, now: state.run.snapshots[state.frame] }, []];
       for (const [kind, ...name] of things.map(it => it.split(' '))) {
-        const now = state.run.snapshots[state.frame];
-        for (const { label, fault, step } of it.actionsFor(kind, state.run, now, name.join(' '))) {
+        const entries = usable(it.menuOf(scene, { kind, name: name.join(' ') }).flat());
+        for (const { label, fault, step } of entries.filter(one => one.fault || one.step)) {
           const acts = [{ at: state.time + 0.001, fault, step }];
           const run = await request('play', { ...state.request, acts });
           const row = run.report?.steps.find(it => !it.line && it.verdict !== 'passed');
@@ -66,7 +71,7 @@ def every_menu_entry_can_be_done(suite):
         with suite.served(lab) as address:
             page = suite.open(address)
             page.call("player", f"it.goToTime({time})")
-            things, refused = page.call("actions", refusals)
+            things, refused = page.call("menu", refusals)
             check(things > 5 and not refused, f"{lab}: {things} things, refused: {refused}")
 
 
@@ -100,12 +105,12 @@ def the_mechanism_is_shown(suite):
         page.press("End")
         page.sees("#mechanism", "A client of files is served by n2")
         for table, row in [
-            ("Roles", "filesRunningFile Servern2Medium"), ("Nodes", "n1Down1"),
-            ("Disks", "san/quorumOnlineDisk Witness in Quorumn21.00 GB"),
-            ("Networks", "lanUpCluster and Client10.30.3.0/24"),
+            ("roles", "filesOnlineFile Servern2Medium"), ("nodes", "n1Down1"),
+            ("disks", "OnlineDisk Witness in Quorumn21.00 GBsan/quorum"),
+            ("networks", "lanUpCluster and Client10.30.3.0/24"),
         ]:
-            page.click(".tab", table)
-            page.sees("#tables", row)
+            page.show(table)
+            page.sees("#list", row)
 
 
 def what_a_scenario_adds_is_drawn(suite):
@@ -158,6 +163,16 @@ def a_link_of_the_first_version_opens(suite):
         page.sees("[data-node=n5]", "forced quorum")
 
 
+def a_link_of_the_third_version_opens(suite):
+    """As 2b1821de wrote them, with an action that has neither a sentence nor a cmdlet."""
+    with suite.served() as address, open(LAB, encoding="utf-8") as lab:
+        acts = [{"at": 2000.001, "fault": "{ node: n2, do: power-off }"}]
+        page = suite.open(address + link(version=3, lab=lab.read(), acts=acts, time=9000, at=30,
+                                         stop=5, until=0, teach=False, build=False))
+        page.sees("[data-node=n2] .state", "off")
+        page.sees("#history", "node: n2, do: power-off")
+
+
 def a_running_lab_is_watched_and_broken(suite):
     suite.looksalive("up", LAB)
     try:
@@ -191,9 +206,10 @@ def a_file_alone_is_enough(suite):
         page.act("node n2", "Cut its power")
         page.sees("[data-node=n2] .state", "off")
     else:
-        page.sees(".tip", "is a recording")
-        page.click("[data-key='node n2']")
-        page.sees("dialog", "looksalive open")
+        page.sees("#side", "is a recording")
+        page.click("[data-key='node n2']", button="right")
+        check(page.count(".menu [aria-disabled]") == page.count("[role=menuitem]") > 0, "it acts")
+        page.sees("#properties", "NodeWeightOne vote")
     page.picture("file")
 
 
@@ -202,7 +218,7 @@ def a_failed_run_shows_its_verdict_first(suite):
     path = f"{suite.folder}/failed.html"
     suite.looksalive("run", suite.write("failed.lab.yaml", lab), "--html", path, code=1)
     page = suite.open(f"file://{path}")
-    first = page.text("main > :first-child")
+    first = page.text("#centre > :first-child")
     check(re.search(r"failed.*line \d+, expect .*node: n4", first, re.S), first)
     page.picture("failed", whole=False)
     check(not page.violations(), page.violations())
@@ -236,10 +252,11 @@ def a_listing_is_audited(suite):
 Suite(*sys.argv[1:5]).run([
     breaks_undoes_and_shares, every_menu_entry_can_be_done, one_node_is_powered_on_again,
     the_mechanism_is_shown, what_a_scenario_adds_is_drawn, a_link_of_the_first_version_opens,
-    a_link_of_the_second_version_opens,
+    a_link_of_the_second_version_opens, a_link_of_the_third_version_opens,
     a_running_lab_is_watched_and_broken, a_file_alone_is_enough,
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
     the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,
-    *page_summary.CASES, *page_manager.CASES, page_manager.a_running_ticket_is_repaired,
+    *page_summary.CASES, *page_manager.CASES, *page_workspace.CASES, *page_sheets.CASES,
+    *page_work.CASES, page_manager.a_running_ticket_is_repaired,
     page_manager.a_lab_of_processes_is_administered,
 ])

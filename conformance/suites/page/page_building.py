@@ -21,7 +21,7 @@ def add(page, kind, name="", **fields):
 def two_sites_are_built_cut_and_exported(suite, address):
     page = suite.open(address)
     page.click("[data-lab=two-node-disk-witness]")
-    page.button("Build")
+    page.tool("Build")
     page.button("Start empty")
     page.sees("#map", "No nodes yet")
     for site in ["east", "west"]:
@@ -38,10 +38,10 @@ def two_sites_are_built_cut_and_exported(suite, address):
     page.sees("#votes", "✓ quorum")
     page.picture("built-and-cut")
     owner = page.run("document.querySelector('.chip.online:not(.core)').parentNode.dataset.node")
-    quorate = page.run("""[...document.querySelectorAll('.card')]
-      .filter(it => it.textContent.includes('✓ quorum')).map(it => it.dataset.node)""")
+    quorate = page.run("""[...document.querySelectorAll('[data-quorum=good]')]
+      .map(it => it.dataset.node)""")
     check(quorate in (["n1", "n2"], ["n3", "n4"]) and owner in quorate, (quorate, owner))
-    page.button("Copy as lab file")
+    page.tool("Copy as lab file")
     runs_alike(suite, page, owner, quorate)
     page.press("Escape")
     page.select("[name=Witness]", "share")
@@ -100,7 +100,7 @@ def the_lab_file_is_edited(suite, address):
 
 def logs_are_explained(suite, page):
     path = "fixtures/logs/silent-node.txt"
-    page.button("Read logs")
+    page.tool("Read logs")
     page.type("#logs textarea", "nothing of use")
     page.click("#logs button", "Read")
     page.sees("#logs [role=status]", "no row has the form")
@@ -113,6 +113,8 @@ def logs_are_explained(suite, page):
     drop(page, archive.filename)
     page.sees("#incidents", "logs.zip/cluster.log")
     page.picture("why")
+    page.reload()
+    page.sees("#incidents", "logs.zip/cluster.log")
     check(not page.violations(), page.violations())
     page.click("#incidents button", "Replay: power-off of sql2")
     page.sees("h1", "power-off of sql2")
@@ -132,10 +134,12 @@ def a_listing_is_audited(suite, address):
     page.click("#listing button", "Audit")
     report = json.loads(suite.looksalive("audit", path, "--format", "json", code=1))
     page.sees("#audit", f"Audit of {report['cluster']}: ✕ failed")
-    page.sees("#audit", report["findings"][0]["change"])
+    page.sees("#audit", report["findings"][0]["change"].replace("`", ""))
     page.wait()
     check(page.count(".card") > 1 and page.count(".chip.online") > 1, "there is no picture")
     page.picture("audit")
+    page.reload()
+    page.sees("#audit", f"Audit of {report['cluster']}")
     check(not page.violations(), page.violations())
     page.button("Replay it")
     check(page.count(".card.off") == 1, "the finding's failure is not shown")

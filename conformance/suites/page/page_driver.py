@@ -10,14 +10,16 @@ import traceback
 
 from browser import Browser, Failure
 
-VIEWS = "#lab, #map .empty, #start, #manager, .whole"
+VIEWS = "#lab, #map .empty, #start, #list, .whole"
 IDLE = f"document.querySelector('{VIEWS}') && !document.body.ariaBusy"
 SIZES = {"720p": (1280, 720), "xga": (1024, 768), "phone": (390, 844)}
 AXE = "target/tools/node/node_modules/axe-core/axe.min.js"
 # What does not lie wholly on the screen, or is cut off by the panel that it is in.
 OFF_SCREEN = """[...document.querySelectorAll(%r)].filter(it => {
   const [box, panel] = [it, it.closest('section')].map(one => one.getBoundingClientRect());
-  return box.top < 0 || box.right > innerWidth || box.bottom > Math.min(innerHeight, panel.bottom);
+  const outer = it.closest('#side, #now')?.getBoundingClientRect() ?? panel;
+  return box.bottom > outer.bottom || box.top < 0 || box.right > innerWidth ||
+    box.bottom > Math.min(innerHeight, panel.bottom);
 }).map(it => it.textContent)"""
 
 
@@ -55,8 +57,9 @@ class Suite:
             finally:
                 process.terminate()
 
-    def open(self, url, size=(1366, 900), scheme="light"):
-        self.tabs.append(Tab(self, self.browser.open(url, *size, scheme)))
+    def open(self, url, size=(1366, 900), scheme="light", moves=False):
+        """Opens a page. Unless it `moves`, nothing plays by itself after an action."""
+        self.tabs.append(Tab(self, self.browser.open(url, *size, scheme, moves)))
         self.tabs[-1].wait()
         return self.tabs[-1]
 
@@ -125,28 +128,52 @@ class Tab:
         except Failure:
             raise Failure(f"{selector} lacks {words!r}: {self.text(selector)!r}") from None
 
-    def click(self, selector, words=""):
+    def click(self, selector, words="", button="left"):
         """Clicks with the mouse on the first such element whose text begins with these words."""
         x, y = self.until(f"""(() => {{
           const it = [...document.querySelectorAll({json.dumps(selector)})]
             .find(it => it.textContent.trim().startsWith({json.dumps(words)}));
           it?.scrollIntoView({{ block: 'nearest' }});
           const box = it?.getBoundingClientRect();
-          return box && [box.x + box.width / 2, box.y + box.height / 2];
+          // The middle of a node is taken by its roles.
+          const y = it?.matches('.name') ? 8 : box?.height / 2;
+          return box && [box.x + box.width / 2, box.y + y];
         }})()""")
         for kind in ["mousePressed", "mouseReleased"]:
-            self.page.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left",
+            self.page.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button=button,
                           clickCount=1)
         self.wait()
 
     def button(self, words):
         self.click("button", words)
 
-    def act(self, key, words):
+    def choose(self, path):
+        """Takes an entry of the open menu; `>` leads into a submenu."""
+        for level, words in enumerate(path.split(" > "), 1):
+            self.click(f".menu:nth-of-type({level}) [role=menuitem]", words)
+        check(not self.count(".menu"), f"{path} cannot be chosen")
+
+    def tool(self, words):
+        self.click("#top button", "Tools")
+        self.choose(words)
+
+    def act(self, key, path):
         """Takes an entry of the menu of an object in the picture."""
-        self.click(f"[data-key='{key}']")
-        self.click("dialog .act", words)
+        self.click(f"[data-key='{key}']", button="right")
+        self.choose(path)
         check(not self.text("dialog[open]"), self.text("dialog[open]"))
+
+    def show(self, name):
+        """Shows a list of the tree."""
+        self.click(f"[data-list={name}]")
+
+    def home(self):
+        self.click(".brand")
+
+    def reload(self):
+        self.call("link", "it.currentLink()")
+        self.page.reload()
+        self.wait()
 
     def type(self, selector, text):
         """Replaces the text of a field."""

@@ -27,11 +27,11 @@ def a_lesson_is_taken_by_keyboard(suite):
         check(page.run("document.activeElement.id") == "ask", "the keyboard has lost its place")
         page.press("b")
         page.press("Enter")
-        page.sees("dialog[open]", "Cut its power")
+        page.sees(".menu", "Cut its power")
         page.picture("menu", whole=False)
         check(not page.violations(), page.violations())
         page.press("Escape")
-        page.until("!document.querySelector('dialog').open")
+        page.until("!document.querySelector('.menu') && document.activeElement.matches('.name')")
 
 
 def a_task_is_done_handed_in_and_graded(suite):
@@ -39,9 +39,9 @@ def a_task_is_done_handed_in_and_graded(suite):
         page = suite.open(address)
         for words in ["1", "Next question", "n2", "Answer: n2", "Next question"]:
             page.click("#ask button", words)
-        page.act("node n2", "Resume it")
+        page.act("node n2", "Resume > Do not fail roles back")
         page.sees("#ask", "Not yet")
-        page.act("group web", "Move it to n2")
+        page.act("group web", "Move > n2")
         page.sees("#ask", "2 of 3 right")
         page.button("Next lesson: 2. A program fails")
         for words in ["n1", "Answer: n1"]:
@@ -107,6 +107,7 @@ def the_timeline_follows_the_picture(suite):
     with suite.served("1") as address:
         page = suite.open(address)
         page.call("runs", "it.openLab(data.labs[11].text, { teach: false })")
+        page.show("timeline")
         page.call("player", "it.go(state.run.sentences.at(-1).frame)")
         page.until("document.querySelector('#lines').scrollTop > 1000")
 
@@ -152,6 +153,7 @@ def lesson_fits(page, number, screen):
     for at in range(page.call("store", "state.run.asks.length")):
         name = f"{screen}-{number:02}-{at + 1}"
         page.call("lesson", "it.nextQuestion()")
+        page.settle()
         is_whole(page, name, f"#ask h2, #ask .option{more}")
         page.call("notebook", f"it.record(state.run.asks[{at}], 'something', false)")
         is_whole(page, f"{name}-answered", f"#ask h2{more and ', #ask button'}{more}")

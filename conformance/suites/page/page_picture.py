@@ -113,7 +113,8 @@ def time_is_linear_between_marked_breaks(suite):
         scales = sorted((b[1] - a[1]) / (b[0] - a[0]) for a, b in itertools.pairwise(ticks))
         check(len(scales) > 4 and scales[1] > scales[-1] * 0.98, f"no one scale: {ticks}")
         check(scales[0] < scales[1] / 10 and page.count(".break") == 1, f"no one break: {ticks}")
-        page.sees(".break", "9 min 50 s skipped")
+        page.click("[data-key=lanes]")
+        page.sees(".break text", "9 min 50 s skipped")
         # Six ticks of the player, with timers that the test runs.
         advance = """(it.goToTime(5000), await new Promise(done => {
           const [real, due] = [setTimeout, []];
@@ -137,9 +138,12 @@ def a_large_lab_fits_one_screen(suite):
         page.sees(".summary", "15 Up")
         page.sees(".client", "SQL3, SQL4")
         page.sees(".client", "wait")
-        check(page.count(".chip:not(.core)") == 100, page.count(".chip:not(.core)"))
+        drawn = (page.count(".chip:not(.core)"), int(page.text("#lab .rest")))
+        check(sum(drawn) + page.count(".chip.core") == 101, drawn)
         check(len(cables(page)) == 32 and not page.run(LOOSE_ENDS), page.run(LOOSE_ENDS))
-        check(page.count("#lanes .row") < 12, "alike roles do not share a lane")
+        page.click("[data-key=lanes]")
+        check(3 < page.count("#lanes .row") < 12, "alike roles do not share a lane")
+        page.click("[data-key=lanes]")
         shown = OFF_SCREEN % ".card, .chip, .summary, .client, .tally"
         check(not page.run(shown), page.run(shown))
         page.picture("large", whole=False)
@@ -162,18 +166,20 @@ def a_projector_enlarges_the_picture(suite):
 def selecting_shows_values_and_actions(suite):
     with suite.served("3") as address:
         page = suite.open(address)
-        page.click("[data-key='cluster Cluster']")
+        page.button("Skip all questions")
+        page.show("cluster")
         page.sees("#properties", "SameSubnetThreshold10 heartbeats")
-        page.press("Escape")
-        page.click("[data-key='group files']")
-        for text in ["PreferredOwnersn1, n2", "FailoverThreshold1 ", "Address10.30.3.101"]:
-            page.sees("#properties", text)
-        page.sees("dialog .acts", "Move it to n2")
-        check("default" not in page.text("#properties"), page.text("#properties"))
+        page.click("[data-key='group files']", button="right")
+        page.sees(".menu", "Move")
         page.picture("properties", whole=False)
         check(not page.violations(), page.violations())
         page.press("Escape")
-        page.button("Build")
+        page.sees("#details", "10.30.3.101 on lan")
+        page.click("#details [role=tab]", "Summary")
+        for text in ["PreferredOwnersn1, n2", "FailoverThreshold1 "]:
+            page.sees("#properties", text)
+        check("default" not in page.text("#properties"), page.text("#properties"))
+        page.tool("Build")
         hint = "document.querySelector('[name=SameSubnetThreshold]').placeholder"
         check(page.run(hint) == "10", page.run(hint))
         page.select("[name=Release]", "2022")
@@ -193,7 +199,7 @@ def the_page_and_the_command_write_the_same_svg(suite):
         page.call("player", "it.goToTime(15000)")
         page.run("""(make => URL.createObjectURL = blob =>
           ((window.saved ??= []).push(blob), make(blob)))(URL.createObjectURL); true""")
-        page.button("Save as SVG")
+        page.tool("Save as SVG")
         both, picture, lanes = page.run("Promise.all(saved.map(it => it.text()))")
     check(both == drawn("--svg-at", "15s"), "the page and the command draw differently")
     check("1 off" not in both and "1 off" in drawn(), "the end of the scenario is not drawn")

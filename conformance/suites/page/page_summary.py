@@ -72,7 +72,7 @@ def guests_stay_on_their_isolated_host_and_in_sight(suite):
         page.call("player", "it.goToTime(90000)")
         page.sees(".lost", "on HV1: Unmonitored")
         page.sees("[data-node=HV1] .chip", "Unmonitored")
-        page.sees("#tables", "Unmonitored")
+        page.sees("#list", "Unmonitored")
         page.picture("unmonitored", whole=False)
         check(page.count(".unowned") == 0, "the guests have no owner node")
         check(not page.run(OFF_SCREEN % ".lost"), "the lost roles are out of sight")

@@ -3,7 +3,7 @@
 import sys
 
 from page_driver import Suite
-from page_manager import start_screen
+from page_manager import TICKETS, start_screen, use
 
 
 def screenshots(suite):
@@ -13,16 +13,14 @@ def screenshots(suite):
             page.picture(name, whole=False)
             page.call("store", "it.update({ view: 'start' })")
 
+        page.until("Boolean(document.querySelector('.hero .card'))")
         take("start")
         page.click("[data-lab=two-node-disk-witness]")
-        for _ in range(40):
-            if page.count("[data-node=n2] .chip.online") > 1:
-                break
-            page.button("Next")
-        else:
-            raise AssertionError("the roles never came online on n2")
+        page.call("player", "it.goToTime(33000)")
         take("page")
         page.click("[data-lab=ticket-1]")
+        use(page, *TICKETS[0][1][0])
+        page.call("player", "it.goToTime(state.manager.times[0] + 4000)")
         take("manager")
         page.button("Audit a sample")
         take("audit")

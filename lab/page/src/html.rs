@@ -16,8 +16,10 @@ pub const STYLE: &str = concat!(
     include_str!("../web/base.css"),
     include_str!("../web/map.css"),
     include_str!("../web/panels.css"),
+    include_str!("../web/lists.css"),
+    include_str!("../web/dialogs.css"),
+    include_str!("../web/start.css"),
     include_str!("../web/layout.css"),
-    include_str!("../web/manager.css"),
 );
 
 macro_rules! modules {
@@ -29,13 +31,15 @@ macro_rules! modules {
 /// Our ES modules, by the names of their files.
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
-    "actions", "audit", "axis", "backend", "builder", "cables", "cards", "cuts", "dialogs",
-    "editing", "editor", "files", "header", "health", "keys", "lanes", "latency", "layout",
-    "lesson", "link", "live", "lost", "main", "map", "mechanism", "menu", "notebook", "picture",
-    "player", "properties", "question", "recording", "report", "runs", "scrubber", "shapes",
-    "sheet", "store", "story", "summary", "tables", "text", "timeline", "ui", "votes", "why",
-    "administered", "commands", "eventlog", "forms", "lists", "manager", "start", "ticket",
-    "wizards",
+    "administered", "audit", "axis", "backend", "builder", "cables", "cards", "clusters",
+    "commands", "cuts", "details", "dialogs", "editing", "editor", "eventlog", "faults", "fields",
+    "files", "forms", "grid", "header", "health", "history", "icons", "keys", "lanes", "latency",
+    "layout", "lesson", "link", "list", "lists", "live", "lost", "main", "map", "mechanism", "menu",
+    "notebook", "objects", "operations", "parts", "picture", "player", "policies", "popup",
+    "properties", "question", "quorum", "recording", "report", "runs", "scrubber", "settings",
+    "shapes", "sheet", "start", "storage", "store", "story", "summary", "svg", "text", "ticket",
+    "timeline", "transport", "tree", "ui", "validation", "votes", "why", "wizards", "work",
+    "workspace",
 ];
 
 macro_rules! vendored {
@@ -110,8 +114,8 @@ impl Offers {
         Self {
             tickets: cards(&shipped::TICKETS),
             demos: cards(&shipped::FILES),
-            listing: include_str!("../../../fixtures/listings/one-possible-owner.txt"),
-            log: include_str!("../../../fixtures/logs/silent-node.txt"),
+            listing: include_str!("../../../fixtures/samples/listing.txt"),
+            log: include_str!("../../../fixtures/samples/cluster-log.txt"),
         }
     }
 }

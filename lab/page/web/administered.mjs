@@ -1,14 +1,20 @@
-// The lab of the cluster manager: simulated from its history, or running.
+// A lab under an administrator's hands: simulated from its history, or running.
 
-/** @import { Click, Managed, Reply } from "./api.js" */
+/** @import { Click, Managed, Manager, Reply } from "./api.js" */
+/** @import { Answers, Card, Place } from "./types.js" */
 import { post, request } from "./backend.mjs";
-import { showError } from "./dialogs.mjs";
+import { saveCluster } from "./clusters.mjs";
+import { openDialog, showError } from "./dialogs.mjs";
 import { notebook, recordTicket } from "./notebook.mjs";
-import { pause } from "./player.mjs";
+import { Shell } from "./parts.mjs";
+import { go, goToTime, isStill, playFrom } from "./player.mjs";
+import { replay } from "./recording.mjs";
+import { actionTime, openLab, opened, show } from "./runs.mjs";
 import { busy, data, state, update } from "./store.mjs";
+import { html } from "./ui.mjs";
 
-const VIEW = [{ do: "show" }, { do: "snapshot" }, { do: "event-log", system: true }, { do: "ticket" }];
-const POLL_MILLIS = 1000;
+/** Milliseconds before a frame, to ask for it again: an action may have added to it. */
+const JUST_BEFORE = 0.0001;
 
 /** @type {(admin: object) => Promise<Reply>} */
 export async function askLive(admin) {
@@ -16,49 +22,33 @@ export async function askLive(admin) {
   return "error" in reply ? { refusal: { reason: reply.error } } : reply;
 }
 
-/** @type {(managed: Managed, queries: object[]) => Promise<{ outcomes?: Reply[], responses: Reply[] }>} */
-async function answer({ lab, seed, history }, queries) {
-  if (data.live) return { responses: await Promise.all(queries.map(askLive)) };
-  const found = await request("manage", { lab, seed, history, queries });
-  return "error" in found ? showError(found.error) ?? { responses: [] } : found;
+/** @type {() => Managed} The administered lab, or else the scenario up to the moment shown. */
+function current() {
+  const { manager, request: { lab, acts, seed, deed } } = state;
+  return manager ?? { title: "", lab, seed: 1, history: [], start: { acts, seed, deed, until: actionTime() } };
 }
 
-/** @type {(query: object) => Promise<Reply | undefined>} Asks the lab without changing it. */
-export const ask = (query) => busy("", async () => state.manager && (await answer(state.manager, [query])).responses[0]);
-
-/** @param {Managed} managed */
-async function load(managed) {
-  const { outcomes, responses } = await answer(managed, VIEW);
-  const { status, snapshot, events = [], ticket, refusal } = /** @type {Reply} */ (Object.assign({}, ...responses));
-  if (!status) return update({ ended: data.live, note: refusal?.reason ?? "" });
-  // A click may have changed a running lab's history meanwhile.
-  const own = data.live ? { outcomes: [], ...managed, ...state.manager } : { ...managed, outcomes: outcomes ?? [] };
-  update({ manager: { ...own, status, cluster: snapshot, events, ticket } });
-  if (ticket && !data.live) recordTicket(status.lab, managed);
-  return true;
-}
-
-/** @type {(title: string, lab: string, seed?: number, history?: Click[]) => Promise<void>} */
-export async function openManager(title, lab, seed = 1, history = []) {
-  const isFirst = !state.manager;
-  pause();
-  if (await busy("Connecting …", () => load({ title, lab, seed, history }))) update({ view: "manager" });
-  if (data.live && isFirst) follow();
-}
-
-async function follow() {
-  if (state.view === "manager" && state.manager) await load(state.manager);
-  if (!state.ended) setTimeout(follow, POLL_MILLIS);
+/** @type {(managed: Managed, more: object) => Promise<Answers["manage"] | undefined>} */
+async function answer({ lab, seed, start, history }, more) {
+  const found = await request("manage", { lab, seed, start, history, queries: [], ...more });
+  return "error" in found ? showError(found.error) : found;
 }
 
 /**
- * Opens a ticket where the student has left it, or with a new seed.
- * @param {import("./types.js").Card} card
+ * Answers a query on a copy of the lab, after a click if there is one. A running lab takes no click.
+ * @type {(trial: Click | undefined, query: object) => Promise<Reply>}
  */
-export function openTicket({ name, title, text }) {
-  const { seed, history } = notebook.get(name) ?? {};
-  return openManager(title ?? name, text, Number(seed) || 1 + Math.floor(Math.random() * 600), history);
+export async function tryOnCopy(trial, query) {
+  if (data.live) return askLive(query);
+  const found = await answer(current(), { trial, queries: [query] });
+  return found?.trial && errorOf(found.trial) ? found.trial : found?.responses[0] ?? {};
 }
+
+/** @type {(query: object) => Promise<Reply | undefined>} Asks the lab without changing it. */
+export const ask = (query) => busy("", async () => {
+  const reply = await tryOnCopy(undefined, query);
+  return Object.keys(reply).length ? reply : undefined;
+});
 
 /** @param {Reply} reply */
 export function errorOf({ refusal, failure }) {
@@ -66,21 +56,100 @@ export function errorOf({ refusal, failure }) {
   return code ? `Error ${code} (0x${(0x80070000 + code).toString(16)}) ${data.errors[code] ?? ""}: ${reason}` : reason;
 }
 
-/** @type {(click: Click) => Promise<Reply | undefined>} Carries a click out, and returns its outcome. */
-export async function execute(click) {
-  const { manager } = state;
-  if (!manager || state.busy) return;
-  const next = { ...manager, history: [...manager.history, click] };
-  return busy("Working …", async () => {
-    if (data.live) {
-      let reply = {};
-      for (const it of click.requests) if (!errorOf(reply)) reply = await askLive(it);
-      update({ manager: { ...next, outcomes: [...manager.outcomes, reply] } });
-    }
-    return await load(next) ? state.manager?.outcomes.at(-1) : undefined;
+/** @type {(click: Click, reply: Reply) => void} Shows what a click has printed, or its error. */
+export function showOutput(click, reply) {
+  const lines = reply.objects?.map((it) => `${it.kind} ${it.name} ${it.state}`) ??
+    Object.entries(reply.properties ?? {}).map((it) => it.join(" : "));
+  const [error, output] = [errorOf(reply), reply.value ?? lines.join("\n")];
+  if (!error && !output) return;
+  openDialog(error ? "The operation has failed" : "Result", html`<pre>${error ?? output}</pre><${Shell} title="The command" text=${click.text} />`);
+}
+
+/**
+ * Shows and stores a lab with its answer, which has the frames after `since`.
+ * @type {(managed: Managed, found: Answers["manage"], since: number, changes?: object) => void}
+ */
+function adopt(managed, { outcomes, times, recording }, since, changes) {
+  if (!recording) return;
+  const known = state.run?.frames.filter((it) => it.at <= since && !it.isEnd) ?? [];
+  const run = replay({ ...recording, frames: [...known, ...recording.frames], asks: [] });
+  /** @type {Manager} */
+  const manager = { ...managed, title: managed.title || (run.lab.title ?? run.lab.name), outcomes, times };
+  const wanted = { lab: managed.lab, acts: [], ...managed.start, until: 0 };
+  show(run, { manager, request: wanted, undo: [], teach: false, draft: undefined, audit: undefined, ...changes });
+  go(Infinity);
+  if (manager.ticket) recordTicket(run.lab.name, { seed: `${manager.seed}`, history: manager.history });
+  if (manager.isOwn) saveCluster(manager);
+}
+
+/** @type {(managed: Managed) => Promise<void>} */
+export const openManaged = (managed) => busy("Connecting …", async () => {
+  const found = await answer(managed, { since: -1, queries: [{ do: "ticket" }] });
+  if (!found?.recording) return;
+  adopt({ ...managed, ticket: found.responses[0].ticket ?? undefined }, found, -1);
+  update(opened());
+});
+
+/**
+ * Opens a ticket where the student has left it, or with a new seed.
+ * @param {Card} card
+ */
+export function openTicket({ name, title, text }) {
+  const { seed, history = [] } = notebook.get(name) ?? {};
+  return openManaged({ title: title ?? name, lab: text, seed: Number(seed) || 1 + Math.floor(Math.random() * 600), history });
+}
+
+/** @type {(manager: Manager, click: Click) => Promise<Reply>} */
+async function executeLive(manager, click) {
+  const began = state.time;
+  let reply = {};
+  for (const it of click.requests) if (!errorOf(reply)) reply = await askLive(it);
+  const { history, outcomes, times } = manager;
+  update({ manager: { ...manager, history: [...history, click], outcomes: [...outcomes, reply], times: [...times, began] } });
+  return reply;
+}
+
+/**
+ * Carries a click out, plays what follows, and returns its outcome. If `isWhole`, a simulated lab
+ * stays as it was when one of the click's requests is refused.
+ * @type {(click: Click, options?: { isWhole?: boolean }) => Promise<Reply | undefined>}
+ */
+export async function execute(click, { isWhole } = {}) {
+  const { manager, run } = state;
+  if (state.busy) return;
+  return busy(`${click.label ?? "Working"} …`, async () => {
+    if (data.live && manager) return executeLive(manager, click);
+    const before = current();
+    const next = { ...before, history: [...before.history, click] };
+    const since = (manager ? run?.frames.findLast((it) => !it.isEnd)?.at ?? 0 : 0) - JUST_BEFORE;
+    const found = await answer(next, { since });
+    const reply = found?.outcomes.at(-1);
+    // The reader may have left for another view meanwhile.
+    if (!found || state.run !== run || state.view || (isWhole && reply?.refusal)) return reply;
+    adopt(next, found, since);
+    if (!isStill()) playFrom(found.times.at(-1) ?? 0);
+    return reply;
   });
 }
 
-/** @param {number} count the clicks that stay */
-export const rewind = (count) => state.busy ||
-  busy("Rewinding …", async () => state.manager && load({ ...state.manager, history: state.manager.history.slice(0, count) }));
+/** @param {number} seconds */
+export const wait = (seconds) => execute({ label: `Waited ${seconds / 60} min`, text: `Start-Sleep ${seconds}`, requests: [], seconds });
+
+/**
+ * Keeps only the first clicks. Without any, a lab that came from its scenario returns to it.
+ * @param {number} count
+ */
+export async function rewind(count) {
+  const { manager } = state;
+  if (!manager || state.busy || data.live) return;
+  if (!count && manager.start) {
+    const { until: time, ...place } = manager.start;
+    await openLab(manager.lab, /** @type {Place} */ ({ ...place, teach: false }));
+    // A step that begins at that very time had not been played yet.
+    goToTime(time - JUST_BEFORE);
+    return go(state.frame, { time });
+  }
+  const next = { ...manager, history: manager.history.slice(0, count) };
+  const found = await busy("Rewinding …", () => answer(next, { since: -1 }));
+  if (found && state.manager === manager) adopt(next, found, -1);
+}

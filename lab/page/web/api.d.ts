@@ -1,4 +1,7 @@
-// The parts of the administration API (schemas/admin-1.schema.json) that the manager uses.
+// The parts of the administration API (schemas/admin-1.schema.json) that the page uses, and the menus
+// and sheets that are made of them.
+
+import type { Act, Scene, View } from "./types.js";
 
 export type Properties = Record<string, string | number | string[] | { bytes: string }>;
 export interface Named { name: string; state?: string; properties?: Properties; private?: Properties }
@@ -26,15 +29,13 @@ export interface Cluster {
   disks: Disk[];
   endpoints: { name: string; path?: string; cloud?: boolean }[];
   "fault-domains": { name: string; kind: string; parent?: string }[];
-  advice: { error: boolean; text: string; source: string }[];
+  advice: { error: boolean; text: string; objects: string[]; source?: string }[];
 }
 export interface Status {
-  lab: string;
-  up_ms: number;
   votes?: { have: number; needed: number; total: number };
-  nodes: { name: string; state?: string; machine: string }[];
-  machines: Named[];
-  groups: { name: string; is_served: boolean }[];
+  voters?: { nodes: string[]; witness: boolean };
+  witness?: { state?: string };
+  nodes: { name: string; quorate: boolean }[];
 }
 export interface LoggedEvent { record: number; time_ms: number; node: string; id: number; level: string; text: string }
 export interface Grade { failure?: string; harm: string[]; cause: string }
@@ -54,20 +55,71 @@ export interface Reply {
   objects?: { kind: string; name: string; state: string }[];
 }
 
-/** One click, as `page::manager::Action`. */
-export interface Click { text: string; requests: object[]; seconds?: number }
-/** A lab in the manager. A running one has no text. */
-export interface Managed { title: string; lab: string; seed: number; history: Click[] }
-export interface Manager extends Managed {
-  outcomes: Reply[];
-  status: Status;
-  /** Absent without quorum. */
-  cluster?: Cluster;
-  events: LoggedEvent[];
+export interface Target { kind: string; name?: string }
+
+/** One click, as `page::manager::Action`, with its sentence in the list of actions. */
+export interface Click { text: string; requests: object[]; seconds?: number; label?: string }
+/** An administered lab. A running one has no text. */
+export interface Managed {
+  title: string;
+  lab: string;
+  seed: number;
+  /** The run of the scenario in which the history begins, at the time `until`. */
+  start?: { acts: Act[]; seed?: string; deed?: [number, string]; until: number };
+  history: Click[];
   ticket?: Ticket;
+  /** It is one of the reader's own clusters. */
+  isOwn?: boolean;
+}
+/** With the outcome of each click, and the time at which it began. */
+export interface Manager extends Managed { outcomes: Reply[]; times: number[] }
+
+/** An entry of a menu: a submenu, a sheet, a click or a tool of the page. */
+export interface Entry {
+  label: string;
+  icon?: string;
+  note?: View;
+  isDisabled?: boolean;
+  entries?: Entry[];
+  sheet?: (cluster: Cluster, scene: Scene) => Sheet | undefined;
+  click?: Click;
+  /** The click as a fault or a step of a lab file, if it has such a form. */
+  fault?: string;
+  step?: string;
+  /** What the reader has to confirm first. */
+  warning?: string;
+  run?: () => unknown;
 }
 
-/** The inputs of a form by label: a text with its default, choices, or a check box. */
-export type Fields = Record<string, string | string[] | boolean>;
-/** A menu entry. `make` gets the values of its fields in their order; an unchecked box is "". */
-export interface Command { label: string; fields: Fields; make: (...values: string[]) => Click }
+export type Values = Record<string, string>;
+export interface Field {
+  label: string;
+  /** The values that it edits. */
+  keys: string[];
+  /** What Windows calls it. */
+  property?: string;
+  /** Its control takes the whole page of the sheet. */
+  isWhole?: boolean;
+  control: (values: Values, set: (changes: Values) => void) => View;
+  shown: (values: Values) => string;
+  problem?: (values: Values) => string | false | undefined;
+}
+/** A field, a heading, or anything else. */
+export type Part = Field | string | Field["control"];
+export interface Sheet {
+  title: string;
+  icon: string;
+  about?: View;
+  tabs: { label: string; parts: Part[] }[];
+  /** The values with which it opens. */
+  present: Values;
+  /** What OK does; absent for a report. */
+  make?: (values: Values) => Click;
+  /** `present` is what the cluster has, and `make` gives no request for it. */
+  isEdit?: boolean;
+  /** Its tabs are steps. */
+  isWizard?: boolean;
+  /** What is shown while OK has nothing to run. */
+  cmdlet?: string;
+  foot?: (values: Values) => string;
+}

@@ -6,11 +6,13 @@ import { request } from "./backend.mjs";
 import { Download, closeDialog, showError } from "./dialogs.mjs";
 import { editLab } from "./editing.mjs";
 import { encoded, filesOf } from "./files.mjs";
+import { Shell } from "./parts.mjs";
 import { go } from "./player.mjs";
 import { openLab } from "./runs.mjs";
 import { busy, data, state, update } from "./store.mjs";
-import { Verdict, html, submitted } from "./ui.mjs";
+import { Verdict, html, submitted, withCode } from "./ui.mjs";
 import { explainFiles } from "./why.mjs";
+import { isWorkFile, openWork } from "./work.mjs";
 
 const RELEASES = ["2008", "2008r2", "2012", "2012r2", "2016", "2019", "2022", "2025"];
 const COMMANDS = `Get-Cluster | fl *; Get-ClusterQuorum | fl *; Get-ClusterNode | fl *; Get-ClusterNetwork | fl *
@@ -38,8 +40,8 @@ const auditFiles = (files, generation) => busy("Auditing: every failure is simul
 });
 
 /**
- * Opens the files that are dropped on the page: a lab file in the builder, logs as their incidents,
- * and anything else as listings to audit.
+ * Opens the files that are dropped on the page: a lab file in the builder, saved work, logs as their
+ * incidents, and anything else as listings to audit.
  * @param {DragEvent} event
  */
 export async function openDropped(event) {
@@ -48,6 +50,7 @@ export async function openDropped(event) {
   event.preventDefault();
   const text = files.length === 1 && /\.ya?ml$/i.test(files[0].name) && await files[0].text();
   if (text) return editLab(text);
+  if (files.length === 1 && isWorkFile(await files[0].slice(0, 200).text().catch(() => ""))) return openWork(files[0].name, await files[0].text());
   const error = await explainFiles(files) && await auditFiles(files);
   if (error) showError(error);
 }
@@ -63,7 +66,7 @@ export function AuditForm() {
   return html`<form id="listing" onSubmit=${start}>
     <p>Run this in PowerShell on a node and paste what it prints, or drop files with such output on the page.
       ${data.api ? " Only the looksalive on this computer reads it." : " It is read inside this page, and nothing is sent anywhere."}</p>
-    <pre class="code">${COMMANDS}</pre>
+    <${Shell} title="On a node" text=${COMMANDS} />
     <p>More exact is the file that this read-only script writes: <${Download} text=${data.collector} file="collect.ps1" /></p>
     <textarea name="pasted" rows="10" wrap="off" aria-label="Output of PowerShell" />
     <div class="options"><input name="files" type="file" multiple aria-label="Files with listings" />
@@ -80,8 +83,8 @@ export const openAuditForm = () => update({ view: "audit" });
 function FindingItem({ audit, finding: { fails, fix, change, lab }, at }) {
   const [headline, when] = audit.headlines[at];
   return html`<li><h3 class=${fails ? "bad" : "unsure"}>${fails && `${at + 1}. `}${headline}</h3><p>When ${when}.</p>
-    ${fix && html`<p class="small">Fix, verified by simulation:</p><pre class="code">${fix.powershell}</pre>`}
-    ${change && html`<p>${change}</p>`}
+    ${fix && html`<${Shell} title="Fix, verified by simulation" text=${fix.powershell} />`}
+    ${change && html`<p>${withCode(change)}</p>`}
     <button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button></li>`;
 }
 
@@ -97,7 +100,7 @@ export function AuditResult({ audit }) {
     <p>${audit.summary.replace(/^\w+: (.)/, (_, first) => first.toUpperCase())}.</p>
     ${verdict === "failed" && list(true)}
     ${findings.some((it) => !it.fails) && html`<p><b>${audit.others}</b></p>${list(false)}`}
-    ${audit.closing.map((it) => html`<p class="small">${it}</p>`)}
+    ${audit.closing.map((it) => html`<p class="small">${withCode(it)}</p>`)}
     <details open=${verdict === "inconclusive"}><summary>The whole audit, with what was assumed</summary><pre>${audit.text}</pre></details>
     <div class="options"><button onClick=${() => showAsListed(audit)}>Show the cluster as listed</button>
       <${Download} text=${audit.text} file="audit.txt" /></div>

@@ -5,6 +5,8 @@ import { lastIndex } from "./recording.mjs";
 
 /** Milliseconds: the shortest idle time that gets a break, and what stays of it on each side. */
 const [IDLE_MIN, MARGIN] = [40_000, 5000];
+/** Milliseconds that are drawn after the present of a lab that goes on. */
+const FUTURE = 10_000;
 /** Pixels: a break, the axis that each break needs, and the least distance of two ticks. */
 const [BREAK_WIDTH, BREAK_ROOM, TICK_ROOM] = [14, 110, 64];
 /** Seconds between two ticks. */
@@ -17,14 +19,15 @@ const STEPS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600
  * @property {(x: number) => number} timeAt
  * @property {Span[]} breaks
  * @property {number[]} ticks
+ * @property {number} start
  * @property {number} end
  */
 
 /**
  * The long times in which the story tells nothing and no heartbeat is missed.
- * @type {(runs: Run[], end: number) => Span[]}
+ * @type {(runs: Run[], start: number, end: number) => Span[]}
  */
-function idleTimes(runs, end) {
+function idleTimes(runs, start, end) {
   const busy = runs
     .flatMap(({ frames, snapshots }) =>
       frames.flatMap(({ at, events }, index) => {
@@ -35,7 +38,7 @@ function idleTimes(runs, end) {
     )
     .sort((a, b) => a.from - b.from);
   const idle = [];
-  let last = 0;
+  let last = start;
   for (const { from, to } of [...busy, { from: end, to: end }]) {
     if (from - last >= IDLE_MIN) {
       idle.push({
@@ -60,15 +63,17 @@ function interpolate(value, from, to) {
  * @type {(runs: Run[], left: number, right: number) => Axis}
  */
 export function axis(runs, left, right) {
-  const end = Math.max(1, ...runs.map((it) => it.frames.at(-1)?.at ?? 0));
+  const last = Math.max(1, ...runs.map((it) => it.frames.at(-1)?.at ?? 0));
+  // A lab without a report goes on, and may have been watched only from some time on.
+  const [start, end] = runs[0].report ? [0, last] : [runs[0].frames[0].at, last + FUTURE];
   const length = (/** @type {Span} */ it) => it.to - it.from;
-  const breaks = idleTimes(runs, end)
+  const breaks = idleTimes(runs, start, last)
     .sort((a, b) => length(b) - length(a))
     .slice(0, Math.max(1, Math.floor((right - left) / BREAK_ROOM)))
     .sort((a, b) => a.from - b.from);
-  const shown = breaks.reduce((sum, it) => sum - length(it), end);
+  const shown = breaks.reduce((sum, it) => sum - length(it), end - start);
   const scale = (right - left - breaks.length * BREAK_WIDTH) / shown;
-  const times = [0, ...breaks.flatMap((it) => [it.from, it.to]), end];
+  const times = [start, ...breaks.flatMap((it) => [it.from, it.to]), end];
   let place = left;
   const places = times.map(
     (time, at) => (place += at && (at % 2 ? (time - times[at - 1]) * scale : BREAK_WIDTH)),
@@ -87,6 +92,7 @@ export function axis(runs, left, right) {
     timeAt: (x) => interpolate(x, places, times),
     breaks,
     ticks,
+    start,
     end,
   };
 }

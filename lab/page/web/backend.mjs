@@ -91,6 +91,9 @@ const module = document.getElementById("module")?.textContent;
 /** Whether labs can be run here. Otherwise the page holds a recording, or shows a running lab. */
 export const canSimulate = Boolean(module) || data.api;
 
+/** Whether the lab takes commands: it can be simulated, or it runs. */
+export const canAct = canSimulate || data.live;
+
 /** @type {Backend} */
 export const request = module ? inPage(module)
   : data.api ? post : async () => ({ error: "This page holds only the recording of another run." });
@@ -101,7 +104,7 @@ export const request = module ? inPage(module)
  */
 export async function warmUp() {
   for (const { text } of module && data.teach ? data.labs : []) {
-    if (state.busy || state.view === "manager") return;
+    if (state.busy || state.manager) return;
     await request("play", { lab: text, acts: [], until: 0 });
   }
 }

@@ -9,17 +9,17 @@ import { html } from "./ui.mjs";
 /** @type {Record<string, string>} */
 export const CLUSTER_USE = { clients: "Cluster and Client", cluster: "Cluster Only", none: "None" };
 
-const SOFT = "var(--soft)";
+const [SOFT, WIRE] = ["var(--soft)", "var(--wire)"];
 
 /** @type {(line: Line, attributes?: Record<string, unknown>) => View} */
 const wire = (line, attributes) =>
-  html`<path d=${path(line)} fill="none" stroke=${SOFT} stroke-width="2" ...${attributes} />`;
+  html`<path d=${path(line)} fill="none" stroke=${WIRE} stroke-width="1.5" ...${attributes} />`;
 
 /** @type {(line: Line) => View} */
 const plug = (
   line,
 ) => html`<circle cx=${line[line.length - 1][0].toFixed(1)} cy=${line[line.length - 1][1]}
-  r="3.5" fill=${SOFT} />`;
+  r="3" fill=${WIRE} />`;
 
 /** @type {(scene: Scene, cable: Cable) => boolean} */
 const isUnplugged = ({ now }, { from, to }) =>
@@ -37,8 +37,8 @@ const barLine = ({ x, y, width }, { down, slow } = {}) =>
     ],
     {
       class: "bar",
-      stroke: down ? ink("bad") : slow ? ink("warning") : SOFT,
-      "stroke-width": slow && !down ? 1.5 : 4,
+      stroke: down ? ink("bad") : slow ? ink("warning") : WIRE,
+      "stroke-width": down || slow ? 3 : 2,
       "stroke-dasharray": down ? "9 5" : undefined,
     },
   );
@@ -49,7 +49,7 @@ const barLine = ({ x, y, width }, { down, slow } = {}) =>
  */
 function gap(line) {
   const [[left, y], [right]] = line.slice(line.length / 2 - 1);
-  return html`<g class="gap">${line.length === 2 && wire(line, { stroke: "var(--card)", "stroke-width": 5 })}
+  return html`<g class="gap">${line.length === 2 && wire(line, { stroke: "var(--ground)", "stroke-width": 5 })}
     ${wire(line, { stroke: ink("bad"), "stroke-dasharray": "3 4" })}
     ${icon("bad", (left + right) / 2 - 5, y, 10)}</g>`;
 }
@@ -68,20 +68,20 @@ function barTitle(kind, { name, x, y, width }, details, status) {
   const text = isHurt ? status.word : (fitting ?? "");
   const box = {
     x,
-    y: y - 21,
+    y: y - 18,
     width: 19 + nameWidth + Math.min(room, textWidth(text, isHurt ? 12 : 11, isHurt)),
-    height: 16,
+    height: 15,
   };
   return html`<g key=${name} class="network ${kind} ${status.health === "bad" ? "hurt" : ""}"
     ...${selectable(kind, name)}>
-    ${rectangle({ ...box, width, height: 25 }, { fill: "none", "pointer-events": "all" })}
-    ${rectangle(box, { fill: "var(--card)", "fill-opacity": 0.85 })}
-    ${icon(status.health, x + 1, y - 13, 12)}
-      ${label(name, x + 17, y - 13, { bold: true, room: nameWidth })}
+    ${rectangle({ ...box, width, height: 21 }, { fill: "none", "pointer-events": "all" })}
+    ${rectangle(box, { fill: "var(--ground)", "fill-opacity": 0.85 })}
+    ${icon(status.health, x + 1, y - 10, 12)}
+      ${label(name, x + 17, y - 10, { bold: true, room: nameWidth })}
     ${label(
       text,
       x + 17 + nameWidth,
-      y - 13,
+      y - 10,
       isHurt ? { size: 12, bold: true, room, fill: ink(status.health) } : { size: 11, fill: SOFT },
     )}</g>`;
 }
@@ -117,7 +117,7 @@ const holdLines = ({ now }, { disks, paths }) =>
       wire([...cable.line, ...line.toReversed()], {
         class: "hold",
         stroke: ink(health),
-        "stroke-width": 5,
+        "stroke-width": 2.5,
       })
     );
   });

@@ -2,15 +2,16 @@
 
 /** @import { Box, CardStyle, Machine, Role, Run, Scene, Status, View } from "./types.js" */
 import * as health from "./health.mjs";
+import { drawnGlyph } from "./icons.mjs";
 import { partitionOf } from "./recording.mjs";
 import { background, flow, icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { counted, gibibytes } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 const SOFT = "var(--soft)";
-const [PADDING, GAP, RESOURCE_LINE, TILE] = [5, 2, 16, 15];
-/** Lines of resources in a role, and replicas in a node. */
-const [RESOURCE_LINES_MAX, REPLICAS_MAX] = [4, 2];
+const [PADDING, GAP, TILE, NOTE_LINE] = [7, 3, 15, 15];
+/** Replicas in a node. */
+const REPLICAS_MAX = 2;
 
 /** @type {Record<string, string>} */
 export const MACHINES = { member: "server", controller: "domain controller" };
@@ -21,32 +22,11 @@ export const WITNESSES = {
   cloud: "cloud witness",
 };
 
-/** @type {(names: string[], width: number) => { x: number, line: number }[]} */
-const resourcePlaces = (names, width) =>
-  flow(
-    names.map((it) => textWidth(it, 12) + 22),
-    width - 4,
-  ).filter((it) => it.line < RESOURCE_LINES_MAX);
-
-/**
- * @type {(role: Role, style: Pick<CardStyle, "font" | "hasResources">, width: number) => number}
- */
-function chipHeight({ core, resources }, { font, hasResources }, width) {
-  const places =
-    hasResources && !core
-      ? resourcePlaces(
-          resources.map((it) => it.name),
-          width,
-        )
-      : [];
-  return Math.round(font * 2.4 - 12) + ((places.at(-1)?.line ?? -1) + 1) * RESOURCE_LINE;
-}
-
 /**
  * The most that any node holds at any time.
- * @type {(run: Run, weight: (role: string) => number) => { roles: number, replicas: number }}
+ * @type {(run: Run) => { roles: number, replicas: number }}
  */
-function peakLoad({ frames, snapshots }, weight) {
+function peakLoad({ frames, snapshots }) {
   /** @type {Map<string, number>} */
   const loads = new Map();
   const [peak, replicated] = [{ roles: 0, replicas: 0 }, new Set()];
@@ -55,7 +35,7 @@ function peakLoad({ frames, snapshots }, weight) {
       if (role?.replicas) peak.replicas = replicated.add(name).size;
       [snapshots[at - 1]?.groups[name], role].forEach((it, isNew) => {
         for (const node of it?.owners ?? (it?.owner ? [it.owner] : [])) {
-          loads.set(node, (loads.get(node) ?? 0) + (isNew ? 1 : -1) * weight(name));
+          loads.set(node, (loads.get(node) ?? 0) + (isNew ? 1 : -1));
         }
       });
     }
@@ -73,25 +53,20 @@ export function cardStyle(run, width) {
     members: { length: nodes },
     topology: { groups, machines },
   } = run;
-  const font = nodes <= 8 && groups.length <= 24 ? 14 : 11;
-  const chips = { font, hasResources: nodes <= 5 && groups.length <= 6 };
-  const heights = new Map(
-    groups.map((it) => [it.name, chipHeight(it, chips, width - 2 * PADDING)]),
-  );
-  const peak = peakLoad(run, (it) => (heights.get(it) ?? 0) + GAP);
-  const isField = nodes > 16;
+  const font = nodes <= 8 && groups.length <= 24 ? 13 : 11;
+  const [peak, isField, chip, line] = [peakLoad(run), nodes > 16, font > 11 ? 22 : 15, font + 3];
   const style = {
-    ...chips,
-    heights,
-    line: font + 4,
-    quorumLine: isField ? undefined : width >= 215 ? 1 : 2,
+    font, line, chip,
+    isWide: width >= 170,
+    hasNote: !isField,
     hasMemory: !isField && machines.some((it) => it.memory) && groups.some((it) => it.memory),
     replicas: isField ? 0 : Math.min(peak.replicas, REPLICAS_MAX),
   };
-  const lines = (style.quorumLine ?? 1) + 1 + Number(style.hasMemory) + 2 * style.replicas;
-  const head = lines * style.line + (font > 11 ? 14 : 8);
-  const body = Math.max(TILE + 1, Math.min(peak.roles, isField ? 32 : nodes > 8 ? 146 : 280));
-  return { ...style, head, height: head + body + PADDING - GAP };
+  const head = (font > 11 ? 32 : 21) + line * (Number(!style.isWide) + Number(style.hasMemory) + 2 * style.replicas);
+  const [listed, most] = [Math.max(1, peak.roles) * (chip + GAP), isField ? 32 : nodes > 8 ? 36 : 150];
+  const tiled = Math.ceil(peak.roles / Math.max(1, Math.floor((width - 2 * PADDING) / TILE))) * TILE;
+  const body = listed <= most ? listed : Math.min(most, Math.max(tiled, chip + GAP));
+  return { ...style, head, body, height: head + body + (style.hasNote ? NOTE_LINE : PADDING - GAP) };
 }
 
 /** @type {(name: string, status: Status, isCore: boolean) => Record<string, unknown>} */
@@ -104,42 +79,23 @@ const chipAttributes = (name, { health, word }, isCore) => ({
 });
 
 /** @type {(scene: Scene, role: Role, box: Box, style: CardStyle) => View} */
-function chip({ now }, role, box, style) {
-  const [{ name, core }, { font }] = [role, style];
+function chip({ now }, { name, core }, box, { font }) {
   const status = health.roleStatus(now, name);
-  const head = chipHeight({ ...role, core: true }, style, 0);
-  const [full, room] = [`${name} · ${status.word}`, box.width - font - 9];
-  const text = status.health === "good" || textWidth(full, font * 0.85, !core) > room ? name : full;
-  const resources =
-    box.height > head && !["node down", "Unmonitored"].includes(status.word)
-      ? Object.entries(now.groups[name]?.resources ?? {})
-      : [];
-  const states = new Map(resources);
-  const names = role.resources.map((it) => it.name);
-  const part = (
-    /** @type {{ x: number, line: number }} */ { x, line },
-    /** @type {number} */ at,
-  ) => {
-    const [state, y] = [states.get(names[at]), box.y + head + RESOURCE_LINE * line + 5];
-    return (
-      state &&
-      html`<g><title>${names[at]} ${state}</title>
-      ${icon(health.healthOfState(state), box.x + x + 6, y, 10)}
-      ${label(names[at], box.x + x + 19, y, { size: 12, room: box.width - x - 21 })}</g>`
-    );
-  };
+  const [y, room, isGood] = [box.y + box.height / 2, box.width - font - 17, status.health === "good"];
+  const left = room - textWidth(status.word, font - 1) - 4;
+  const hasWord = textWidth(name, font * (isGood ? 1 : 0.85), !core) <= left;
   return html`<g key=${name} ...${chipAttributes(name, status, core)}>
     <title>${name} ${status.word}</title>
-    ${rectangle(box,
-      { rx: 4, fill: background(status.health), stroke: core ? undefined : ink(status.health) })}
-    ${icon(status.health, box.x + 3, box.y + head / 2, font)}
-    ${label(text, box.x + font + 7, box.y + head / 2, {
-      size: core ? Math.min(font, 12) : font,
-      bold: !core && font > 11,
-      room,
-    })}
-    ${resources.length > 0 && resourcePlaces(names, box.width).map(part)}</g>`;
+    ${rectangle(box, { rx: 5, fill: isGood ? "var(--page)" : background(status.health), stroke: isGood ? undefined : ink(status.health) })}
+    ${icon(status.health, box.x + 5, y, font)}
+    ${label(name, box.x + font + 11, y, { size: font, bold: !core && font > 11, room: hasWord ? left : room + 4 })}
+    ${hasWord && label(status.word, box.x + box.width - 6, y, { size: font - 1, anchor: "end", fill: ink(status.health) })}</g>`;
 }
+
+/** @type {(name: string, box: Box, style: CardStyle) => View} Where a role ran before its node was lost. */
+const formerPlace = (name, box, { font }) => html`<g key="former ${name}" class="former" pointer-events="none">
+  ${rectangle(box, { rx: 5, fill: "none", stroke: "var(--wire)", "stroke-dasharray": "3 3" })}
+  ${label(`${name} was here`, box.x + 8, box.y + box.height / 2, { size: font, fill: SOFT, room: box.width - 12 })}</g>`;
 
 /**
  * Roles as icons alone, the worst first, where their names do not fit.
@@ -162,23 +118,21 @@ function tiles({ now }, roles, box) {
   return [
     shown.map(
       ({ role: { name, core }, status }, at) => html`
-      <g key=${name} ...${chipAttributes(name, status, core)}><title>${name} ${status.word}</title>
+      <g key=${name} ...${chipAttributes(name, status, core)} tabindex="-1"><title>${name} ${status.word}</title>
         ${icon(status.health, x(at), y(at), size - 2)}</g>`,
     ),
     shown.length < all.length &&
-      label(`+${all.length - shown.length}`, x(shown.length), y(shown.length), { size: 11 }),
+      label(`+${all.length - shown.length}`, x(shown.length), y(shown.length), { size: 11, kind: "rest" }),
   ];
 }
 
-/** @type {(scene: Scene, roles: Role[], box: Box, style: CardStyle) => View} */
-function stack(scene, roles, box, style) {
-  const heights = roles.map((it) => style.heights.get(it.name) ?? 0);
-  if (heights.reduce((sum, it) => sum + it + GAP, 0) > box.height) return tiles(scene, roles, box);
-  let y = box.y;
-  return roles.map((role, at) => {
-    y += heights[at] + GAP;
-    return chip(scene, role, { ...box, y: y - heights[at] - GAP, height: heights[at] }, style);
-  });
+/** @type {(scene: Scene, roles: Role[], former: string[], box: Box, style: CardStyle) => View} */
+function stack(scene, roles, former, box, style) {
+  const room = Math.floor(box.height / (style.chip + GAP));
+  if (roles.length > room) return tiles(scene, roles, box);
+  const place = (/** @type {number} */ at) => ({ ...box, y: box.y + at * (style.chip + GAP), height: style.chip });
+  return [roles.map((role, at) => chip(scene, role, place(at), style)),
+    roles.length + former.length <= room && former.map((name, at) => formerPlace(name, place(roles.length + at), style))];
 }
 
 /**
@@ -189,12 +143,12 @@ export function unowned(scene, roles, box, style) {
   const [title, y] = ["No owner node:", box.y + box.height / 2];
   const left = textWidth(title, 13, true) + 6;
   const widthsWith = (/** @type {string} */ more) =>
-    roles.map((it) => textWidth(it.name + more, style.font, !it.core) + 30);
+    roles.map((it) => textWidth(it.name + more, style.font, !it.core) + 36);
   const widths = widthsWith(
     flow(widthsWith(" · Offline"), box.width - left).at(-1)?.line ? "" : " · Offline",
   );
   const places = flow(widths, box.width - left);
-  const height = chipHeight({ ...roles[0], core: true }, style, 0);
+  const height = Math.min(style.chip, box.height - 2);
   const row = { x: box.x + left, y: y - TILE / 2, width: box.width - left, height: TILE };
   const names = counted(roles.map((it) => it.name));
   const room = Math.min(textWidth(names, 13) + 8, row.width / 2);
@@ -257,91 +211,78 @@ function partitionBadge(letter, box, y) {
       { size: 11, bold: true, anchor: "middle", fill: isFirst ? "var(--card)" : undefined })}</g>`;
 }
 
-/** @type {(box: Box, status: Status, rx?: number) => View} */
-const outline = (box, status, rx = 7) =>
-  rectangle(box, {
-    rx,
-    fill: status.health === "bad" ? background("bad") : "var(--card)",
-    stroke: ink(status.health),
-    "stroke-width": 2,
-    "stroke-dasharray": status.health === "bad" ? "6 4" : undefined,
+/** @type {(box: Box, status: Status) => View} What is healthy is quiet, so that trouble stands out. */
+function outline(box, { health }) {
+  const isQuiet = health === "good" || health === "offline";
+  return rectangle(box, {
+    rx: 8,
+    fill: health === "bad" ? background("bad") : "var(--card)",
+    stroke: isQuiet ? "var(--wire)" : ink(health),
+    "stroke-width": isQuiet ? 1 : 1.5,
+    "stroke-dasharray": health === "bad" ? "5 3" : undefined,
   });
+}
+
+/** @type {(name: string, status: Status, box: Box, style: CardStyle) => View} */
+function nodeTitle(name, { health, word }, box, { font, line, isWide }) {
+  const [size, y] = font > 11 ? [16, box.y + 17] : [12, box.y + 12];
+  const [left, right, state] = [box.x + PADDING, box.x + box.width - PADDING, { size: font, kind: "state", bold: true, fill: ink(health) }];
+  if (!isWide) {
+    return [icon(health, left, y, size - 1), label(name, left + size + 3, y, { size, bold: true, room: right - left - size - 3 }),
+      label(word, left, y + line, { ...state, size: font - 1, room: right - left })];
+  }
+  const room = Math.min(textWidth(word, font, true), (right - left) * 0.55);
+  return [drawnGlyph("node", left + 2, y, size + 1), label(name, left + size + 10, y, { size, bold: true, room: right - left - room - 2 * size - 16 }),
+    label(word, right - size - 4, y, { ...state, anchor: "end", room }), icon(health, right - size + 1, y, size - 1)];
+}
 
 /** @type {(scene: Scene, machine: Machine, roles: Role[], box: Box, style: CardStyle) => View} */
 export function nodeCard(scene, machine, roles, box, style) {
-  const [{ now }, { name }, { font, line, quorumLine }] = [scene, machine, style];
+  const [{ run, now }, { name }, { font, line }] = [scene, machine, style];
   const [status, quorum] = [health.nodeStatus(now, name), health.quorumStatus(now, name)];
   const [partition, isOn] = [partitionOf(now, name), now.nodes[name]?.life !== "off"];
   const inner = { x: box.x + PADDING, width: box.width - 2 * PADDING };
-  const [nameSize, top] = font > 11 ? [18, box.y + 16] : [12, box.y + 11];
-  const y = (/** @type {number} */ at) => top + at * line + (font > 11 ? 3 : 0);
-  const next = (quorumLine ?? 1) + 1;
-  const small = {
-    size: font - 1,
-    room: quorumLine === 1 && quorum ? inner.width * 0.42 : inner.width,
-  };
-  const badge = partition ? (box.width > 150 ? 50 : 15) : 0;
+  const replicasAt = box.y + style.head - 2 * style.replicas * line;
+  const noteAt = box.y + box.height - 9;
+  const former = status.health !== "bad" ? []
+    : run.topology.groups.filter((it) => !it.core && now.formerOwners[it.name] === name && now.groups[it.name] && !roles.includes(it));
   return html`<g key=${name} class="card ${status.health === "bad" ? "off" : ""}" data-node=${name}
-    data-health=${status.health}>
+    data-health=${status.health} data-quorum=${quorum?.health}>
     <g class="name" ...${selectable("node", name)}>
-      ${outline(box, status)}${icon(status.health, inner.x, top, nameSize)}
-      ${label(name, inner.x + nameSize + 4, top,
-        { size: nameSize, bold: true, room: inner.width - nameSize - 4 - badge })}
-      ${label(status.word, inner.x, y(1), { ...small, kind: "state", fill: ink(status.health) })}
-      ${
-        quorum &&
-        quorumLine &&
-        label(quorum.word, quorumLine === 1 ? inner.x + inner.width : inner.x, y(quorumLine), {
-          size: font - 1,
-          kind: "quorum",
-          fill: quorum.health === "good" ? SOFT : ink(quorum.health),
-          ...(quorumLine === 1
-            ? { anchor: "end", room: inner.width * 0.58 }
-            : { room: inner.width }),
-        })
-      }
-      ${partition && partitionBadge(partition, box, top)}
-      ${
-        isOn &&
-        style.hasMemory &&
-        machine.memory &&
-        memory(
-          scene,
-          machine.memory,
-          roles,
-          { ...inner, y: y(next) - line / 2 + 2, height: line },
-          font - 2,
-        )
-      }
-      ${isOn &&
-        replicas(scene, name, { ...inner, y: y(next + Number(style.hasMemory)), height: 0 }, style)}
+      ${outline(box, status)}${nodeTitle(name, status, box, style)}
+      ${style.hasNote && quorum && quorum.health !== "good" && label(quorum.word, inner.x, noteAt,
+        { size: font - 1, kind: "quorum", fill: ink(quorum.health), room: inner.width - (partition ? box.width > 150 ? 50 : 15 : 0) })}
+      ${partition && partitionBadge(partition, box, style.hasNote ? noteAt : box.y + 11)}
+      ${isOn && style.hasMemory && machine.memory &&
+        memory(scene, machine.memory, roles, { ...inner, y: replicasAt - line - (font > 11 ? 3 : 1), height: line }, font - 2)}
+      ${isOn && replicas(scene, name, { ...inner, y: replicasAt + line / 2 - 2, height: 0 }, style)}
     </g>
-    ${stack(scene, roles, { ...inner, y: box.y + style.head,
-      height: box.height - style.head - PADDING + GAP }, style)}
+    ${stack(scene, roles, former.map((it) => it.name), { ...inner, y: box.y + style.head, height: style.body }, style)}
   </g>`;
 }
 
 /**
- * The outline and the three lines of a box that is no node: name, kind and status.
- * @type {(name: string, what: string, status: Status, box: Box, rx?: number) => View}
+ * A box that is no node: its icon, its name, and a line of `words` about it.
+ * @type {(glyph: string, name: string, words: string, status: Status, box: Box) => View}
  */
-function smallBox(name, what, status, box, rx) {
-  const [x, room] = [box.x + 8, box.width - 14];
+function smallBox(glyph, name, words, status, box) {
+  const x = box.x + (box.width > 120 ? 32 : 8);
+  const [room, isQuiet] = [box.x + box.width - x - 5, status.health === "good"];
   return [
-    outline(box, status, rx),
-    icon(status.health, x, box.y + 14, 14),
-    label(name, x + 18, box.y + 14, { size: 14, bold: true, room: room - 18 }),
-    label(what, x, box.y + 30, { size: 12, room, fill: SOFT }),
-    label(status.word, x, box.y + 45, { size: 12, room, kind: "state", fill: ink(status.health) }),
+    outline(box, status),
+    box.width > 120 && drawnGlyph(glyph, box.x + 7, box.y + box.height / 2, 19),
+    label(name, x, box.y + 13, { bold: true, room: room - 17 }),
+    icon(status.health, box.x + box.width - 19, box.y + 12, 13),
+    label(words, x, box.y + 29, { size: 12, room, fill: isQuiet ? SOFT : ink(status.health) }),
   ];
 }
 
 /** @type {(scene: Scene, machine: Machine, box: Box) => View} */
 export function machineBox({ now }, { name, kind }, box) {
   const [status, partition] = [health.machineStatus(now, name), partitionOf(now, name)];
-  return html`<g key=${name} data-machine=${name} ...${selectable("machine", name)}>
-    ${smallBox(name, MACHINES[kind] ?? kind, status, box)}
-    ${partition && partitionBadge(partition, box, box.y + 45)}</g>`;
+  return html`<g key=${name} data-machine=${name} data-state=${status.word} ...${selectable("machine", name)}>
+    ${smallBox(kind === "client" ? "screen" : "node", name, status.health === "good" ? MACHINES[kind] ?? kind : status.word, status, box)}
+    ${partition && partitionBadge(partition, box, box.y + 31)}</g>`;
 }
 
 /**
@@ -350,12 +291,11 @@ export function machineBox({ now }, { name, kind }, box) {
  */
 export function diskBox({ now }, name, box) {
   const [status, { witness }] = [health.diskStatus(now, name), now.cluster];
-  const [kind, what] =
-    witness?.name === name ? ["witness", WITNESSES[witness.kind]] : ["disk", "disk"];
-  return html`<g key=${name} class="thing ${kind}" data-holder=${status.holder}
-    data-health=${status.health}
-    ...${selectable(kind, name)}>
-    ${smallBox(name, what, status, box, kind === "witness" ? 14 : 3)}</g>`;
+  const kind = witness?.name === name ? witness.kind : undefined;
+  const words = kind ? `witness, ${status.word.replace("held by", "on")}` : status.word;
+  return html`<g key=${name} class="thing ${kind ? "witness" : "disk"}" data-holder=${status.holder} data-health=${status.health}
+    ...${selectable(kind && kind !== "disk" ? "witness" : "disk", name)}><title>${name}, ${kind ? WITNESSES[kind] : "disk"}, ${status.word}</title>
+    ${smallBox(kind === "share" ? "folder" : kind ?? "disk", name, words, status, box)}</g>`;
 }
 
 /** @type {(scene: Scene, name: string, box: Box) => View} */
@@ -366,5 +306,5 @@ export function arrayBox({ run, now }, name, box) {
     disks.length && disks.every((it) => now.dead[it])
       ? { word: "not reachable", health: "bad" }
       : { word: "running", health: "good" };
-  return html`<g data-array=${name}>${smallBox(name, "storage array", status, box, 3)}</g>`;
+  return html`<g data-array=${name}>${smallBox("storage", name, status.health === "good" ? "storage array" : status.word, status, box)}</g>`;
 }

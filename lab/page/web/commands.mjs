@@ -1,206 +1,226 @@
-// The menus of the cluster manager: each operation of the administration API, with its cmdlet.
+// The menu entries of an administrator for each object: operations with their cmdlets, and sheets.
 
-/** @import { Click, Cluster, Command, Disk, Fields, Group, Manager, Named, Resource } from "./api.js" */
-import { quoted as q } from "./actions.mjs";
+/** @import { Click, Cluster, Entry, Sheet } from "./api.js" */
+/** @import { Placed } from "./objects.mjs" */
+/** @import { Scene } from "./types.js" */
+import * as forms from "./forms.mjs";
+import { nodeSummary, roleStatus } from "./health.mjs";
+import { statusText } from "./icons.mjs";
+import { resourceAt, resourceOfDisk, resourcesOf, roleNamed } from "./objects.mjs";
+import { call, kebab, option, quoted as q } from "./operations.mjs";
+import { quorumSheet } from "./quorum.mjs";
+import { status } from "./recording.mjs";
+import { validationReport } from "./validation.mjs";
+import { WIZARDS, newShare } from "./wizards.mjs";
 
-/** Seconds for which an operation is awaited. */
-const WAIT = 180;
-const BEST = "the best possible node";
+/** @typedef {(scene: Scene, name: string) => Entry[]} Commands */
 
-/** @type {(text: string, action: string, keys?: object) => Click} */
-export const call = (text, action, keys) => ({ text, requests: [{ do: "cluster", operation: { action, ...keys }, wait: WAIT }] });
-/** @type {(clicks: Click[], text?: string) => Click} */
-export const together = (clicks, text = clicks.map((it) => it.text).join("\n")) =>
-  ({ text, requests: clicks.flatMap((it) => it.requests) });
-/** @type {(label: string, fields: Fields, make: Command["make"]) => Command} */
-export const form = (label, fields, make) => ({ label, fields, make });
-/** @type {(label: string, text: string, action: string, keys?: object) => Command} */
-const plain = (label, ...rest) => form(label, {}, () => call(...rest));
-/** @type {(all?: Named[]) => string[]} */
-export const names = (all = []) => all.map((it) => it.name);
-/** @type {(name: string, value?: string) => string} A parameter of a cmdlet, unless it has no value. */
-const option = (name, value) => (value ? ` -${name} ${q(value)}` : "");
-/** @type {(choice: string) => string | undefined} */
-const chosen = (choice) => (choice === BEST ? undefined : choice);
-/** @type {(word: string) => string} */
-const kebab = (word) => word.replace(/\B[A-Z]/g, "-$&").toLowerCase();
-
-/** @type {Record<string, string>} */
-const NOUNS = { node: "Node", group: "Group", resource: "Resource", network: "Network", type: "ResourceType" };
-/** @typedef {{ kind: string, name?: string }} Target */
-/** @type {(target: Target) => string} */
-const getter = ({ kind, name }) => (name ? `Get-Cluster${NOUNS[kind]} ${q(name.replace(/^.*?\//, ""))}` : "Get-Cluster");
-/** @type {(value: string) => string} */
-const literal = (value) => (/^\d+$/.test(value) ? value : `'${value.replaceAll("'", "''")}'`);
-
-/** @type {(target: Target, name: string, value: string, isPrivate?: boolean) => Click} */
-export const setProperty = (target, name, value, isPrivate) => (isPrivate
-  ? call(`${getter(target)} | Set-ClusterParameter ${name} ${literal(value)}`, "set-private-property", { target, name, value })
-  : call(`(${getter(target)}).${name} = ${literal(value)}`, "set-property", { target, name, value }));
-
-/** @type {(label: string, text: string, fault: object) => Command} */
-const power = (label, text, fault) => form(label, {}, () => ({ text, requests: [{ do: "fault", fault: JSON.stringify(fault) }] }));
-
-/** @type {(node: string, manager: Manager) => Command[]} */
-export function ofNode(node, { cluster, ticket }) {
-  const [nodes, own] = [[node], q(node)];
-  return [
-    form("Pause and drain roles", { To: [BEST, ...names(cluster?.nodes).filter((it) => it !== node)] }, (to) =>
-      call(`Suspend-ClusterNode ${own} -Drain${option("TargetNode", chosen(to))}`, "drain-node", { node, to: chosen(to) })),
-    plain("Pause without draining", `Suspend-ClusterNode ${own}`, "pause-node", { node }),
-    form("Resume", { Failback: ["NoFailback", "Immediate", "Policy"] }, (how) => call(`Resume-ClusterNode ${own} -Failback ${how}`,
-      "resume-node", { node, failback: how !== "NoFailback", "by-policy": how === "Policy" })),
-    form("Start cluster service", { Option: ["Plain", "ClearQuarantine", "ForceQuorum", "PreventQuorum"] }, (how) =>
-      call(`Start-ClusterNode ${own}${how === "Plain" ? "" : ` -${how}`}`, "start-nodes", { nodes, option: kebab(how) })),
-    plain("Stop cluster service", `Stop-ClusterNode ${own}`, "stop-nodes", { nodes }),
-    plain("Evict", `Remove-ClusterNode ${own}`, "evict-nodes", { nodes }),
-    plain("Clear its configuration", `Clear-ClusterNode ${own}`, "clear-nodes", { nodes }),
-    form("Upgrade Windows", { Release: ["2025", "2022", "2019", "2016"] }, (release) =>
-      call(`# Setup of Windows Server ${release} on ${node}`, "upgrade-nodes", { nodes, release })),
-    ...(ticket ? [] : [power("Cut its power", `Stop-VM ${own} -TurnOff`, { node, do: "power-off" }),
-      power("Power it on", `Start-VM ${own}`, { node, do: "power-on" })]),
-  ];
-}
-
-/** @type {(group: string, resource: Resource, others: string[]) => Command[]} */
-function ofProduct(group, { guest, replicas }, others) {
-  const path = (/** @type {string} */ node) => `SQLSERVER:\\SQL\\${node}\\DEFAULT\\AvailabilityGroups\\${group}`;
-  if (guest) {
-    return [form("Migrate", { To: [BEST, ...others], Type: ["Live", "Quick", "Shutdown", "TurnOff"] }, (to, type) =>
-      call(`Move-ClusterVirtualMachineRole ${q(group)}${option("Node", chosen(to))} -MigrationType ${type}`,
-        "migrate-virtual-machine", { group, to: chosen(to), migration: kebab(type) }))];
-  }
-  return replicas ? [
-    form("Fail over", { To: others, "Allow data loss": false }, (to, loses) =>
-      call(`Switch-SqlAvailabilityGroup -Path ${q(path(to))}${loses && " -AllowDataLoss"}`,
-        "fail-over-availability-group", { group, to, "allow-data-loss": Boolean(loses) })),
-    form("Resume data movement", { Replica: others }, (node) =>
-      call(`dir ${q(`${path(node)}\\AvailabilityDatabases`)} | Resume-SqlAvailabilityDatabase`, "resume-replica", { group, node })),
-  ] : [];
-}
-
-/** @type {(group: Group, cluster: Cluster) => Command[]} */
-export function ofGroup({ name: group, owner, "preferred-owners": preferred }, { nodes, resources, types }) {
-  const [own, others] = [q(group), names(nodes).filter((it) => it !== owner)];
-  const ranks = nodes.slice(0, Math.max(4, preferred.length)).map((_, at) =>
-    [`Choice ${at + 1}`, [...new Set([preferred[at] ?? "none", "none", ...names(nodes)])]]);
-  return [
-    plain("Start role", `Start-ClusterGroup ${own}`, "online-group", { group }),
-    plain("Stop role", `Stop-ClusterGroup ${own}`, "offline-group", { group }),
-    form("Move", { To: [BEST, ...others] }, (to) =>
-      call(`Move-ClusterGroup ${own}${option("Node", chosen(to))}`, "move-group", { group, to: chosen(to) })),
-    ...resources.filter((it) => it.group === group).flatMap((it) => ofProduct(group, it, others)),
-    form("Preferred owners", Object.fromEntries(ranks), (...all) => {
-      const wanted = [...new Set(all)].flatMap((name) => nodes.filter((it) => it.name === name));
-      return together([setProperty({ kind: "group", name: group }, "PreferredOwners", wanted.map((it) => it.id).join())],
-        `Set-ClusterOwnerNode -Group ${own} -Owners ${names(wanted).join() || "''"}`);
-    }),
-    form("Add resource", { Name: "", Type: names(types) }, (name, type) => createResource(group, name, type)),
-    plain("Remove", `Remove-ClusterGroup ${own} -RemoveResources`, "delete-group", { group, "with-resources": true }),
-  ];
-}
-
-/** @type {(group: string, name: string, type: string, disk?: string) => Click} */
-export const createResource = (group, name, type, disk) =>
-  call(`Add-ClusterResource ${q(name)} -Group ${q(group)} -ResourceType ${q(type)}`,
-    "create-resource", { group, name, "resource-type": type, disk });
+const RELEASES = ["2025", "2022", "2019", "2016"];
 
 /**
- * A check box for each name. Additions come first, so that a list is never empty in between.
- * @type {(label: string, all: string[], now: string[], change: (name: string, remove: boolean) => Click,
- *   text?: (wanted: string[]) => string) => Command}
+ * An entry whose action is listed as `done`. `step` is the same as the keys of a lab file's step.
+ * @type {(label: string, done: string, click: Click, step?: string | false) => Entry}
  */
-const checklist = (label, all, now, change, text) => {
-  const fields = Object.fromEntries(all.map((it) => [it, now.includes(it)]));
-  return form(label, fields, (...boxes) => {
-    const wanted = Object.keys(fields).filter((_, at) => boxes[at]);
-    return together([...wanted.filter((it) => !now.includes(it)).map((it) => change(it, false)),
-      ...now.filter((it) => !wanted.includes(it)).map((it) => change(it, true))], text?.(wanted));
-  });
+const entry = (label, done, click, step) => ({ label, click: { ...click, label: done }, step: step ? `{ do: ${step} }` : undefined });
+
+/** @type {(label: string, icon: string, sheet: (cluster: Cluster, scene: Scene) => Sheet) => Entry} */
+const opening = (label, icon, sheet) => ({ label: `${label}…`, icon, sheet });
+
+/** @type {(label: string, icon: string, entries: Entry[], isDisabled?: boolean) => Entry} */
+const submenu = (label, icon, entries, isDisabled) => ({ label, icon, entries, isDisabled: isDisabled || !entries.length });
+
+/** @type {(original: Entry, warning: string) => Entry} */
+const confirmed = (original, warning) => ({ ...original, label: `${original.label}…`, icon: "close", warning });
+
+/**
+ * An entry for each node. Those that are not up, and the `owner`, cannot be chosen.
+ * @type {(scene: Scene, owner: string | undefined, make: (node: string) => Entry, nodes?: string[]) => Entry[]}
+ */
+const toNodes = ({ now }, owner, make, nodes = now.cluster.members) => nodes.map((node) => ({
+  ...make(node),
+  icon: "node",
+  note: node === owner ? "Owner now" : statusText(nodeSummary(now, node)),
+  isDisabled: node === owner || status(now.nodes[node]).is !== "up",
+}));
+
+/** @type {(node: string) => Entry[]} */
+const waysToStart = (node) => [["Normally"], ["Clear its quarantine", "ClearQuarantine"], ["Force quorum", "ForceQuorum"],
+  ["Prevent quorum", "PreventQuorum"]].map(([label, how]) => entry(label, `Started ${node}${how ? ` with ${how}` : ""}`,
+  call(`Start-ClusterNode ${q(node)}${how ? ` -${how}` : ""}`, "start-nodes", { nodes: [node], option: kebab(how ?? "Plain") }),
+  `start, node: ${node}${how ? `, ${kebab(how)}: true` : ""}`));
+
+/** @type {(node: string) => Entry[]} */
+const waysToResume = (node) => [["Fail roles back", "Immediate", ", failback: true"], ["Do not fail roles back", "NoFailback", ""],
+  ["Fail roles back by their policy", "Policy", ", failback: true, by-policy: true"]].map(([label, how, keys]) =>
+  entry(label, `Resumed ${node}`, call(`Resume-ClusterNode ${q(node)} -Failback ${how}`, "resume-node",
+    { node, failback: how !== "NoFailback", "by-policy": how === "Policy" }), `resume, node: ${node}${keys}`));
+
+/** @type {Commands} */
+function ofNode(scene, node) {
+  const [{ life, state, quorum, unreachable }, nodes, own] = [scene.now.nodes[node], [node], q(node)];
+  const drain = (/** @type {string | undefined} */ to) => entry(to ?? "Drain roles", `Drained ${node}`,
+    call(`Suspend-ClusterNode ${own} -Drain${option("TargetNode", to)}`, "drain-node", { node, to }), !to && `drain, node: ${node}`);
+  const isMember = life === "running" && quorum === "held";
+  const others = scene.now.cluster.members.filter((it) => it !== node);
+  return [
+    submenu("Pause", "pause", [drain(undefined), submenu("Drain roles to", "move", toNodes(scene, undefined, drain, others)),
+      entry("Do not drain roles", `Paused ${node}`, call(`Suspend-ClusterNode ${own}`, "pause-node", { node }), `pause, node: ${node}`)],
+    !isMember),
+    submenu("Resume", "start", waysToResume(node), state !== "Paused"),
+    submenu("Start cluster service", "start", waysToStart(node), isMember || (["off", "frozen"].includes(life) && !unreachable)),
+    { ...entry("Stop cluster service", `Stopped ${node}`, call(`Stop-ClusterNode ${own}`, "stop-nodes", { nodes }), `stop, node: ${node}`),
+      icon: "stop", isDisabled: life !== "running" },
+    submenu("Upgrade Windows", "up", RELEASES.map((release) => entry(`Windows Server ${release}`, `Upgraded ${node} to ${release}`,
+      call(`# Setup of Windows Server ${release} on ${node}`, "upgrade-nodes", { nodes, release })))),
+    confirmed(entry("Evict", `Evicted ${node}`, call(`Remove-ClusterNode ${own}`, "evict-nodes", { nodes })),
+      `${node} will no longer be a node of the cluster, and loses its vote.`),
+  ];
+}
+
+/** @type {Commands} */
+const ofMachine = ({ run }, node) => (run.topology.machines.find((it) => it.name === node)?.kind !== "member" ? [] : [
+  { ...entry("Add to the cluster", `Added ${node}`, forms.addNode(node)), icon: "plus" },
+  entry("Clear its cluster configuration", `Cleared ${node}`, call(`Clear-ClusterNode ${q(node)}`, "clear-nodes", { nodes: [node] })),
+]);
+
+/** @type {(scene: Scene, group: string, replicas: string[]) => Entry[]} */
+function ofAvailabilityGroup(scene, group, replicas) {
+  const path = (/** @type {string} */ node) => `SQLSERVER:\\SQL\\${node}\\DEFAULT\\AvailabilityGroups\\${group}`;
+  const owner = scene.now.groups[group]?.owner;
+  const failover = (/** @type {boolean} */ isForced) => toNodes(scene, isForced ? undefined : owner, (to) =>
+    entry(to, `${isForced ? "Forced" : "Failed"} ${group} over to ${to}`,
+      call(`Switch-SqlAvailabilityGroup -Path ${q(path(to))}${isForced ? " -AllowDataLoss" : ""}`,
+        "fail-over-availability-group", { group, to, "allow-data-loss": isForced }),
+      `failover, role: ${q(group)}, to: ${to}${isForced ? ", allow-data-loss: true" : ""}`), replicas);
+  return [
+    submenu("Fail over", "move", failover(false)),
+    submenu("Force failover, with data loss", "move", failover(true)),
+    submenu("Resume data movement", "start", toNodes(scene, owner, (node) => entry(node, `Resumed the replica on ${node}`,
+      call(`dir ${q(`${path(node)}\\AvailabilityDatabases`)} | Resume-SqlAvailabilityDatabase`, "resume-replica", { group, node })),
+    replicas)),
+  ];
+}
+
+/** @type {Commands} */
+function moves(scene, group) {
+  const [{ owner, guest, replicas } = {}, own] = [scene.now.groups[group] ?? undefined, q(group)];
+  const targets = (/** @type {(to?: string) => Entry} */ make) => [{ ...make(), icon: "move" }, ...toNodes(scene, owner, make)];
+  const named = (/** @type {string} */ verb, /** @type {string | undefined} */ to) =>
+    /** @type {[string, string]} */ ([to ?? "Best possible node", `${verb} ${group}${to ? ` to ${to}` : ""}`]);
+  const keys = (/** @type {string | undefined} */ to) => `role: ${own}${to ? `, to: ${to}` : ""}`;
+  const migration = (/** @type {string} */ type) => targets((to) => entry(...named("Migrated", to),
+    call(`Move-ClusterVirtualMachineRole ${own}${option("Node", to)} -MigrationType ${type}`,
+      "migrate-virtual-machine", { group, to, migration: kebab(type) }), type === "Live" && to && `migrate, ${keys(to)}`));
+  if (replicas) return ofAvailabilityGroup(scene, group, Object.keys(replicas));
+  if (guest) {
+    return [submenu("Live migration", "move", migration("Live")), submenu("Quick migration", "move", migration("Quick")),
+      submenu("Move with a restart", "move", [submenu("Shut it down", "stop", migration("Shutdown")),
+        submenu("Turn it off", "bolt", migration("TurnOff"))])];
+  }
+  return [submenu("Move", "move", targets((to) => entry(...named("Moved", to),
+    call(`Move-ClusterGroup ${own}${option("Node", to)}`, "move-group", { group, to }),
+    !roleNamed(scene, group)?.core && `move, ${keys(to)}`)))];
+}
+
+/** @type {(scene: Scene, resource: Placed, label: string) => Entry} */
+const failure = (scene, { name, path, group }, label) => ({
+  ...entry(label, `Made ${name} fail`, call(`Test-ClusterResourceFailure ${q(name)}`, "fail-resource", { resource: path })),
+  icon: "bolt",
+  fault: roleNamed(scene, group)?.core ? undefined : `{ resource: ${q(path)}, do: fail }`,
+  isDisabled: scene.now.groups[group]?.resources[name] !== "Online",
+});
+
+/** @type {Commands} */
+function ofGroup(scene, group) {
+  const [own, { word }, isCore, resources] = [q(group), roleStatus(scene.now, group), roleNamed(scene, group)?.core, resourcesOf(scene, group)];
+  const canShare = resources.some((it) => it.type === "Network Name") && resources.some((it) => it.disk);
+  return [
+    { ...entry("Start role", `Started ${group}`, call(`Start-ClusterGroup ${own}`, "online-group", { group }),
+      !isCore && `online, role: ${own}`), icon: "start", isDisabled: word === "Online" },
+    { ...entry("Stop role", `Stopped ${group}`, call(`Stop-ClusterGroup ${own}`, "offline-group", { group }),
+      !isCore && `offline, role: ${own}`), icon: "stop", isDisabled: word === "Offline" },
+    ...moves(scene, group),
+    submenu("Add resource", "plus", [
+      { ...opening("File share", "folder", (cluster) => newShare(cluster, group)), isDisabled: !canShare },
+      opening("Storage", "disk", (cluster) => forms.addStorage(cluster, group)),
+      opening("Other resource", "app", (cluster) => forms.addResource(cluster, group)),
+    ]),
+    submenu("Simulate failure", "bolt", resources.map((it) => ({ ...failure(scene, it, it.name), note: it.type }))),
+    { ...confirmed(entry("Remove", `Removed ${group}`,
+      call(`Remove-ClusterGroup ${own} -RemoveResources`, "delete-group", { group, "with-resources": true })),
+    `${group} and its resources will be deleted. Its disks return to Available Storage.`), isDisabled: isCore },
+  ];
+}
+
+/** @type {(resource: Placed) => Entry[]} */
+function ofClusteredDisk({ name, path: resource, volume }) {
+  const maintenance = (/** @type {boolean} */ on) => entry(`Turn ${on ? "on" : "off"}`, `Turned maintenance of ${name} ${on ? "on" : "off"}`,
+    call(`${on ? "Suspend" : "Resume"}-ClusterResource ${q(name)}`, "set-maintenance", { resource, on }));
+  return [submenu("Maintenance mode", "tune", [maintenance(true), maintenance(false)]), ...(volume ? [
+    entry("Remove from Cluster Shared Volumes", `Removed ${name} from Cluster Shared Volumes`,
+      call(`Remove-ClusterSharedVolume ${q(name)}`, "remove-shared-volume", { resource })),
+    opening("Write a test file", "log", (cluster) => forms.writeFile(cluster, resource, volume)),
+    opening("Read the test file", "log", (cluster) => forms.readFile(cluster, resource, volume)),
+  ] : [entry("Add to Cluster Shared Volumes", `Added ${name} to Cluster Shared Volumes`,
+    call(`Add-ClusterSharedVolume ${q(name)}`, "add-shared-volume", { resource }))])];
+}
+
+/** @type {Commands} */
+function ofResource(scene, resource) {
+  const it = resourceAt(scene, resource);
+  if (!it) return [];
+  const [{ name }, own, state] = [it, q(it.name), scene.now.groups[it.group]?.resources[it.name]];
+  return [
+    { ...entry("Bring online", `Brought ${name} online`, call(`Start-ClusterResource ${own}`, "online-resource", { resource })),
+      icon: "start", isDisabled: state === "Online" },
+    { ...entry("Take offline", `Took ${name} offline`, call(`Stop-ClusterResource ${own}`, "offline-resource", { resource })),
+      icon: "stop", isDisabled: state === "Offline" },
+    failure(scene, it, "Simulate failure"),
+    ...(it.type.endsWith("Network Name")
+      ? [entry("Repair", `Repaired ${name}`, call(`# Repair of the computer object of ${name}`, "repair-resource", { resource }))] : []),
+    ...(it.disk ? ofClusteredDisk(it) : []),
+    opening("Assign to another role", "move", (cluster) => forms.assign(cluster, it)),
+    confirmed(entry("Remove", `Removed ${name}`, call(`Remove-ClusterResource ${own}`, "delete-resource", { resource })),
+      `${name} will be deleted from the cluster.`),
+  ];
+}
+
+/** @type {Commands} */
+function ofDisk(scene, name) {
+  const resource = resourceOfDisk(scene, name);
+  return resource ? ofResource(scene, resource.path) : [opening("Add to the cluster", "plus", (cluster) => forms.addDisk(cluster, name))];
+}
+
+export const VALIDATE = { label: "Validate cluster", icon: "shield", sheet: validationReport };
+export const QUORUM = opening("Configure quorum", "vote", quorumSheet);
+export const ADD_NODE = opening("Add node", "plus", forms.addServer);
+export const ADD_DISK = opening("Add disk", "plus", (cluster) => forms.addDisk(cluster));
+export const ADD_ROLE = submenu("Add role", "plus", WIZARDS.map((it) => opening(...it)));
+
+/** @type {Entry[]} */
+const OF_CLUSTER = [
+  VALIDATE, QUORUM, ADD_NODE, ADD_ROLE,
+  submenu("Fault domains", "cluster", [
+    opening("Add", "plus", forms.addFaultDomain), opening("Arrange", "tune", forms.arrangeFaultDomains),
+    opening("Remove", "close", forms.removeFaultDomain),
+    confirmed(entry("Remove all", "Removed all fault domains",
+      call("Set-ClusterFaultDomainXML -XML '<Topology/>'", "replace-fault-domains", { domains: [] })),
+    "All sites, racks and chassis will be deleted."),
+  ]),
+  submenu("Resource types", "app", [opening("Add", "plus", forms.addType), opening("Remove", "close", forms.removeType)]),
+  submenu("Read", "log", [
+    entry("All objects", "Listed all objects", call("Get-ClusterNode; Get-ClusterGroup; Get-ClusterResource", "list-objects")),
+    entry("All properties", "Listed the properties", call("Get-Cluster | Format-List *", "get-properties", { target: { kind: "cluster" } })),
+    opening("One property", "search", forms.readProperty),
+  ]),
+  { ...confirmed(entry("Update functional level", "Updated the functional level", call("Update-ClusterFunctionalLevel", "update-functional-level")),
+    "Nodes with an older release of Windows Server can then no longer join."), icon: "up" },
+];
+
+/** @type {Record<string, Commands>} */
+const COMMANDS = {
+  cluster: () => OF_CLUSTER, node: ofNode, machine: ofMachine, group: ofGroup, resource: ofResource, disk: ofDisk, witness: () => [QUORUM],
 };
 
-/** @type {(it: Resource, nodes: string[]) => Command[]} */
-function ofDiskResource({ name, group, "shared-volume": isShared }, nodes) {
-  const [resource, own] = [`${group}/${name}`, q(name)];
-  const file = "C:\\ClusterStorage\\Volume1\\test.txt";
-  return [
-    plain("Turn on maintenance mode", `Suspend-ClusterResource ${own}`, "set-maintenance", { resource, on: true }),
-    plain("Turn off maintenance mode", `Resume-ClusterResource ${own}`, "set-maintenance", { resource, on: false }),
-    ...(isShared ? [
-      plain("Take out of Cluster Shared Volumes", `Remove-ClusterSharedVolume ${own}`, "remove-shared-volume", { resource }),
-      form("Write a test file", { On: nodes, Text: "hello" }, (node, text) =>
-        call(`Invoke-Command ${node} { Set-Content ${file} ${q(text)} }`, "write-volume", { resource, node, page: 0, text })),
-      form("Read the test file", { On: nodes }, (node) =>
-        call(`Invoke-Command ${node} { Get-Content ${file} }`, "read-volume", { resource, node, page: 0 })),
-    ] : [plain("Add to Cluster Shared Volumes", `Add-ClusterSharedVolume ${own}`, "add-shared-volume", { resource })]),
-  ];
-}
-
-/** @type {(it: Resource, cluster: Cluster) => Command[]} */
-export function ofResource(it, { nodes, groups, resources }) {
-  const [resource, own] = [`${it.group}/${it.name}`, q(it.name)];
-  const siblings = names(resources.filter((other) => other.group === it.group && other !== it));
-  return [
-    plain("Bring online", `Start-ClusterResource ${own}`, "online-resource", { resource }),
-    plain("Take offline", `Stop-ClusterResource ${own}`, "offline-resource", { resource }),
-    checklist("Possible owners", names(nodes), it["possible-owners"],
-      (node, remove) => call("", "set-possible-owners", { resource, nodes: [node], remove }),
-      (wanted) => `Set-ClusterOwnerNode -Resource ${own} -Owners ${wanted.join()}`),
-    checklist("Dependencies", siblings, it.depends.flat(), (provider, remove) =>
-      call(`${remove ? "Remove" : "Add"}-ClusterResourceDependency ${own} ${q(provider)}`, "set-dependency", { resource, provider, remove })),
-    plain("Simulate failure", `Test-ClusterResourceFailure ${own}`, "fail-resource", { resource }),
-    ...(it.type.endsWith("Network Name")
-      ? [plain("Repair", `# Repair of the computer object of ${it.name}`, "repair-resource", { resource })] : []),
-    ...(it.disk ? ofDiskResource(it, names(nodes)) : []),
-    form("Assign to another role", { Role: names(groups).filter((name) => name !== it.group) }, (group) =>
-      call(`Move-ClusterResource ${own} -Group ${q(group)}`, "move-resource", { resource, group })),
-    plain("Remove", `Remove-ClusterResource ${own}`, "delete-resource", { resource }),
-  ];
-}
-
-/** @type {(disk: Disk) => Command[]} */
-export const ofFreeDisk = ({ name, number }) =>
-  [plain("Add to the cluster", `Get-ClusterAvailableDisk | ? Number -eq ${number} | Add-ClusterDisk`, "add-disk", { disk: name })];
-
-/** @type {(name: string) => Command[]} */
-export const ofType = (name) => [plain("Remove", `Remove-ClusterResourceType ${q(name)}`, "delete-resource-type", { name })];
-
-/** @type {(name: string, cluster: Cluster) => Command[]} */
-export const ofFaultDomain = (name, cluster) => [
-  form("Set parent", { Parent: ["", ...names(cluster["fault-domains"].filter((it) => it.kind !== "node"))] }, (parent) =>
-    call(`Set-ClusterFaultDomain -Name ${q(name)} -Parent ${q(parent)}`, "set-fault-domain", { name, parent })),
-  plain("Remove", `Remove-ClusterFaultDomain -Name ${q(name)}`, "delete-fault-domain", { name }),
-];
-
-/** @type {(cluster: Cluster) => Command} */
-export function quorum({ disks, endpoints }) {
-  /** @type {Record<string, [flag: string, witness: object]>} */
-  const all = { "No witness": ["NoWitness", { kind: "none" }] };
-  for (const { name, resource } of disks) all[`Disk ${name}`] = [`DiskWitness ${q(resource?.replace(/^.*?\//, "") ?? name)}`, { kind: "disk", disk: name }];
-  for (const { name, path, cloud } of endpoints) {
-    all[`${cloud ? "Cloud" : "Share"} ${name}`] = [cloud ? `CloudWitness -AccountName ${q(name)}` : `FileShareWitness ${q(path ?? name)}`,
-      { kind: cloud ? "cloud" : "share", endpoint: name }];
-  }
-  return form("Configure quorum", { Witness: Object.keys(all), "Only the disk has a vote": false }, (choice, isOnly) =>
-    call(`Set-ClusterQuorum -${all[choice][0].replace("DiskWitness", isOnly ? "DiskOnly" : "$&")}`,
-      "set-quorum", { witness: all[choice][1], "disk-only": Boolean(isOnly) }));
-}
-
-/** @type {(manager: Manager) => Command} */
-export const addNode = ({ status, cluster }) =>
-  form("Add node", { Server: names(status.machines).filter((it) => !names(cluster?.nodes).includes(it)) }, (node) =>
-    call(`Add-ClusterNode ${q(node)}`, "add-nodes", { nodes: [node] }));
-
-/** @type {(cluster: Cluster) => Command[]} */
-export const ofCluster = ({ cluster }) => [
-  plain("Update functional level", "Update-ClusterFunctionalLevel", "update-functional-level"),
-  form("Add resource type", { Name: "", DLL: "" }, (name, dll) =>
-    call(`Add-ClusterResourceType ${q(name)} ${q(dll)}`, "create-resource-type", { name, dll })),
-  form("Add fault domain", { Name: "", Type: ["Site", "Rack", "Chassis"] }, (name, type) =>
-    call(`New-ClusterFaultDomain -Name ${q(name)} -Type ${type}`, "create-fault-domain", { domain: { name, kind: kebab(type) } })),
-  plain("Reset fault domains", "Set-ClusterFaultDomainXML -XML '<Topology/>'", "replace-fault-domains", { domains: [] }),
-  plain("List all objects", "Get-ClusterNode; Get-ClusterGroup; Get-ClusterResource", "list-objects"),
-  plain("List its properties", "Get-Cluster | Format-List *", "get-properties", { target: { kind: "cluster" } }),
-  form("Read a property", { Name: Object.keys(cluster.properties ?? {}) }, (name) =>
-    call(`(Get-Cluster).${name}`, "get-property", { target: { kind: "cluster" }, name })),
-];
+/** @type {(scene: Scene, kind: string, name: string) => Entry[]} */
+export const commandsOf = (scene, kind, name) => COMMANDS[kind]?.(scene, name) ?? [];

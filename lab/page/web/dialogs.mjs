@@ -2,6 +2,7 @@
 
 /** @import { View } from "./types.js" */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { glyph, tile } from "./icons.mjs";
 import { state, update } from "./store.mjs";
 import { find, html } from "./ui.mjs";
 
@@ -24,15 +25,17 @@ export function Dialog() {
     if (!dialog) return ref.current?.close();
     if (!ref.current?.open) ref.current?.showModal();
     // What the dialog is for gets the keyboard, not the way out.
-    find("dialog :is(.act:enabled, textarea, input, select)")?.focus();
+    (find("dialog :is(.item, textarea, input:not([type=radio]), input:checked, select)") ?? find("dialog .main:enabled"))?.focus();
   }, [dialog]);
-  const outside = (/** @type {Event} */ event) => event.target === ref.current && closeDialog();
+  // A stray click must not take what was typed into a form.
+  const outside = (/** @type {Event} */ event) => event.target === ref.current && !find("dialog form") && closeDialog();
   // The event comes later than the closing, when another dialog may be open already.
   const closed = () => !ref.current?.open && state.dialog && closeDialog();
   return html`<dialog ref=${ref} aria-labelledby="dialog-title" onClose=${closed} onMouseDown=${outside}>
     ${dialog && html`<div key=${dialog.title}>
-      <div class="bar"><h2 id="dialog-title">${dialog.title}</h2>
-        <button class="close" aria-label="Close" onClick=${closeDialog}>✕</button></div>
+      <div class="row title">${dialog.icon && tile(dialog.icon)}
+        <div><h2 id="dialog-title">${dialog.title}</h2>${dialog.about && html`<p class="soft">${dialog.about}</p>`}</div>
+        <button class="close quiet end" aria-label="Close" onClick=${closeDialog}>${glyph("close")}</button></div>
       ${dialog.content}
     </div>`}
   </dialog>`;

@@ -1,28 +1,40 @@
-// The events and the cluster logs in the cluster manager.
+// The events and the cluster logs of the nodes, up to the moment shown.
 
-/** @import { LoggedEvent, Manager } from "./api.js" */
+/** @import { LoggedEvent, Reply } from "./api.js" */
+/** @import { View } from "./types.js" */
 import { useEffect, useState } from "preact/hooks";
-import { ask } from "./administered.mjs";
+import { tryOnCopy } from "./administered.mjs";
 import { Download, openDialog } from "./dialogs.mjs";
-import { data } from "./store.mjs";
-import { Table, html, valueOf } from "./ui.mjs";
+import { select } from "./fields.mjs";
+import { statusText } from "./icons.mjs";
+import { PictureToggle } from "./list.mjs";
+import { useSearch } from "./parts.mjs";
+import { data, state } from "./store.mjs";
+import { Table, html } from "./ui.mjs";
 
 const ROWS_MAX = 300;
+/** Milliseconds for which the clock has to rest before the lab is asked again. */
+const REST = 250;
 
 /**
- * A search field, and the newest rows that have all of its words.
- * @template T
- * @param {T[]} all
- * @param {(row: T) => string} text
+ * The reply to a query, which is asked again when the lab or its moment has changed.
+ * @type {(query: object) => Reply | undefined}
  */
-function useSearch(all, text) {
-  const [words, setWords] = useState("");
-  const found = all.filter((row) => words.toLowerCase().split(" ").every((it) => text(row).toLowerCase().includes(it)));
-  const field = html`<input type="search" aria-label="Search" placeholder="Search" value=${words}
-    onInput=${(/** @type {Event} */ event) => setWords(valueOf(event))} />
-    <small role="status">${found.length} of ${all.length}${found.length > ROWS_MAX && `; the newest ${ROWS_MAX} are shown`}</small>`;
-  return { field, rows: found.slice(-ROWS_MAX) };
+function useReply(query) {
+  const [reply, setReply] = useState(/** @type {Reply | undefined} */ (undefined));
+  const { manager, run, time } = state;
+  useEffect(() => {
+    let isWanted = true;
+    const timer = setTimeout(() => tryOnCopy(undefined, query).then((it) => isWanted && setReply(it)), reply ? REST : 0);
+    return () => ((isWanted = false), clearTimeout(timer));
+  }, [JSON.stringify(query), manager?.history, data.live ? run?.frames.length : run, !manager && time]);
+  return reply;
 }
+
+/** @type {(title: string, shown: number, all: number, tools: View, content: View) => View} */
+const pane = (title, shown, all, tools, content) => html`<section id="list" aria-labelledby="list-title"><header class="row">
+  <h2 id="list-title">${title} <span class="soft">(${shown < all && `${shown} of `}${all})</span></h2>${tools}<${PictureToggle} /></header>
+  ${shown > ROWS_MAX && html`<p class="small">The newest ${ROWS_MAX} are shown.</p>`}${content}</section>`;
 
 /** @param {LoggedEvent} event */
 function explain({ id, text }) {
@@ -31,25 +43,28 @@ function explain({ id, text }) {
     ${advice && html`<p><b>Usual causes: </b>${advice[0]}.</p><p><b>Check: </b>${advice[1]}.</p>`}`);
 }
 
-/** @param {{ manager: Manager }} props */
-export function Events({ manager }) {
-  const [showsAll, setShowsAll] = useState(false);
-  const { field, rows } = useSearch(manager.events.filter((it) => showsAll || it.level !== "Information"),
-    (it) => `${it.id} ${it.node} ${it.level} ${it.text}`);
-  return html`<div class="options"><label><input type="checkbox" checked=${showsAll} onChange=${() => setShowsAll(!showsAll)} /> With information</label>${field}</div>
-    <${Table} label="Events" head=${["Event", "Level", "Time (UTC)", "Node", "Message"]} rows=${rows.toReversed().map((it) => [
-      html`<button class="link" aria-label="Explain ${it.id}" onClick=${() => explain(it)}>${it.id}</button>`,
-      it.level, new Date(it.time_ms).toISOString().slice(11, 19), it.node, it.text])} />`;
+/** @param {string} word */
+const level = (word) => (word === "Information" ? word : statusText({ word, health: word === "Warning" ? "warning" : "bad" }));
+
+export function Events() {
+  const [[showsAll, setShowsAll], { field, matches }] = [useState(false), useSearch("Search events")];
+  const all = (useReply({ do: "event-log", system: true })?.events ?? []).filter((it) => showsAll || it.level !== "Information");
+  const found = all.filter((it) => matches(`${it.id} ${it.node} ${it.level} ${it.text}`));
+  const rows = found.slice(-ROWS_MAX).reverse().map((it) => [
+    html`<button class="link" aria-label="Explain ${it.id}" onClick=${() => explain(it)}>${it.id}</button>`,
+    level(it.level), new Date(it.time_ms).toISOString().slice(11, 19), it.node, it.text]);
+  return pane("Cluster events", found.length, all.length,
+    html`${field}<label class="tick"><input type="checkbox" checked=${showsAll} onChange=${() => setShowsAll(!showsAll)} />With information</label>`,
+    html`<${Table} label="Events" head=${["Event", "Level", "Time (UTC)", "Node", "Message"]} rows=${rows} />`);
 }
 
-/** @param {{ manager: Manager }} props */
-export function ClusterLog({ manager: { status, history } }) {
-  const [[node, setNode], [log, setLog]] = [useState(status.nodes[0].name), useState("")];
-  const read = () => ask({ do: "cluster-log", node }).then((it) => setLog(it?.logs?.[node] ?? ""));
-  useEffect(() => void read(), [node, history]);
-  const { field, rows } = useSearch(log.trimEnd().split(/\r?\n/), String);
-  return html`<div class="options"><select aria-label="Node" value=${node} onChange=${(/** @type {Event} */ event) => setNode(valueOf(event))}>
-      ${status.nodes.map((it) => html`<option>${it.name}</option>`)}</select>
-      ${data.live && html`<button onClick=${read}>Refresh</button>`}<${Download} text=${log} file="${node}_cluster.log" />${field}</div>
-    <pre class="code">Get-ClusterLog -Node ${node}</pre><pre id="cluster-log">${rows.join("\n")}</pre>`;
+/** @param {{ nodes: string[] }} props */
+export function ClusterLog({ nodes }) {
+  const [[node, setNode], { field, matches }] = [useState(nodes[0]), useSearch("Search the log")];
+  const log = useReply({ do: "cluster-log", node })?.logs?.[node] ?? "";
+  const all = log.split(/\r?\n/).filter(Boolean);
+  const found = all.filter(matches);
+  return pane("Cluster log", found.length, all.length,
+    html`${field}${select("node", "Node", nodes.map((it) => [it, it]), node, setNode)}<${Download} text=${log} file="${node}_cluster.log" />`,
+    html`<pre id="cluster-log" class="scroll" tabindex="0">${found.slice(-ROWS_MAX).join("\n")}</pre>`);
 }

@@ -1,32 +1,23 @@
-// The title of the lab, and the tools at the top.
+// The bar at the top: where the reader is, whether the work is saved, and the tools.
 
-/** @import { Card, Run } from "./types.js" */
-import { openManager } from "./administered.mjs";
+/** @import { Entry } from "./api.js" */
+/** @import { Run, View } from "./types.js" */
 import { openAuditForm } from "./audit.mjs";
 import { canSimulate } from "./backend.mjs";
-import { Download, closeDialog, exportText, openDialog } from "./dialogs.mjs";
+import { Download, exportText, openDialog } from "./dialogs.mjs";
 import { closeBuilder, openBuilder } from "./editing.mjs";
+import { glyph } from "./icons.mjs";
 import { showHelp, toggleProjector } from "./keys.mjs";
 import { currentLink } from "./link.mjs";
-import { answersTo, handIn, notebook } from "./notebook.mjs";
-import { hiddenTime } from "./player.mjs";
-import { openLab } from "./runs.mjs";
-import { sheet } from "./sheet.mjs";
-import { course, data, state, update } from "./store.mjs";
+import { handIn, notebook } from "./notebook.mjs";
+import { hiddenTime, pause } from "./player.mjs";
+import { openPopup } from "./popup.mjs";
+import { showShelf } from "./start.mjs";
+import { data, state, update } from "./store.mjs";
+import { svgFile } from "./svg.mjs";
 import { OneLine, find, html } from "./ui.mjs";
 import { openLogsForm } from "./why.mjs";
-
-const LABS = data.teach ? "Lessons" : "Labs";
-
-/** @param {{ card: Card }} props */
-function LabEntry({ card: { name, title, objectives, text } }) {
-  const answers = answersTo(name);
-  const score = answers.length > 0 && `${answers.filter((it) => it.right).length} of ${answers.length} answers right`;
-  return html`<li><button class="act" onClick=${() => (closeDialog(), openLab(text))}>${title ?? name} <small>${score}</small></button>
-    <p class="small">${objectives.join(" · ") || name}</p></li>`;
-}
-
-const chooseLab = () => openDialog(LABS, html`<ol class="acts">${course.map((it) => html`<${LabEntry} card=${it} />`)}</ol>`);
+import { showWork } from "./work.mjs";
 
 function handInAnswers() {
   const save = (/** @type {string} */ name) =>
@@ -41,49 +32,72 @@ function saveDrawings(run) {
   const moment = { frame: state.frame, time: state.time, hidden: hiddenTime() };
   const link = (/** @type {string[]} */ parts) => html`<${Download} type="image/svg+xml"
     file="${run.lab.name}${parts.length > 1 ? "" : `-${parts[0]}`}.svg"
-    text=${sheet(run, moment, parts, find("style")?.textContent ?? "")} />`;
+    text=${svgFile(run, moment, parts, find("style")?.textContent ?? "")} />`;
   openDialog("Save as SVG", html`<p>The picture of this moment and the lanes, together or apart.</p>
     <div class="options">${[["picture", "lanes"], ["picture"], ["lanes"]].map(link)}</div>`);
 }
 
-/** @type {(run?: Run) => [isThere: unknown, text: string, run: () => unknown][]} */
+/** @type {(all: [isThere: unknown, label: string, icon: string, run: () => unknown][]) => Entry[]} */
+const entries = (all) => all.filter(([isThere]) => isThere).map(([, label, icon, run]) => ({ label, icon, run }));
+
+/** @type {(run?: Run) => Entry[][]} */
 const tools = (run) => [
-  [data.offers && state.view !== "start", "Home", () => update({ view: "start" })],
-  [canSimulate && data.labs.length > 1 && !state.view, LABS, chooseLab],
-  [state.view && state.run, "Back to the picture", () => update({ view: undefined })],
-  [run && (canSimulate || data.live), "Administer", () => run && openManager(title(), run.lab.text)],
-  [canSimulate && run && !state.draft, "Build", openBuilder],
-  [run && state.draft, "Close the builder", closeBuilder],
-  [canSimulate && state.view !== "manager", "Audit a cluster", openAuditForm],
-  [canSimulate && state.view !== "manager", "Read logs", openLogsForm],
-  [run?.report, "Link to this moment", async () => exportText("Link to this moment", await currentLink())],
-  [run?.copy, "Copy as lab file", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
-  [run, "Save as SVG", () => run && saveDrawings(run)],
-  [data.teach || (state.manager?.ticket && !data.live), "Hand in answers", handInAnswers],
-  [true, "Help", showHelp],
+  entries([
+    [run && !data.live && (run.report || state.manager?.start), "Link to this moment", "send",
+      async () => exportText("Link to this moment", await currentLink())],
+    [run?.copy, "Copy as lab file", "copy", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
+    [run, "Save as SVG", "screen", () => run && saveDrawings(run)],
+  ]),
+  entries([
+    [canSimulate && run && !state.draft && !state.manager, "Build", "tune", openBuilder],
+    [canSimulate, "Audit a cluster", "shield", openAuditForm],
+    [canSimulate, "Read logs", "log", openLogsForm],
+  ]),
 ];
 
 /** @param {Run} run */
-function about({ lab, report, generation, backend, seed, program, commit }) {
-  const how = report ? `seed ${seed}` : `up on ${backend}`;
+function about({ report, generation, backend, seed, program, commit }) {
+  const how = data.live ? `Running on ${backend}` : report && report.backend !== "sim" ? `Recorded on ${report.backend}` : "Simulated";
   const clocks = report?.speed && `clocks ${report.speed} times faster`;
   const by = program && `looksalive ${program}${commit ? ` (${commit})` : ""}`;
-  return [lab.name, `Windows Server ${report?.generation ?? generation}`, how, clocks, lab.level, by].filter(Boolean).join(" · ");
+  return [how, `Windows Server ${report?.generation ?? generation}`, seed && `seed ${seed}`, clocks, by].filter(Boolean).join(" · ");
 }
 
 const TITLES = { start: "looksalive", audit: "Audit a real cluster", why: "Why did it happen?" };
 
-export const title = () => (state.view === "manager" ? state.manager?.title : state.view && TITLES[state.view]) ??
+export const title = () => (state.view && TITLES[state.view]) ?? (state.audit && state.audit.lab === state.request.lab
+  ? `Audit of ${state.audit.report.cluster}` : state.manager?.title) ??
   state.run?.lab.title ?? state.run?.lab.name ?? (state.draft ? "A new cluster" : "looksalive");
 
+/** The shelf of the start screen that the open lab is from. */
+export function shelfName() {
+  const { view, manager, run, draft, audit } = state;
+  if (view || draft || audit || manager?.isOwn || !data.offers) return undefined;
+  if (manager?.ticket) return "Tickets";
+  return data.teach && data.labs.some((it) => it.text === run?.lab.text) ? "Lessons" : "Labs";
+}
+
+/** @type {(icon: string, text: string, onClick: (event: Event) => unknown, kind?: string) => View} */
+const tool = (icon, text, onClick, kind = "") =>
+  html`<button key=${text} class="quiet ${kind}" title=${text} onClick=${onClick}>${glyph(icon)}<span>${text}</span></button>`;
+
 export function Header() {
-  const { projector, note } = state;
-  const run = state.view ? undefined : state.run;
-  const shown = projector ? [[true, "Leave projector mode", toggleProjector]] : tools(run);
-  return html`<header>
-    <div class="heading"><h1>${title()}</h1><p id="about">${run && about(run)}</p></div>
-    <nav aria-label="Tools">${shown.map(([isThere, text, onClick]) =>
-      Boolean(isThere) && html`<button key=${text} onClick=${onClick}>${text}</button>`)}</nav>
+  const { projector, note, view, isSaved } = state;
+  const [run, shelf] = [view ? undefined : state.run, shelfName()];
+  const brand = html`${glyph("pulse", "good")}looksalive`;
+  const more = tools(run);
+  const openTools = (/** @type {Event} */ event) => (data.live || pause(), openPopup(event, "Tools", more, (it) => it.run?.()));
+  return html`<header id="top" class="dark row ${view === "start" ? "home" : ""}">
+    ${data.offers ? html`<button class="brand quiet" title="To the start screen" onClick=${() => (pause(), update({ view: "start" }))}>${brand}</button>`
+      : html`<span class="brand">${brand}</span>`}
+    ${shelf && html`<button class="link soft" onClick=${() => showShelf(shelf)}>${shelf}</button>${glyph("right", "soft")}`}
+    ${view !== "start" && html`<h1>${title()}</h1>`}<small id="about" title=${run && about(run)}>${run && about(run)}</small>
+    <nav aria-label="Tools" class="row">
+      ${run && state.draft && tool("close", "Close the builder", closeBuilder)}
+      ${canSimulate && data.offers && (isSaved ? tool("check", "Saved in this browser", showWork, "soft") : tool("none", "Not saved", showWork, "bad"))}
+      ${(data.teach || (state.manager?.ticket && !data.live)) && tool("send", "Hand in answers", handInAnswers)}
+      ${view !== "start" && more.flat().length > 0 && tool("more", "Tools", openTools)}
+      ${tool("screen", projector ? "Leave projector mode" : "Projector", toggleProjector)}${tool("help", "Help", showHelp)}</nav>
     <p id="note" role="status">${note}</p>
   </header>`;
 }

@@ -85,16 +85,20 @@ export function diskStatus(now, name) {
       ? now.nodes[witness.machine].life === "off"
       : now.wounds.stopped?.[witness.machine]);
   if (now.dead[name] || isHostDown) return { word: "not reachable", health: "bad", holder };
-  if (!holder) return { word: "free", health: "offline" };
+  if (!holder) return { word: now.hidesCauses ? "not held" : "free", health: "offline" };
   const health = now.nodes[holder]?.life === "running" ? "good" : "warning";
   return { word: `held by ${holder}`, health, holder };
 }
+
+/** @type {(word: string) => Status} Of the state that the cluster gives a network. */
+export const stateOfNetwork = (word) => ({ word, health: word === "Up" ? "good" : word === "Partitioned" ? "warning" : "bad" });
 
 /** @param {string[][]} partitions */
 const cut = (partitions) => `cut: ${partitions.map(listed).join(" ✕ ")}`;
 
 /** @type {(now: Snapshot, name: string) => Status} */
-export function networkStatus({ wounds }, name) {
+export function networkStatus({ wounds, hidesCauses, cluster }, name) {
+  if (hidesCauses && cluster.networks[name]) return stateOfNetwork(cluster.networks[name]);
   const { down, slow, islands, links = [] } = wounds.networks?.[name] ?? {};
   if (down) return { word: "down", health: "bad" };
   if (islands) return { word: cut(islands), health: "bad" };

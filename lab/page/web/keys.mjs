@@ -1,9 +1,9 @@
 // The keys of the page, and the help that lists them.
 
-import { closeDialog, openDialog } from "./dialogs.mjs";
-import { changeSpeed, go, goToTime, step, toggle } from "./player.mjs";
-import { statusText } from "./properties.mjs";
-import { undo } from "./runs.mjs";
+import { openDialog } from "./dialogs.mjs";
+import { undoLast } from "./history.mjs";
+import { statusText } from "./icons.mjs";
+import { changeSpeed, go, goToTime, pause, step, toggle } from "./player.mjs";
 import { data, state, update } from "./store.mjs";
 import { find, html } from "./ui.mjs";
 
@@ -31,16 +31,17 @@ const TIME_KEYS = {
   ",": [",", "one second back", () => goToTime(state.time - 1000)],
   "+": ["+", "play faster", () => changeSpeed(1)],
   "-": ["-", "play slower", () => changeSpeed(-1)],
-  Home: ["Home", "to the beginning", () => go(0)],
-  End: ["End", "to the end", () => go(Infinity)],
-  u: ["u", "undo the last action", undo],
+  Home: ["Home", "to the beginning", () => (pause(), go(0))],
+  End: ["End", "to the end", () => (pause(), go(Infinity))],
+  u: ["u", "undo the last action", undoLast],
   d: ["d", "to the first difference", () => find("[data-key=difference]")?.click()],
 };
 
 /** @type {Keys} */
 const KEYS = {
   ...(data.live ? {} : TIME_KEYS),
-  b: ["b", "to the first node, to break it", () => find(".name")?.focus()],
+  b: ["b", "to the first node; Enter opens the menu of any object", () => find("#lab .name")?.focus()],
+  "/": ["/", "search the list", () => find("main [type=search]")?.focus()],
   p: ["p", "large, for a projector, where a remote control steps too", toggleProjector],
   t: ["t", "light or dark", toggleTheme],
   "?": ["?", "this help", showHelp],
@@ -76,15 +77,14 @@ export function showHelp() {
     ...Object.values(KEYS).map(([key, does]) => [html`<kbd>${key}</kbd>`, does])];
   openDialog("Help", html`
     <table><tbody>${rows.map(([head, text]) => html`<tr><th scope="row">${head}</th><td>${text}</td></tr>`)}</tbody></table>
-    <div class="options"><button onClick=${() => (closeDialog(), toggleProjector())}>Projector</button>
-      <button onClick=${toggleTheme}>Light or dark</button></div>
+    <div class="options"><button onClick=${toggleTheme}>Light or dark</button></div>
     <p class="small">Drawn with Preact (MIT licence) and htm (Apache licence 2.0).</p>`);
 }
 
 /** @param {KeyboardEvent} event */
 export function onKey(event) {
   const target = /** @type {Element} */ (event.target);
-  const isTyped = target.closest("input, textarea, select, dialog");
+  const isTyped = target.closest("input, textarea, select, dialog") || event.defaultPrevented;
   const isPressed = event.key === " " && target.closest("button, a, summary");
   const key = KEYS[(state.projector && REMOTE[event.key]) || event.key];
   if (!key || (state.view && !"pt?".includes(event.key)) || isTyped || isPressed || event.ctrlKey || event.metaKey || event.altKey) return;

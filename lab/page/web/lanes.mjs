@@ -2,7 +2,7 @@
 // what would have come without the last action.
 
 /** @import { Axis } from "./axis.mjs" */
-/** @import { Frame, Health, Period, Run, Snapshot, View } from "./types.js" */
+/** @import { Frame, Health, Period, Run, Selection, Snapshot, View } from "./types.js" */
 import { axis } from "./axis.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
 import { histories, lostWrites } from "./recording.mjs";
@@ -77,13 +77,12 @@ function bar({ value, from, to }, row, { x, breaks }, y, height) {
   const iconAt = textAt ?? piece(18);
   return html`<g class="lane" data-health=${health}><title>${text}, ${duration(to - from)}</title>
     ${rectangle(box, {
-      rx: 2,
+      rx: 3,
       fill: box.width >= 18 || health === "good" ? background(health) : ink(health),
-      stroke: ink(health),
-      "stroke-dasharray": health === "bad" ? "4 3" : undefined,
+      stroke: "var(--card)",
     })}
     ${iconAt && icon(health, iconAt + 3, y + height / 2, 12)}
-    ${textAt && label(text, textAt + 19, y + height / 2, { size: 12 })}</g>`;
+    ${textAt && label(text, textAt + 19, y + height / 2, { size: 12, fill: ink(health) })}</g>`;
 }
 
 /**
@@ -102,14 +101,14 @@ function faultMarks(frames, x, bottom, width) {
     const first = brief(faults[0].text).replace(/^fault \d+: /, "");
     const text = isHealed ? "✓ healed" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
     const [fill, room] = [ink(isHealed ? "good" : "bad"), Math.min(textWidth(text, 12), width)];
-    const left = Math.min(x(at) + 3, width - room);
+    const left = Math.min(x(at) + 10, width - room);
     const fits = left >= free;
     if (fits) free = left + room + 8;
     return html`<g class=${isHealed ? "heal" : "fault"}><title>${text}</title>
       <path d=${path([
         [x(at), 15],
         [x(at), bottom],
-      ])} stroke=${fill} stroke-width="2"
+      ])} stroke=${fill} stroke-width="1.5"
         stroke-dasharray=${isHealed ? "5 3" : undefined} />
       ${fits && label(text, left, 8, { size: 12, fill, room })}</g>`;
   });
@@ -132,8 +131,8 @@ function lossMarks(run, x, top, bottom) {
   });
 }
 
-/** @type {(times: Axis, top: number, bottom: number, width: number) => View} */
-function scale({ x, ticks, breaks, end }, top, bottom, width) {
+/** @type {(times: Axis, top: number, bottom: number, width: number, isShort: boolean) => View} */
+function scale({ x, ticks, breaks, start, end }, top, bottom, width, isShort) {
   /**
    * Leaves out what would overlap.
    * @type {(y: number) => (text: string, middle: number) => View}
@@ -148,7 +147,7 @@ function scale({ x, ticks, breaks, end }, top, bottom, width) {
       return label(text, at, y, { size: 11, anchor: "middle", fill: SOFT });
     };
   };
-  const [tickLabel, breakLabel] = [line(bottom + 14), line(bottom + 28)];
+  const [tickLabel, breakLabel] = [line(bottom + 13), line(bottom + 28)];
   const zigzag = (/** @type {number} */ left) =>
     path(
       Array.from({ length: Math.ceil((bottom - top) / 6) + 2 }, (_, at) => [
@@ -157,7 +156,7 @@ function scale({ x, ticks, breaks, end }, top, bottom, width) {
       ]),
     );
   return html`<g class="axis"><path d=${path([
-    [x(0), bottom],
+    [x(start), bottom],
     [x(end), bottom],
   ])} stroke=${SOFT} />
     ${ticks.map(
@@ -171,7 +170,7 @@ function scale({ x, ticks, breaks, end }, top, bottom, width) {
       ({ from, to }) => html`<g class="break" fill="none">
       <path d=${zigzag((x(from) + x(to)) / 2)} stroke=${SOFT} stroke-width="8" />
       <path d=${zigzag((x(from) + x(to)) / 2)} stroke="var(--card)" stroke-width="6" />
-      ${breakLabel(`${duration(to - from)} skipped`, (x(from) + x(to)) / 2)}</g>`,
+      ${isShort ? html`<title>${duration(to - from)} skipped</title>` : breakLabel(`${duration(to - from)} skipped`, (x(from) + x(to)) / 2)}</g>`,
     )}</g>`;
 }
 
@@ -181,12 +180,37 @@ function rowTitle({ kind, names }, room) {
   return fits ? listed(names) : `${names.length} ${kind === "nodes" ? "nodes" : "roles"}`;
 }
 
+/** @type {(row: Row, selected?: Selection) => boolean} */
+const isSelected = ({ kind, names }, selected) => `${selected?.kind}s` === kind && names.includes(selected?.name ?? "");
+
 /**
- * All that does not move with the clock. What comes after the time `hidden` is covered.
- * @type {(run: Run, width: number, more?: { previous?: Run, hidden?: number }) =>
+ * The lanes that tell most, in their order: that of the selected object, then those with the most
+ * trouble after they were first healthy.
+ * @type {(run: Run, rows: Row[], count: number, hidden: number, selected?: Selection) => Row[]}
+ */
+function mostTelling(run, rows, count, hidden, selected) {
+  const weight = (/** @type {Row} */ row) => {
+    const periods = periodsOf(run, row).filter((it) => it.value && it.from <= hidden);
+    const later = periods.slice(run.report ? Math.max(0, periods.findIndex((it) => it.value.startsWith("good"))) : 0);
+    const isCore = row.kind === "groups" && run.topology.groups.find((it) => it.name === row.shown)?.core;
+    return (isSelected(row, selected) ? 6 : 0) + (isCore ? -3 : 0) + (later.some((it) => it.value.startsWith("bad")) ? 2 : Number(later.length > 1));
+  };
+  const chosen = rows.map((row) => ({ row, weight: weight(row) })).sort((a, b) => b.weight - a.weight).slice(0, count);
+  return rows.filter((it) => chosen.some(({ row }) => row === it));
+}
+
+/** @type {(actions: number[], x: Axis["x"]) => View} The number of each action at its time, where there is room. */
+const actionMarks = (actions, x) => actions.map((at, place) => (place + 1 === actions.length || x(actions[place + 1]) - x(at) > 12) && html`
+  <g class="action"><circle cx=${round(x(at))} cy="8" r="8" fill="var(--main)" />
+    ${label(`${place + 1}`, x(at), 8, { size: 11, bold: true, anchor: "middle", fill: "var(--card)" })}</g>`);
+
+/**
+ * All that does not move with the clock. What comes after the time `hidden` is covered. With `few`,
+ * only so many lanes are drawn. `actions` are the times of the reader's actions.
+ * @type {(run: Run, width: number, more?: { previous?: Run, hidden?: number, few?: number, selected?: Selection, actions?: number[] }) =>
  *   { drawing: View, height: number, times: Axis, cursor: (time: number) => View }}
  */
-export function lanes(run, width, { previous, hidden = Infinity } = {}) {
+export function lanes(run, width, { previous, hidden = Infinity, few, selected, actions = [] } = {}) {
   const [own, core] = [false, true].map((is) =>
     run.topology.groups.filter((it) => it.core === is).map((it) => it.name),
   );
@@ -195,11 +219,11 @@ export function lanes(run, width, { previous, hidden = Infinity } = {}) {
     ...rowsOf(run, "groups", own),
     ...rowsOf(run, "groups", core),
   ];
-  const rows = all.slice(0, ROWS_MAX);
+  const rows = few ? mostTelling(run, all, few, hidden, selected) : all.slice(0, ROWS_MAX);
   const [top, left, pitch] = [
     20,
-    width < 600 ? 84 : 124,
-    (rows.length > 16 ? 18 : 23) + (previous ? 5 : 0),
+    width < 600 || few ? 84 : 124,
+    (rows.length > 16 ? 18 : few ? 20 : 23) + (previous ? 5 : 0),
   ];
   const [bottom, times] = [
     top + rows.length * pitch + 2,
@@ -207,7 +231,7 @@ export function lanes(run, width, { previous, hidden = Infinity } = {}) {
   ];
   const { x } = times;
   const losses = hidden < Infinity ? [] : lossMarks(run, x, top - 2, bottom);
-  const height = bottom + (times.breaks.length || all.length > ROWS_MAX || losses.length ? 36 : 22);
+  const height = bottom + ((!few && (times.breaks.length || all.length > ROWS_MAX)) || losses.length ? 36 : 20);
   const bars = (
     /** @type {Run} */ of,
     /** @type {Row} */ row,
@@ -216,22 +240,23 @@ export function lanes(run, width, { previous, hidden = Infinity } = {}) {
   ) =>
     periodsOf(of, row)
       .filter((it) => it.value && it.from <= hidden)
-      .map((it) => bar({ ...it, to: Math.min(it.to, hidden) }, row, times, y, size));
+      .map((it) => bar({ ...it, to: Math.min(it === periodsOf(of, row).at(-1) && !of.report ? times.end : it.to, hidden) }, row, times, y, size));
   const lane = (/** @type {Row} */ row, /** @type {number} */ at) => {
-    const [y, size] = [top + at * pitch, pitch - (previous ? 9 : 4)];
+    const [y, size] = [top + at * pitch, pitch - (previous ? 7 : 2)];
     return html`<g class="row"><title>${listed(row.names)}</title>
-      ${label(rowTitle(row, left - 6), 0, y + size / 2, { room: left - 6 })}
-      ${bars(run, row, y, size)}${previous && bars(previous, row, y + size + 2, 3)}</g>`;
+      ${label(rowTitle(row, left - 8), left - 8, y + size / 2,
+        { size: 12, bold: true, anchor: "end", room: left - 8, fill: isSelected(row, selected) ? "var(--main)" : undefined })}
+      ${bars(run, row, y, size)}${previous && bars(previous, row, y + size + 1, 3)}</g>`;
   };
   const veil = { x: x(hidden), y: top - 2, width: width - x(hidden), height: bottom - top };
-  const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width)}${losses}
+  const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width, Boolean(few))}${losses}
     ${faultMarks(
       run.frames.filter((it) => it.at < hidden),
       x,
       bottom,
       width,
     )}
-    ${all.length > ROWS_MAX &&
+    ${actionMarks(actions, x)}${!few && all.length > ROWS_MAX &&
       label(`${all.length - ROWS_MAX} more lanes`, 0, bottom + 28, { size: 11, fill: SOFT })}
     ${
       hidden < Infinity && [

@@ -6,8 +6,8 @@ import { cardStyle } from "./cards.mjs";
 import { grouped } from "./text.mjs";
 
 /** The size of a box that is no node. */
-const [SMALL_WIDTH, SMALL_HEIGHT] = [132, 56];
-const [CARD_WIDTH_MAX, BAR_HEIGHT, ROW_GAP, SITE_PADDING, CABLE_GAP] = [300, 26, 12, 6, 4];
+const [SMALL_WIDTH, SMALL_HEIGHT] = [146, 40];
+const [CARD_WIDTH_MAX, BAR_HEIGHT, ROW_GAP, SITE_PADDING, CABLE_GAP] = [230, 22, 10, 6, 4];
 /** Disks of one array that are drawn; the table Disks has the others. */
 const DISKS_MAX = 24;
 
@@ -75,7 +75,7 @@ function zonesOf(run) {
  *   { columns: Column[], card: number }}
  */
 function divide({ members: { length: nodes } }, zones, width, gutter) {
-  const narrowest = nodes > 16 ? 62 : nodes > 8 ? 76 : 104;
+  const narrowest = nodes > 16 ? 62 : nodes > 8 ? 66 : 104;
   const count = (/** @type {Zone} */ it, /** @type {number} */ rows) =>
     Math.max(1, Math.ceil(it.nodes ? it.nodes / rows : it.stations.length / Math.max(3, rows)));
   const small = width < 500 ? narrowest : SMALL_WIDTH;
@@ -206,7 +206,7 @@ function storage({ topology }, placed, top, width) {
     const bar = {
       name,
       x: 2,
-      y: (y += BAR_HEIGHT),
+      y: (y += 15),
       width: width - 4,
       more: own.length - DISKS_MAX,
     };
@@ -231,7 +231,7 @@ function storage({ topology }, placed, top, width) {
       const row = Math.floor(at / perRow);
       const box = {
         x: left + (at % perRow) * pitch,
-        y: bar.y + 16 + row * (SMALL_HEIGHT + 8),
+        y: bar.y + 13 + row * (SMALL_HEIGHT + 8),
         width: SMALL_WIDTH,
         height: SMALL_HEIGHT,
       };
@@ -278,29 +278,28 @@ const uplinks = ({ topology }, routers, networks) =>
 
 /**
  * The layout for a width. It is wider if the sites do not fit side by side.
- * @type {(run: Run, wanted: number) => Layout}
+ * @type {(run: Run, wanted: number, hasSummary?: boolean) => Layout}
  */
-export function layOut(run, wanted) {
+export function layOut(run, wanted, hasSummary = true) {
   const { topology } = run;
   const zones = zonesOf(run);
   const left = CABLE_GAP * (1.5 + Math.max(1, ...zones.map((it) => it.networks.length)));
-  const gutter = { left, all: left + CABLE_GAP * (1 + topology.arrays.length) };
+  const gutter = { left, all: left + CABLE_GAP * (1 + topology.arrays.length) + (run.members.length > 4 ? 0 : 10) };
   const { columns, card } = divide(run, zones, wanted, gutter.all);
   const width = Math.max(wanted, ...columns.map((it) => it.x + it.width + 1));
   const style = cardStyle(run, card);
   const hasAlarm = run.frames.some((it) =>
     Object.values(it.groups ?? {}).some((role) => role?.split_brain),
   );
-  const summaryLines = width < 560 ? 2 : 1;
-  const lost = { x: 2, y: 22 * (summaryLines + Number(hasAlarm)), width: width - 4, height: 24 };
-  const top = lost.y + lost.height;
+  const summaryLines = !hasSummary ? 0 : width < 560 ? 2 : 1;
+  const top = 22 * (summaryLines + Number(hasAlarm));
   const routers = stackBars(
     topology.routers.map((it) => [it.name, [{ x: 1, width: width - 2 }]]),
     top,
   );
   const siteTop = top + routers.length * BAR_HEIGHT + (topology.sites.length ? 10 : 0);
   const networks = networkBars(run, columns, siteTop + (topology.sites.length ? 20 : 0));
-  const cardTop = Math.max(siteTop, ...networks.map((it) => it.y)) + 20;
+  const cardTop = Math.max(siteTop, ...networks.map((it) => it.y)) + 14;
   const stations = columns.flatMap((it) => place(it, cardTop, style.height, gutter));
   const boxes = stations.flatMap((it) => [it.box, ...it.below]);
   const siteBottom =
@@ -313,9 +312,10 @@ export function layOut(run, wanted) {
     width: width - 1,
     height: siteBottom - siteTop,
   });
+  const lost = { x: 2, y: bottom + 2, width: width - 4, height: 22 };
   return {
     width,
-    height: bottom + 8,
+    height: lost.y + lost.height,
     summaryLines,
     style,
     routers,

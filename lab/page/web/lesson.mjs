@@ -1,6 +1,6 @@
 // The way through the questions of a lesson.
 
-/** @import { Action, Question } from "./types.js" */
+/** @import { Question } from "./types.js" */
 import { answerTo, forget, lessonRun, openQuestion, record } from "./notebook.mjs";
 import { go, pause, toggle } from "./player.mjs";
 import { perform, pushed, show, simulate } from "./runs.mjs";
@@ -27,8 +27,8 @@ export function answer(question, given) {
   record(question, given, normal(given) === normal(question.answer));
 }
 
-/** @type {(task: Question, action: Action) => Promise<void>} */
-export async function tryCommand(task, { label, step }) {
+/** @type {(task: Question, label: string, step: string) => Promise<void>} */
+export async function tryCommand(task, label, step) {
   const commands = [state.request.deed?.[1], step].filter(Boolean).join("; ");
   const wanted = { ...state.request, deed: /** @type {[number, string]} */ ([task.line, commands]), until: 0 };
   const run = !state.busy && await simulate(wanted, label);

@@ -1,105 +1,100 @@
-// The lists of the cluster manager. A click on a name, or a right click on its row, opens its menu.
+// The rows of the lists of objects, with the columns of Failover Cluster Manager.
 
-/** @import { Cluster, Command, Manager, Named, Resource } from "./api.js" */
-/** @import { View } from "./types.js" */
-import * as commands from "./commands.mjs";
-import { openDialog } from "./dialogs.mjs";
-import { CommandButton, openContextMenu } from "./forms.mjs";
-import { Table, html, linked } from "./ui.mjs";
-import { newRoles, newShare } from "./wizards.mjs";
+/** @import { Row, Scene, Snapshot, Status } from "./types.js" */
+import { CLUSTER_USE } from "./cables.mjs";
+import { MACHINES, WITNESSES } from "./cards.mjs";
+import * as health from "./health.mjs";
+import { quorateNode, resourceIcon, resourceOfDisk, resourceStatus, resourcesOf, roleType, rolesOf } from "./objects.mjs";
+import { MEANINGS } from "./properties.mjs";
+import { capacity, listed } from "./text.mjs";
 
-/** @typedef {{ manager: Manager, cluster: Cluster }} Props */
-
-/** @type {(state?: string) => View} */
-function health(state = "") {
-  const [kind, sign] = /^(Up|Online|served)$/.test(state) ? ["good", "✓"] : /Down|Failed|not/.test(state) ? ["bad", "✕"] : ["unsure", "!"];
-  return state && html`<b class=${kind}>${sign} ${state}</b>`;
+/** @type {(now: Snapshot, name: string) => string} */
+function roleInformation(now, name) {
+  const { resources = {}, replicas } = now.groups[name] ?? {};
+  const states = Object.values(resources);
+  const online = states.filter((it) => it === "Online").length;
+  return [
+    online < states.length && `${online} of ${states.length} online`,
+    states.length > 0 && !now.served[name]?.by && (online < states.length ? "clients wait" : "Clients wait"),
+    ...Object.entries(replicas ?? {}).map((it) => it.join(": ")),
+  ].filter(Boolean).join("; ");
 }
 
-/** @type {(object: Named, kind: string, menu: () => Command[], cells: View[], path?: string) => View} */
-function row(object, kind, menu, cells, path = object.name) {
-  const open = (/** @type {Event} */ event) => {
-    event.preventDefault();
-    openContextMenu(object, menu(), { kind, name: path });
-  };
-  return html`<tr key=${path} class="of-${kind}" onContextMenu=${open}>
-    <th scope="row"><button class="link" data-object=${path} aria-haspopup="dialog" onClick=${open}>${object.name}</button></th>
-    ${cells.map((it) => html`<td>${it}</td>`)}</tr>`;
+/** @type {(now: Snapshot, name: string) => string} */
+function ownerOf({ groups }, name) {
+  const { owner = "", owners } = groups[name] ?? {};
+  return owners ? listed(owners) : owner ?? "";
 }
 
-/** @type {(all: Command[]) => View} */
-const buttons = (all) => all.map((it) => html`<${CommandButton} command=${it} />`);
+/** @type {(scene: Scene) => Row[]} */
+const roles = (scene) => rolesOf(scene).map((role) => {
+  const [{ now }, { name }, { type, icon }] = [scene, role, roleType(role)];
+  const status = health.roleStatus(now, name);
+  const priority = MEANINGS.Priority[now.properties[`group ${name}`]?.Priority ?? role.priority] ?? "";
+  return { kind: "group", name, icon, cells: [name, status, type, ownerOf(now, name), priority, roleInformation(now, name)] };
+});
 
-/** @type {(it: Resource, cluster: Cluster, cells: View[]) => View} */
-const resourceRow = (it, cluster, cells) =>
-  row(it, "resource", () => commands.ofResource(it, cluster), [health(it.state), ...cells], `${it.group}/${it.name}`);
+/** @type {(scene: Scene) => Row[]} */
+const nodes = ({ run, now }) => now.cluster.members.map((name) => {
+  const [{ state, life }, own] = [now.nodes[name], health.nodeSummary(now, name)];
+  const { votes = 1, site = "" } = run.topology.machines.find((it) => it.name === name) ?? {};
+  const voters = quorateNode(now)?.voters;
+  const isUnnoticed = life !== "running" && state === "Up" && voters;
+  const word = isUnnoticed || (life !== "running" && voters) ? state : own.word;
+  const information = isUnnoticed ? `${own.word}; the cluster has not noticed yet` : word === own.word ? "" : own.word.split(",")[0];
+  return { kind: "node", name, icon: "node", cells: [name, { ...own, word }, now.properties[`node ${name}`]?.NodeWeight ?? `${votes}`,
+    voters ? `${Number(voters.includes(name))}` : "–", site ?? "", information] };
+});
 
-/** @param {Resource} it */
-const information = ({ replicas, guest, disk, private: own }) =>
-  replicas?.map((it) => `${it.node}: ${it.role}, ${it.state}`).join("; ") ?? guest?.state ?? disk ?? String(own?.Address ?? own?.Name ?? own?.Path ?? "");
+/** @type {(scene: Scene) => Row[]} */
+const disks = (scene) => Object.entries(scene.run.topology.capacities).map(([name, bytes]) => {
+  const [{ now }, resource] = [scene, resourceOfDisk(scene, name)];
+  const use = now.cluster.witness?.name === name ? "Disk Witness in Quorum"
+    : resource?.volume ? "Cluster Shared Volume" : resource?.group ?? "Not in the cluster";
+  return { kind: "disk", name, icon: "disk", cells: [resource?.name ?? name, resource ? resourceStatus(now, resource) : "", use,
+    resource ? ownerOf(now, resource.group) : "", capacity(bytes), [resource?.volume, resource && name].filter(Boolean).join(" on ")] };
+});
 
-/** @param {Props & { isCore?: boolean }} props */
-function Groups({ manager, cluster, isCore = false }) {
-  const rows = cluster.groups.filter((it) => it.core === isCore && it.name !== "Available Storage").flatMap((group) => {
-    const isServed = manager.status.groups.find((it) => it.name === group.name)?.is_served;
-    const menu = () => [...commands.ofGroup(group, cluster), ...newShare(group.name, cluster)];
-    return [row(group, "group", menu, [health(group.state), "Role", group.owner, !isCore && `Clients are ${isServed ? "" : "not "}served`]),
-      ...cluster.resources.filter((it) => it.group === group.name).map((it) => resourceRow(it, cluster, [it.type, "", information(it)]))];
+/** @type {(scene: Scene) => Row[]} */
+const networks = ({ run: { topology }, now }) => topology.networks
+  .filter(({ name }) => topology.machines.some((it) => now.cluster.members.includes(it.name) && it.networks.includes(name)))
+  .map(({ name, role, subnet }) => {
+    const [state, own] = [now.cluster.networks[name], health.networkStatus(now, name)];
+    const use = MEANINGS.Role[now.properties[`network ${name}`]?.Role] ?? CLUSTER_USE[role];
+    const status = state ? health.stateOfNetwork(state) : "–";
+    return { kind: "network", name, icon: "net", cells: [name, status, use, subnet, own.word === "Up" || own.word === state ? "" : own.word] };
   });
-  return html`<${Table} label="Roles and resources" head=${["Name", "Status", "Type", "Owner node", "Information"]} rows=${rows} />`;
+
+/** @type {(scene: Scene) => Row[]} The cluster itself, and what has no other list. */
+function cluster({ run: { topology }, now }) {
+  const [{ witness, members }, votes] = [now.cluster, quorateNode(now)?.votes];
+  /** @type {(kind: string, name: string, icon: string, status: Status, type: string, information?: string) => Row} */
+  const row = (kind, name, icon, status, type, information = "") => ({ kind, name, icon, cells: [name, status, type, information] });
+  return [
+    row("cluster", topology.cluster, "cluster", votes ? { health: "good", word: "Quorum" } : { health: "bad", word: "No quorum" }, "Cluster",
+      votes && `${votes.have} of ${votes.total} votes, ${votes.needed} needed`),
+    ...topology.groups.filter((it) => it.core && !it.isStorage && now.groups[it.name]).map(({ name }) =>
+      row("group", name, "role", health.roleStatus(now, name), "Core resources", ownerOf(now, name) && `On ${ownerOf(now, name)}`)),
+    ...(witness && witness.kind !== "disk"
+      ? [row("witness", witness.name, "vote", health.diskStatus(now, witness.name), WITNESSES[witness.kind])] : []),
+    ...topology.routers.map(({ name }, at) => row("router", name, "net", health.routerStatus(now, at), "router")),
+    ...topology.machines.filter((it) => !members.includes(it.name)).map(({ name, kind }) =>
+      row("machine", name, "node", health.machineStatus(now, name), MACHINES[kind] ?? kind, "Not in the cluster")),
+  ];
 }
 
-/** @param {Cluster} cluster */
-function validate({ advice, nodes, networks, interfaces, resources }) {
-  const broken = [...nodes, ...networks, ...interfaces, ...resources].filter((it) => !/^(Up|Online)$/.test(it.state ?? ""));
-  openDialog("Validation report", html`<pre class="code">Test-Cluster -Include 'Cluster Configuration'</pre>
-    ${broken.map((it) => html`<p><b class="unsure">Warning: </b>${it.name} is ${it.state}.</p>`)}
-    ${advice.map((it) => html`<p><b class=${it.error ? "bad" : "unsure"}>${it.error ? "Error" : "Warning"}: </b>${it.text} <small>${linked(it.source)}</small></p>`)}
-    <p>${broken.length + advice.length} findings in the states and the configuration. Storage is not tested here.</p>`);
-}
+/** @type {(scene: Scene, group: string) => Row[]} */
+export const resourceRows = (scene, group) => resourcesOf(scene, group).map((it) => {
+  const { Address, Network, Name, DnsName, Path, ServiceName, CommandLine } = scene.now.properties[`resource ${it.path}`] ?? {};
+  const information = it.disk ?? (Address ? `${Address}${Network ? ` on ${Network}` : ""}` : DnsName ?? Name ?? Path ?? ServiceName ?? CommandLine);
+  return { kind: "resource", name: it.path, icon: resourceIcon(it.type), cells: [it.name, resourceStatus(scene.now, it), it.type, information ?? ""] };
+});
 
-/** @param {Props} props */
-export function Summary({ manager, cluster }) {
-  const { votes } = manager.status;
-  const domains = cluster["fault-domains"].map((it) => row(it, "domain", () => commands.ofFaultDomain(it.name, cluster), [it.kind, it.parent]));
-  return html`<div class="options">${buttons([commands.quorum(cluster), commands.addNode(manager)])}
-      <button onClick=${() => validate(cluster)}>Validate cluster</button>
-      <button data-object="cluster" onClick=${() => openContextMenu(cluster.cluster, commands.ofCluster(cluster), { kind: "cluster" })}>Properties and more …</button></div>
-    <p>${cluster.cluster.name}${votes && ` has ${votes.have} of ${votes.total} votes, and needs ${votes.needed}.`}</p>
-    <h3>Cluster core resources</h3><${Groups} manager=${manager} cluster=${cluster} isCore />
-    <details><summary>Fault domains</summary><${Table} label="Fault domains" head=${["Name", "Type", "Parent"]} rows=${domains} /></details>
-    <details><summary>Resource types</summary><${Table} label="Resource types" head=${["Name"]}
-      rows=${cluster.types.map((it) => row(it, "type", () => commands.ofType(it.name), []))} /></details>`;
-}
-
-/** @param {Props} props */
-export const Roles = (props) => html`<div class="options">${buttons(newRoles(props.cluster))}</div><${Groups} ...${props} />`;
-
-/** @param {{ manager: Manager, cluster?: Cluster }} props */
-export function Nodes({ manager, cluster }) {
-  const rows = manager.status.nodes.map(({ name, state, machine }) => {
-    const known = cluster?.nodes.find((it) => it.name === name);
-    const shown = state === "Quarantined" || state === "Isolated" || !cluster ? state ?? "Down" : known?.state ?? "Evicted";
-    return row(known ?? { name }, "node", () => commands.ofNode(name, manager), [health(shown),
-      ...["NodeWeight", "DynamicWeight"].map((it) => String(known?.properties?.[it] ?? "")), machine === "off" ? "unreachable" : machine]);
-  });
-  return html`${cluster && html`<div class="options">${buttons([commands.addNode(manager)])}</div>`}
-    <${Table} label="Nodes" head=${["Name", "Status", "Assigned vote", "Current vote", "Cluster service"]} rows=${rows} />`;
-}
-
-/** @param {Props} props */
-export function Storage({ cluster }) {
-  const rows = cluster.disks.map((disk) => {
-    const [it, rest] = [cluster.resources.find((one) => one.disk === disk.name), [disk.holder, disk.name, `${+(disk.size / 2 ** 30).toFixed(2)} GiB`]];
-    return it ? resourceRow(it, cluster, [it["shared-volume"] ? "Cluster Shared Volume" : it.group, ...rest])
-      : row(disk, "disk", () => commands.ofFreeDisk(disk), ["", "Not in the cluster", ...rest]);
-  });
-  return html`<${Table} label="Disks" head=${["Name", "Status", "Assigned to", "Owner node", "LUN", "Capacity"]} rows=${rows} />`;
-}
-
-/** @param {Props} props */
-export const Networks = ({ cluster: { networks, interfaces } }) => html`
-  <${Table} label="Networks" head=${["Name", "Status", "Subnet", "Cluster use"]} rows=${networks.map((it) => row(it, "network", () => [],
-    [health(it.state), it.address, ["None", "Cluster only", "Client only", "Cluster and client"][Number(it.properties?.Role)]]))} />
-  <h3>Network connections</h3><${Table} label="Network connections" head=${["Node", "Network", "Status", "Address"]}
-    rows=${interfaces.map((it) => [it.node, it.network, health(it.state), it.address])} />`;
+/** @type {Record<string, { title: string, icon: string, head: string[], rows: (scene: Scene) => Row[] }>} */
+export const LISTS = {
+  cluster: { title: "Cluster", icon: "cluster", head: ["Name", "Status", "Type", "Information"], rows: cluster },
+  roles: { title: "Roles", icon: "role", head: ["Name", "Status", "Type", "Owner node", "Priority", "Information"], rows: roles },
+  nodes: { title: "Nodes", icon: "node", head: ["Name", "Status", "Assigned vote", "Current vote", "Site", "Information"], rows: nodes },
+  disks: { title: "Disks", icon: "disk", head: ["Name", "Status", "Assigned to", "Owner node", "Capacity", "Information"], rows: disks },
+  networks: { title: "Networks", icon: "net", head: ["Name", "Status", "Cluster use", "Subnet", "Information"], rows: networks },
+};

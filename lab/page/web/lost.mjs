@@ -1,4 +1,4 @@
-// The line above the picture with the roles that are lost, so that they are in sight in any lab.
+// The line under the picture with the roles that are lost, so that they are in sight in any lab.
 
 /** @import { Box, CardStyle, Role, Scene, Status, View } from "./types.js" */
 import { unowned } from "./cards.mjs";

@@ -3,6 +3,7 @@
 /** @import { LogEvent, Role, Run, Silence, Snapshot, Workload } from "./types.js" */
 import { useMemo } from "preact/hooks";
 import { histories, lastIndex } from "./recording.mjs";
+import { state } from "./store.mjs";
 import { counted, grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
@@ -97,6 +98,7 @@ function ClientLine({ alike, time, isRest }) {
     ? html`<b class="good">${isOne ? "is" : "are"} served</b> by ${
       nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`
     : isRest ? html`<b class="bad">${wait}</b>`
+    : state.manager && !isAffected ? html`<b class="bad">${wait}</b>`
     : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)} ${isOne && html`<small>${outage}</small>`}`
     : `${wait} for ${isOne ? "it" : "them"} to start`;
   return html`<li class="client">${isOne ? "A client" : "Clients"} of ${roles} ${what}</li>`;

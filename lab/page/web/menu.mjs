@@ -1,63 +1,112 @@
-// What selecting an object opens: its actions and its properties.
+// Selecting an object, opening its menu, and carrying an entry out.
 
-/** @import { Action } from "./types.js" */
-import { useState } from "preact/hooks";
-import { actionsFor } from "./actions.mjs";
-import { canSimulate } from "./backend.mjs";
-import { closeDialog, openDialog } from "./dialogs.mjs";
+/** @import { Cluster, Entry, Target } from "./api.js" */
+/** @import { Scene, Selection } from "./types.js" */
+import { ask, errorOf, execute, showOutput } from "./administered.mjs";
+import { canAct } from "./backend.mjs";
+import { commandsOf } from "./commands.mjs";
+import { showError } from "./dialogs.mjs";
+import { faultsOf } from "./faults.mjs";
+import { confirmation } from "./forms.mjs";
 import { openTask, tryCommand } from "./lesson.mjs";
-import { performLive } from "./live.mjs";
-import { pause } from "./player.mjs";
-import { Properties } from "./properties.mjs";
+import { resourceOfDisk, roleNamed } from "./objects.mjs";
+import { go, pause } from "./player.mjs";
+import { openPopup } from "./popup.mjs";
 import { actionTime, perform } from "./runs.mjs";
-import { data, state } from "./store.mjs";
-import { html } from "./ui.mjs";
+import { propertySheet } from "./settings.mjs";
+import { openSheet } from "./sheet.mjs";
+import { currentScene, state, update } from "./store.mjs";
 
 /** What a page says that cannot run labs. */
 export const ONLY_A_RECORDING = "This page is a recording without the simulator, so nothing can be changed. " +
   "To break things, open its lab file with `looksalive open FILE`.";
 
-/** @param {{ before: string, text: string, copied: string }} props */
-function Code({ before, text, copied }) {
-  const [isCopied, setCopied] = useState(false);
-  const copy = () => navigator.clipboard?.writeText(copied).then(() => setCopied(true));
-  return html`<p class="code"><span>${before}${text}</span>
-    <button class="copy" aria-label="Copy ${copied}" onClick=${copy}>${isCopied ? "copied" : "copy"}</button></p>`;
+/** @type {Record<string, string>} */
+const LISTS = { node: "nodes", disk: "disks", network: "networks", group: "roles" };
+
+/**
+ * Selects an object everywhere, and shows its list unless `keepsList`.
+ * @type {(object: Selection, keepsList?: boolean) => void}
+ */
+export function select(object, keepsList) {
+  const scene = currentScene();
+  const role = scene && object.kind === "group" ? roleNamed(scene, object.name) : undefined;
+  const disk = role?.isStorage && role.resources[0]?.disk;
+  const selected = disk ? { kind: "disk", name: disk } : object;
+  const list = role?.core && !disk ? "cluster" : LISTS[selected.kind] ?? "cluster";
+  update({ selected, ...(!keepsList && { list }) });
 }
 
-/** @param {{ action: Action, onChoose?: (action: Action) => void }} props */
-function Entry({ action, onChoose }) {
-  const { label, fault, step, shell } = action;
-  const line = fault ? `- fault: ${fault}` : `- ${step}`;
-  const choose = () => {
-    closeDialog();
-    onChoose?.(action);
-  };
-  return html`<li><button class="act" disabled=${!onChoose} onClick=${choose}>${label}</button>
-    <${Code} before="" text=${line} copied=${line} />
-    ${shell && html`<${Code} before="PS> " text=${shell} copied=${shell} />`}</li>`;
+/** @type {(target: Target, label?: string) => Entry} */
+export const propertiesEntry = (target, label = "Properties") => ({ label, icon: "tune", sheet: (cluster) => propertySheet(cluster, target) });
+
+/** @type {(scene: Scene, object: Selection) => Entry[]} */
+function properties(scene, { kind, name }) {
+  const resource = kind === "disk" && resourceOfDisk(scene, name);
+  if (resource) return [propertiesEntry({ kind: "resource", name: resource.path })];
+  if (kind === "cluster") return [propertiesEntry({ kind })];
+  return ["node", "group", "resource", "network"].includes(kind) ? [propertiesEntry({ kind, name })] : [];
 }
 
-/** @type {(kind: string, name: string) => void} */
-export function openMenu(kind, name) {
-  const { run, frame } = state;
-  if (!run) return;
-  const now = run.snapshots[frame];
-  const [actions, task] = [actionsFor(kind, run, now, name), openTask()];
-  /** @type {(offered: Action[], when: string, onChoose?: (action: Action) => void) => void} */
-  const showMenu = (offered, when, onChoose) => openDialog(name, html`<div class="selected">
-    <div><h3>Actions</h3><p>${offered.length ? when : "Nothing can be done to it now."}</p>
-      <ul class="acts">${offered.map((it) =>
-        html`<${Entry} action=${it} onChoose=${onChoose} />`)}</ul></div>
-    <${Properties} run=${run} now=${now} kind=${kind} name=${name} /></div>`);
-  if (data.live) return showMenu(actions, "It happens now, to the running lab.", performLive);
+/**
+ * An entry as it can be used now. The task of a lesson takes only commands that a lab file has.
+ * @type {(entry: Entry) => Entry}
+ */
+export function offered(entry) {
+  const [task, entries] = [openTask(), entry.entries?.map(offered)];
+  const isCommand = entry.step && (entry.step !== "{ do: heal }" || task?.ahead.includes("do: heal"));
+  const isAllowed = entries ? entries.some((it) => !it.isDisabled) : canAct && !state.ended && (!task || isCommand);
+  return { ...entry, entries, isDisabled: entry.isDisabled || !isAllowed };
+}
+
+/**
+ * The sections of an object's menu. A ticket has no faults.
+ * @type {(scene: Scene, object: Selection) => Entry[][]}
+ */
+export const menuOf = (scene, object) => [
+  commandsOf(scene, object.kind, object.name),
+  state.manager?.ticket ? [] : faultsOf(scene, object.kind, object.name),
+  properties(scene, object),
+].map((it) => it.map(offered));
+
+/** Stops the clock. An administered lab takes commands at the end of its history, so it goes there. */
+function holdStill() {
   pause();
-  if (!canSimulate) return showMenu(actions, ONLY_A_RECORDING);
-  if (task) {
-    const allowed = actions.filter(({ step }) => step && (step !== "{ do: heal }" || task.ahead.includes("do: heal")));
-    return showMenu(allowed, task.text, (it) => tryCommand(task, it));
-  }
-  const at = actionTime();
-  showMenu(actions, "It happens at the moment shown. What came before stays.",
-    ({ label, fault, step }) => perform({ at, fault, step }, label));
+  if (state.manager) go(Infinity);
+}
+
+/** @type {(event: Event, object: Selection) => void} */
+export function openMenu(event, object) {
+  holdStill();
+  const scene = currentScene();
+  const sections = scene ? menuOf(scene, object) : [];
+  if (sections.flat().length) return openPopup(event, object.name, sections, choose);
+  event.preventDefault();
+  update({ note: `Nothing can be done to ${object.name} here.` });
+}
+
+/** @type {(make: NonNullable<Entry["sheet"]>) => Promise<void>} */
+async function openOnCluster(make) {
+  const [reply, scene] = [await ask({ do: "snapshot" }), currentScene()];
+  if (!reply || !scene) return;
+  if (!reply.snapshot) return showError(`The cluster cannot be reached: ${errorOf(reply)}.\nIts nodes, events and logs can still be used.`);
+  const sheet = make(/** @type {Cluster} */ (reply.snapshot), scene);
+  return sheet ? openSheet(sheet) : showError("This is not an object of the cluster.");
+}
+
+/**
+ * In a scenario, what a lab file can say becomes a step of it. All else is an administrator's
+ * operation, with which the lab leaves its scenario.
+ * @param {Entry} entry
+ */
+export async function choose({ label, sheet, click, fault, step, warning }) {
+  holdStill();
+  if (sheet) return openOnCluster(sheet);
+  if (!click) return;
+  const task = openTask();
+  if (task && step) return tryCommand(task, label, step);
+  if (warning) return openSheet(confirmation(label.replace("…", ""), warning, click));
+  if (!state.manager && (fault || step)) return perform({ at: actionTime(), fault, step, label: click.label, shell: click.text }, click.label ?? label);
+  const reply = await execute(click);
+  if (reply) showOutput(click, reply);
 }

@@ -1,32 +1,24 @@
-// The answers to all lessons, which outlive the tab.
+// The progress in all lessons and tickets, which outlives the tab.
 
-/** @import { Answer, Question } from "./types.js" */
-/** @import { Click, Managed } from "./api.js" */
+/** @import { Progress, Question } from "./types.js" */
+import { followStored, store } from "./storage.mjs";
 import { data, state, update } from "./store.mjs";
 
-const KEY = "looksalive answers";
+const KEY = "answers";
 
-/** @type {Map<string, { seed?: string, answers: Answer[], history?: Click[], isSolved?: boolean }>} By the name of the lab. */
+/**
+ * Version 0.1 marked the present history as solved, in place of keeping the solution.
+ * @type {(stored: Progress & { isSolved?: boolean }) => Progress}
+ */
+const migrated = ({ isSolved, ...progress }) => (isSolved ? { solution: progress.history, ...progress } : progress);
+
+/** @type {Map<string, Progress>} By the name of the lab. */
 export let notebook = new Map();
-
-function read() {
-  try {
-    notebook = new Map(JSON.parse(localStorage.getItem(KEY) ?? sessionStorage.getItem(KEY) ?? "[]"));
-  } catch {
-    // A browser that stores nothing keeps the answers until the page is left.
-  }
-}
-read();
-// Otherwise the next answer here would overwrite those of another tab.
-addEventListener("storage", read);
+followStored(KEY, (entries) => (notebook = new Map(entries.map(([lab, it]) => [lab, migrated(it)]))));
 
 function write() {
-  try {
-    localStorage.setItem(KEY, JSON.stringify([...notebook]));
-  } catch {
-    // As in `read`.
-  }
-  update();
+  store(KEY, [...notebook]);
+  update({ hasWorked: true });
 }
 
 /** @param {string} lab */
@@ -57,10 +49,23 @@ export function record({ line, text }, given, right) {
   write();
 }
 
-/** @type {(name: string, managed: Managed, isSolved?: boolean) => void} */
-export function recordTicket(name, { seed, history }, isSolved) {
-  const old = notebook.get(name);
-  notebook.set(name, { seed: String(seed), answers: [], history, isSolved: isSolved ?? (old?.history === history && old.isSolved) });
+/** @type {(name: string, changes: Partial<Progress>) => void} */
+export function recordTicket(name, changes) {
+  notebook.set(name, { answers: [], ...notebook.get(name), ...changes });
+  write();
+}
+
+/**
+ * Takes progress from a file if it goes further than that in this browser. Hints that were shown in
+ * either stay counted until the ticket is solved.
+ * @type {(lab: string, other: Progress) => void}
+ */
+export function merge(lab, other) {
+  const own = notebook.get(lab) ?? { answers: [] };
+  const length = (/** @type {Progress} */ it) => (it.solution ? Infinity : it.answers.length + (it.history?.length ?? 0));
+  const further = notebook.has(lab) && length(own) >= length(other) ? own : other;
+  const help = { hints: Math.max(own.hints ?? 0, other.hints ?? 0), revealed: Boolean(own.revealed || other.revealed) };
+  notebook.set(lab, further.history && !further.solution ? { ...further, ...help } : further);
   write();
 }
 
@@ -74,6 +79,7 @@ export function forget(lab) {
  * The file for `looksalive lessons grade`, which grades for itself.
  * @param {string} name the student's
  */
-export const handIn = (name) => JSON.stringify([...notebook].map(([lab, { seed, answers, history }]) => ({
-  version: history ? 2 : 1, name, lab, seed, history, answers: answers.map(({ line, question, given }) => ({ line, question, given })),
+export const handIn = (name) => JSON.stringify([...notebook].map(([lab, { seed, answers, history, solution, hints = 0, revealed = false }]) => ({
+  version: history ? 3 : 1, name, lab, seed, ...(history && { history: solution ?? history, hints, revealed }),
+  answers: answers.map(({ line, question, given }) => ({ line, question, given })),
 })), null, 2);

@@ -5,7 +5,7 @@ import { networkTitles, wiring } from "./cables.mjs";
 import { arrayBox, diskBox, machineBox, nodeCard } from "./cards.mjs";
 import { summary } from "./health.mjs";
 import { lostRoles } from "./lost.mjs";
-import { icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
+import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { listed } from "./text.mjs";
 import { html } from "./ui.mjs";
 
@@ -36,7 +36,7 @@ function healthSummary({ run, now }, { width, summaryLines }) {
       }),
     ];
   });
-  return html`<g class="summary" ...${selectable("cluster", "Cluster")}>
+  return html`<g class="summary" ...${selectable("cluster", run.topology.cluster)}>
     ${rectangle({ x: 0, y: 0, width, height: 22 * summaryLines - 2 },
       { rx: 4, fill: "none", "pointer-events": "all" })}
     ${drawn}</g>`;
@@ -86,6 +86,24 @@ function rolesByOwner({ run, now }) {
   return owned;
 }
 
+/**
+ * An arrow from a node to its neighbour while a role is coming over from there.
+ * @type {(scene: Scene, layout: Layout) => View}
+ */
+function failoverArrows({ now }, { stations, style }) {
+  const isComing = (/** @type {string} */ from, /** @type {string} */ to) => Object.entries(now.formerOwners)
+    .some(([role, former]) => former === from && now.groups[role]?.owner === to && now.groups[role]?.state === "Pending");
+  return stations.slice(1).map((right, at) => {
+    const left = stations[at];
+    const [from, to] = isComing(left.name, right.name) ? [left.box.x + left.box.width, right.box.x]
+      : isComing(right.name, left.name) ? [right.box.x, left.box.x + left.box.width] : [];
+    if (from === undefined || to === undefined || left.box.y !== right.box.y) return undefined;
+    const [y, back] = [left.box.y + style.head + style.chip / 2, to - 6 * Math.sign(to - from)];
+    return html`<path class="arrow" d=${path([[from, y], [to, y]]) + path([[back, y - 5], [to, y], [back, y + 5]])} fill="none"
+      stroke=${ink("pending")} stroke-width="2.5" stroke-linecap="round" stroke-linejoin="round" />`;
+  });
+}
+
 /** @type {(scene: Scene, layout: Layout) => View} */
 export function picture(scene, layout) {
   const {
@@ -105,10 +123,10 @@ export function picture(scene, layout) {
   const shares = (/** @type {Placed} */ { shares, below }) =>
     shares.map((name, at) => isShown("witness", name) && diskBox(scene, name, below[at]));
   return html`<g>
-    ${healthSummary(scene, layout)}${alarm(scene, layout)}${sites(scene, layout)}
+    ${layout.summaryLines > 0 && healthSummary(scene, layout)}${alarm(scene, layout)}${sites(scene, layout)}
     ${wiring(scene, layout, isShown)}${networkTitles(scene, layout)}
     ${layout.stations.map((it) => [station(it), shares(it)])}
-    ${layout.disks.map((it) => diskBox(scene, it.name, it.box))}
+    ${layout.disks.map((it) => diskBox(scene, it.name, it.box))}${failoverArrows(scene, layout)}
     ${lostRoles(scene, owned.get(""), layout.lost, layout.style)}
   </g>`;
 }

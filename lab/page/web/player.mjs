@@ -11,6 +11,14 @@ const TICK = 80;
 const SPEED = 4;
 const SWEEP_MAX = 5000;
 
+/** The longest time for which the effects of an action play, in real milliseconds. */
+const ACTION_MAX = 10_000;
+/** A wait of more virtual milliseconds, with no countdown to watch, is run through quickly. */
+const IDLE_MIN = 8000;
+
+/** Whether the reader has asked the system for no motion. Then nothing plays by itself. */
+export const isStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+
 /** The factors of the speed control. At the first one the clock runs in real time. */
 export const SPEEDS = [0.25, 0.5, 1, 2, 4, 8];
 
@@ -64,7 +72,28 @@ export const changeSpeed = (by) =>
 export function toggle() {
   if (state.playing) return pause();
   update({ playing: true });
-  timer = setTimeout(sweep, 200);
+  const left = (state.run?.frames.at(-1)?.at ?? 0) - state.time;
+  timer = setTimeout(state.manager ? () => runOn(TICK * Math.max(SPEED, left / ACTION_MAX)) : sweep, 200);
+}
+
+/** @param {number} time Plays the run from there. */
+export function playFrom(time) {
+  pause();
+  goToTime(time);
+  toggle();
+}
+
+/**
+ * Lets the clock run to the end without a stop.
+ * @param {number} stride virtual milliseconds for each tick, at normal speed
+ */
+function runOn(stride) {
+  const { run, time, frame } = state;
+  const next = run?.frames[frame + 1];
+  if (!run || !next) return pause();
+  const isIdle = next.at - time > IDLE_MIN && !run.snapshots[frame].silences.length;
+  goToTime(time + Math.max(stride * state.speed, isIdle ? (next.at - time) / 3 : 0));
+  timer = setTimeout(() => runOn(stride), TICK);
 }
 
 /**

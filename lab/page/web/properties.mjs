@@ -1,10 +1,12 @@
 // The status and the properties of an object at one moment.
 
-/** @import { Run, Snapshot, Status, View } from "./types.js" */
+/** @import { Run, Snapshot, View } from "./types.js" */
 import { CLUSTER_USE } from "./cables.mjs";
 import { MACHINES, WITNESSES } from "./cards.mjs";
 import * as health from "./health.mjs";
-import { icon } from "./shapes.mjs";
+import { statusText } from "./icons.mjs";
+import { quorateNode, resourceAt, resourceOfDisk, resourceStatus } from "./objects.mjs";
+import { UNSET } from "./operations.mjs";
 import { capacity, gibibytes, listed } from "./text.mjs";
 import { html } from "./ui.mjs";
 
@@ -14,11 +16,12 @@ import { html } from "./ui.mjs";
  */
 
 /** @type {Record<string, Record<string, string>>} What the numbers of a property stand for. */
-const MEANINGS = {
+export const MEANINGS = {
   Priority: { 3000: "High", 2000: "Medium", 1000: "Low", 0: "No Auto Start" },
-  AutoFailbackType: { 0: "prevent failback", 1: "allow failback" },
-  RestartAction: { 0: "do not restart", 1: "restart, no failover", 2: "restart, then fail over" },
+  AutoFailbackType: { 0: "Prevent", 1: "Allow" },
+  RestartAction: { 0: "Do not restart", 1: "Restart, but do not fail over", 2: "Restart, then fail over" },
   Role: { 0: "None", 1: "Cluster Only", 3: "Cluster and Client" },
+  NodeWeight: { 0: "No vote", 1: "One vote" },
 };
 /** @type {[RegExp, string][]} */
 const UNITS = [
@@ -29,21 +32,13 @@ const UNITS = [
   [/^FailoverPeriod$/, "h"],
 ];
 
-/** @param {string} priority */
-export const priorityName = (priority) => MEANINGS.Priority[priority];
-
-/** @type {(name: string, value: string) => string} */
-function explained(name, value) {
-  if (value === "4294967295") return "0xFFFFFFFF (not set)";
-  if (MEANINGS[name]?.[value]) return `${value} (${MEANINGS[name][value]})`;
+/** @type {(name: string, value: string) => string} A stored value with its meaning or its unit. */
+export function explained(name, value) {
+  if (value === UNSET) return "not set";
+  if (MEANINGS[name]?.[value]) return MEANINGS[name][value];
   const unit = UNITS.find(([pattern]) => pattern.test(name))?.[1];
   return (unit ? value.replace(/^\d+/, `$& ${unit}`) : value) || "none";
 }
-
-/** @param {Status} status */
-export const statusText = ({ health, word }) =>
-  html`<svg class="icon" viewBox="0 0 16 16" aria-hidden="true"
-    >${icon(health, 0, 8, 16)}</svg>${word}`;
 
 /** @type {Facts} */
 function machineFacts({ topology }, _, name) {
@@ -61,16 +56,15 @@ function machineFacts({ topology }, _, name) {
 }
 
 /** @type {Facts} */
-const diskFacts = ({ topology }, now, name) => {
+const diskFacts = (run, now, name) => {
+  const [{ topology }, resource] = [run, resourceOfDisk({ run, now }, name)];
   const { witness } = now.cluster;
   return [
     ["Status", statusText(health.diskStatus(now, name))],
     ["Type", witness?.name === name ? WITNESSES[witness.kind] : "disk"],
     ["Server", witness?.name === name && witness.machine],
-    [
-      "Assigned to",
-      topology.groups.find((it) => it.resources.some(({ disk }) => disk === name))?.name,
-    ],
+    ["Assigned to", resource?.volume ? "Cluster Shared Volume" : resource?.group],
+    ["Path", resource?.volume],
     ["Capacity", topology.capacities[name] && capacity(topology.capacities[name])],
   ];
 };
@@ -83,9 +77,7 @@ const FACTS = {
     ["Witness", witness ? `${witness.name}, ${WITNESSES[witness.kind]}` : "none"],
   ],
   node(run, now, name) {
-    const counter = Object.values(now.nodes).find(
-      (it) => it.life === "running" && it.quorum === "held",
-    );
+    const counter = quorateNode(now);
     return [
       ["Status", statusText(health.nodeStatus(now, name))],
       ["Quorum", health.quorumStatus(now, name)?.word],
@@ -120,6 +112,10 @@ const FACTS = {
       ),
     ];
   },
+  resource(run, now, name) {
+    const it = resourceAt({ run, now }, name);
+    return it ? [["Resource", it.name], ["Status", statusText(resourceStatus(now, it))], ["Type", it.type]] : [];
+  },
   network: ({ topology }, now, name) =>
     topology.networks
       .filter((it) => it.name === name)
@@ -148,30 +144,7 @@ const stored = (now, object) =>
     explained(name, value),
   ]);
 
-/** @type {(rows: Row[]) => View} */
-const table = (rows) =>
-  html`<table><tbody>${rows
-    .filter(([, value]) => value)
-    .map(
-      ([name, value]) => html`<tr><th scope="row">${name}</th><td>${value}</td></tr>`,
-    )}</tbody></table>`;
-
 /** @param {{ run: Run, now: Snapshot, kind: string, name: string }} props */
-export function Properties({ run, now, kind, name }) {
-  const resources =
-    (kind === "group" && run.topology.groups.find((it) => it.name === name)?.resources) || [];
-  const isDown = kind === "group" && health.roleStatus(now, name).word === "node down";
-  const resource = (/** @type {{ name: string, type: string }} */ it) => {
-    const word = isDown ? "node down" : now.groups[name]?.resources[it.name];
-    return (
-      word &&
-      html`<details><summary>${it.name} <small>${it.type}</small>${" "}
-      ${statusText({ word, health: isDown ? "bad" : health.healthOfState(word) })}</summary>
-      ${table(stored(now, `resource ${name}/${it.name}`))}</details>`
-    );
-  };
-  return html`<div id="properties"><h3>Properties</h3>
-    ${table([...FACTS[kind](run, now, name),
-      ...stored(now, kind === "cluster" ? kind : `${kind} ${name}`)])}
-    ${resources.length > 0 && html`<h3>Resources</h3>`}${resources.map(resource)}</div>`;
-}
+export const Properties = ({ run, now, kind, name }) => html`<dl id="properties">${
+  [...FACTS[kind](run, now, name), ...stored(now, kind === "cluster" ? kind : `${kind} ${name}`)]
+    .filter(([, value]) => value).map(([title, value]) => html`<div><dt>${title}</dt><dd>${value}</dd></div>`)}</dl>`;

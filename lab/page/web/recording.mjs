@@ -4,10 +4,12 @@
 /** @import { Role, Run, Sentence, Snapshot } from "./types.js" */
 import { withSummary } from "./summary.mjs";
 
+export const AVAILABLE_STORAGE = "Available Storage";
+
 /** @type {Snapshot} */
 const EMPTY = {
   nodes: {}, groups: {}, disks: {}, dead: {}, properties: {}, wounds: {}, silences: [], faults: [],
-  cluster: { members: [], networks: {} }, served: {},
+  cluster: { members: [], networks: {} }, served: {}, formerOwners: {},
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
@@ -20,8 +22,9 @@ export function replay(recording) {
   // It lasts to the end of its run, though nothing has happened since its last frame.
   const end = recording.report?.elapsed ?? recording.now ?? 0;
   const isOver = recording.cut_short || end <= (recording.frames.at(-1)?.at ?? -1);
-  const frames = isOver ? recording.frames : [...recording.frames, { at: end }];
-  let now = EMPTY;
+  const frames = isOver ? recording.frames : [...recording.frames, { at: end, isEnd: true }];
+  /** @type {Snapshot} */
+  let now = { ...EMPTY, hidesCauses: recording.hides_causes };
   const snapshots = frames.map((frame) => (now = after(now, frame)));
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
@@ -41,7 +44,10 @@ function everyRole({ topology, frames }) {
     const resources = Object.keys(role.resources).map((name) => ({ name, type: "resource" }));
     all.set(name, { name, core: false, priority: 2000, memory: 0, resources });
   }
-  return [...all.values()];
+  // As in Windows, the groups that only hold disks are not among the roles.
+  const isStorage = (/** @type {Role} */ { name, resources }) =>
+    name === AVAILABLE_STORAGE || (resources.length > 0 && resources.every((it) => it.volume));
+  return [...all.values()].map((it) => (isStorage(it) ? { ...it, core: true, isStorage: true } : it));
 }
 
 /**
@@ -52,7 +58,13 @@ function everyRole({ topology, frames }) {
 function after(before, frame) {
   /** @type {<T extends object>(old: T, changes?: T) => T} */
   const merged = (old, changes) => (changes ? { ...old, ...changes } : old);
+  const left = Object.entries(frame.groups ?? {}).flatMap(([name, role]) => {
+    const owner = before.groups[name]?.owner;
+    return owner && owner !== role?.owner ? [[name, owner]] : [];
+  });
   return {
+    hidesCauses: before.hidesCauses,
+    formerOwners: merged(before.formerOwners, left.length ? Object.fromEntries(left) : undefined),
     nodes: merged(before.nodes, frame.nodes),
     groups: merged(before.groups, frame.groups),
     disks: merged(before.disks, frame.disks),
@@ -167,7 +179,7 @@ export function histories(run, kind, pick) {
 export function status(node) {
   if (!node) return { word: "off", is: "off" };
   const standing = ["Isolated", "Quarantined"].includes(node.state) ? `, ${node.state}` : "";
-  if (node.life === "off") return { word: `off${standing}`, is: "off" };
+  if (node.life === "off") return { word: `${node.unreachable ? "unreachable" : "off"}${standing}`, is: "off" };
   if (node.life === "frozen") return { word: `frozen${standing}`, is: "wait" };
   if (node.life === "stopped") return { word: `no service${standing}`, is: "off" };
   if (node.state === "Up" || node.state === "Paused") return { word: node.state, is: "up" };

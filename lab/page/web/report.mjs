@@ -5,8 +5,9 @@ import { useMemo } from "preact/hooks";
 import { LatencyPlot } from "./latency.mjs";
 import { goToTime } from "./player.mjs";
 import { firstFailure, lostWrites } from "./recording.mjs";
+import { state, update } from "./store.mjs";
 import { seconds } from "./text.mjs";
-import { Table, Verdict, find, html, linked } from "./ui.mjs";
+import { Table, Verdict, html, linked } from "./ui.mjs";
 
 const LOST_HEAD = ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Lost by"];
 /** Ranges of lost writes at the top of the page; the report has all. */
@@ -101,7 +102,7 @@ function skipped({ skipped_expectations: count, steps }) {
 
 /** @param {{ report: Report, chapters?: Chapter[] }} props */
 export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
-  <section id="report" aria-labelledby="report-title" tabindex="-1">
+  <section id="report" aria-labelledby="report-title" tabindex="0">
     <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
     ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
     ${report.overload && report.verdict !== "passed" && html`<p class="bad">Warning: ${report.overload.text}</p>`}
@@ -136,7 +137,7 @@ export function VerdictBanner({ run }) {
       ${program && html`<samp>${program.resource} on ${program.node} ${program.what}${
         program.output.length > 0 && `: ${program.output.at(-1)}`}</samp>`}</p>
     ${failure && html`<button onClick=${() => goToTime(failure.at)}>Show that moment</button>`}
-    <button onClick=${() => find("#report")?.focus()}>To the report</button>
+    ${!state.draft && html`<button onClick=${() => update({ list: "report" })}>To the report</button>`}
     ${lost.length > 0 && html`<${Table} label="First lost writes" head=${LOST_HEAD} rows=${lost} />`}
   </section>`;
 }

@@ -4,7 +4,7 @@
 import { request } from "./backend.mjs";
 import { showError } from "./dialogs.mjs";
 import { openQuestion } from "./notebook.mjs";
-import { go, goToTime, hiddenAfter, pause, toggle } from "./player.mjs";
+import { go, goToTime, hiddenAfter, isStill, pause, toggle } from "./player.mjs";
 import { firstFailure, frameAt, replay } from "./recording.mjs";
 import { busy, currentVersion, data, state, update } from "./store.mjs";
 
@@ -30,7 +30,15 @@ export async function simulate(wanted, label = "Running the lab") {
 export function show(run, changes) {
   pause();
   const note = run?.cut_short ? "The run is too long to record: this is its beginning." : "";
-  update({ run, view: undefined, previous: undefined, frame: 0, time: 0, sentence: -1, note, ...changes });
+  update({ run, view: undefined, manager: undefined, previous: undefined, frame: 0, time: 0, sentence: -1, note, ...changes });
+}
+
+/** @returns {Partial<State>} The list and the selection with which the run that is shown opens. */
+export function opened() {
+  const roles = (state.run?.topology.groups ?? []).filter((it) => !it.core && state.run?.snapshots.at(-1)?.groups[it.name]);
+  const [name] = roles.map((it) => it.name).sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  if (state.teach || state.draft || state.audit) return { list: "story", selected: undefined };
+  return name ? { list: "roles", selected: { kind: "group", name } } : { list: "nodes", selected: { kind: "node", name: state.run?.members[0] ?? "" } };
 }
 
 /** The undo stack with the version that is shown on top. */
@@ -60,7 +68,7 @@ export async function perform(act, label) {
   const sentence = run.sentences.findIndex((it) => it.matters && run.frames[it.frame].at >= act.at - JUST_AFTER / 2);
   if (act.offer || sentence < 0) goToTime(act.at);
   else go(run.sentences[sentence].frame, { sentence });
-  if (act.offer) toggle();
+  if (act.offer || !isStill()) toggle();
 }
 
 export const canUndo = () => state.undo.length > 0 || state.request.acts.length > 0 || Boolean(state.request.deed);
@@ -97,6 +105,7 @@ export async function openLab(lab, place = {}, changes = {}) {
   if (!run) return;
   const teach = data.teach && place.teach !== false && !acts.length && !deed && run.asks.length > 0;
   show(run, { request: wanted, undo: [], teach, draft: undefined, audit: undefined, ...changes });
+  update(opened());
   if (place.time === undefined) goToOpening(run);
   else goToPlace(run, place, place.time);
 }

@@ -25,7 +25,7 @@ const CIRCLE = "M0 8a8 8 0 1 0 16 0a8 8 0 1 0-16 0";
 /** @type {Record<Health, [outline: string, sign: string]>} On a grid of 16 by 16. */
 const ICONS = {
   good: [CIRCLE, "M4.5 8.5l2.5 2.5l4.5-5.5"],
-  bad: ["M.5 .5h15v15h-15z", "M5 5l6 6m0-6l-6 6"],
+  bad: ["M3 .5h10a2.5 2.5 0 0 1 2.5 2.5v10a2.5 2.5 0 0 1-2.5 2.5h-10a2.5 2.5 0 0 1-2.5-2.5v-10a2.5 2.5 0 0 1 2.5-2.5z", "M5 5l6 6m0-6l-6 6"],
   warning: ["M8 0l8.5 15.5h-17z", "M8 6v3.5m0 3v.1"],
   pending: [CIRCLE, "M8 4v4.5h3.5"],
   paused: [CIRCLE, "M6 5v6m4-6v6"],

@@ -1,106 +1,91 @@
-// The picture and the lanes as an SVG file. `looksalive run --svg` runs this module without a
-// browser, so neither it nor what it imports may use the document.
+// The dialog of a form, a wizard or the properties of an object, with the cmdlets that OK will run.
 
-/** @import { Recording, Run, View } from "./types.js" */
-import { lanes } from "./lanes.mjs";
-import { layOut } from "./layout.mjs";
-import { picture } from "./picture.mjs";
-import { firstFailure, frameAt, replay } from "./recording.mjs";
-import { FONT, label } from "./shapes.mjs";
-import { seconds } from "./text.mjs";
-import { html } from "./ui.mjs";
+/** @import { Field, Part, Sheet, Values } from "./api.js" */
+/** @import { View } from "./types.js" */
+import { useLayoutEffect, useState } from "preact/hooks";
+import { errorOf, execute, showOutput } from "./administered.mjs";
+import { closeDialog } from "./dialogs.mjs";
+import { glyph } from "./icons.mjs";
+import { Shell, Tabs } from "./parts.mjs";
+import { state, update } from "./store.mjs";
+import { find, html, submitted } from "./ui.mjs";
 
-const [WIDTH, MARGIN] = [900, 16];
-/** Attributes that only the page has a use for. */
-const INTERACTIVE = ["role", "tabindex", "pointer-events", "children"];
+/** @type {(part: Part) => part is Field} */
+const isField = (part) => typeof part === "object";
+
+/** @type {(sheet: Sheet, field: Field, values: Values) => boolean} */
+const isChanged = ({ isEdit, present }, { keys }, values) => Boolean(isEdit) && keys.some((it) => values[it] !== present[it]);
 
 /**
- * Text as XML. That has no way to write most control characters.
- * @param {unknown} text
+ * The first field of these parts that is not valid. What the cluster has now is taken as valid.
+ * @type {(sheet: Sheet, parts: Part[], values: Values) => string | undefined}
  */
-const escaped = (text) =>
-  `${text}`
-    .replace(/[\p{Cc}\p{Cs}\ufffe\uffff]/gu, " ")
-    .replace(/[&<>"]/g, (it) => `&#${it.charCodeAt(0)};`);
-
-/** @type {(view: View, colours: Map<string, string>) => string} */
-function markup(view, colours) {
-  if (view === undefined || view === null || typeof view === "boolean") return "";
-  if (Array.isArray(view)) return view.map((it) => markup(it, colours)).join("");
-  if (typeof view !== "object") return escaped(view);
-  const { type, props } = /** @type {import("preact").VNode} */ (view);
-  const attributes = Object.entries(props)
-    .filter(([name, value]) => value !== undefined && !INTERACTIVE.includes(name))
-    .map(([name, value]) => ` ${name}="${escaped(colours.get(`${value}`) ?? value)}"`)
-    .join("");
-  const inner = markup(props.children, colours);
-  return inner ? `<${type}${attributes}>${inner}</${type}>` : `<${type}${attributes}/>`;
+function problemOf(sheet, parts, values) {
+  const field = parts.filter(isField).find((it) => (!sheet.isEdit || isChanged(sheet, it, values)) && it.problem?.(values));
+  return field && `${field.label}: ${field.problem?.(values)}.`;
 }
 
-/**
- * The light colours of a style sheet. Office programs know no CSS variables.
- * @type {(style: string) => Map<string, string>}
- */
-const lightColours = (style) =>
-  new Map(
-    [...style.matchAll(/(--[\w-]+): light-dark\((#\w+)/g)].map(([, name, colour]) => [
-      `var(${name})`,
-      colour,
-    ]),
-  );
+/** @type {(sheet: Sheet, field: Field, values: Values, set: (changes: Values) => void) => View} */
+function fieldRow(sheet, field, values, set) {
+  const { label, keys, property, control, shown } = field;
+  if (field.isWhole) return control(values, set);
+  const differs = isChanged(sheet, field, values);
+  const reset = () => set(Object.fromEntries(keys.map((it) => [it, sheet.present[it]])));
+  return html`<div key=${keys[0]} class="field ${differs ? "changed" : ""}" role="group" aria-label=${label}>
+    <div>${label}${property && html`<code>${property}</code>`}</div><div class="options">${control(values, set)}</div>
+    ${sheet.isEdit && html`<div class="row soft"><span>${shown(sheet.present)}</span>${differs && html`
+      <button type="button" class="quiet end" aria-label="Undo the change of ${label}" onClick=${reset}>${glyph("undo")}</button>`}</div>`}
+  </div>`;
+}
 
-/**
- * @typedef {{ frame: number, time: number, hidden?: number }} Moment
- * @type {(run: Run, moment: Moment, parts: string[], style: string) => string}
- */
-export function sheet(run, { frame, time, hidden }, parts, style) {
-  const layout = parts.includes("picture") ? layOut(run, WIDTH) : undefined;
-  const width = Math.ceil(layout?.width ?? WIDTH);
-  const history = parts.includes("lanes") ? lanes(run, width, { hidden }) : undefined;
-  const title = run.lab.title ?? run.lab.name;
-  const about = [
-    `Windows Server ${run.report?.generation ?? run.generation}`,
-    `looksalive on ${run.report?.backend ?? run.backend}`,
-    run.seed && `seed ${run.seed}`,
-    run.report?.speed && `clocks ${run.report.speed} times faster`,
-    `at ${seconds(time)}`,
-  ];
-  const top = 50 + (layout?.height ?? 0);
-  const size = {
-    width: width + 2 * MARGIN,
-    height: Math.ceil(top + (history?.height ?? 0)) + 2 * MARGIN,
+/** @type {(sheet: Sheet, parts: Part[], values: Values, set: (changes: Values) => void) => View} */
+const partViews = (sheet, parts, values, set) => parts.map((part, at) => {
+  if (isField(part)) return fieldRow(sheet, part, values, set);
+  if (typeof part === "function") return part(values, set);
+  return html`<div class="field head"><h3>${part}</h3><span />${sheet.isEdit && at === 0 && html`<small>Present value</small>`}</div>`;
+});
+
+/** @param {{ sheet: Sheet }} props */
+function SheetForm({ sheet }) {
+  const { tabs, present, make, isEdit, isWizard, foot } = sheet;
+  const [[values, setValues], [tab, setTab], [error, setError]] = [useState(present), useState(0), useState("")];
+  useLayoutEffect(() => {
+    if (isWizard) find("dialog .form :is(input, select), dialog .main")?.focus();
+  }, [tab]);
+  const set = (/** @type {Values} */ changes) => (setError(""), setValues((old) => ({ ...old, ...changes })));
+  const hasNext = Boolean(isWizard) && tab < tabs.length - 1;
+  const problem = problemOf(sheet, (hasNext ? [tabs[tab]] : tabs).flatMap((it) => it.parts), values);
+  const click = make?.(Object.fromEntries(Object.entries(values).map(([key, it]) => [key, it === present[key] ? it : it.trim()])));
+  const hasWork = Boolean(click?.requests.length);
+  const canGoOn = !problem && (hasNext || hasWork) && !state.busy;
+  const confirm = submitted(async () => {
+    if (!canGoOn || !click) return;
+    if (hasNext) return setTab(tab + 1);
+    const reply = await execute(click, { isWhole: true });
+    // What was typed stays, so that it can be corrected.
+    if (reply?.refusal) return setError(errorOf(reply) ?? "");
+    if (state.dialog?.title === sheet.title) closeDialog();
+    if (reply) showOutput(click, reply);
+  });
+  const tabLabel = (/** @type {Sheet["tabs"][0]} */ { label, parts }, /** @type {number} */ at) => {
+    const count = parts.filter(isField).filter((it) => isChanged(sheet, it, values)).length;
+    return isWizard ? `${at + 1}. ${label}` : html`${label}${count > 0 && html`<span class="tag">${count} change${count > 1 && "s"}</span>`}`;
   };
-  const file = html`<svg xmlns="http://www.w3.org/2000/svg" ...${size}
-    viewBox="0 0 ${size.width} ${size.height}" font-family=${FONT}>
-    <title>${title}</title><rect ...${size} fill="var(--card)" />
-    <g transform="translate(${MARGIN} ${MARGIN})">
-      ${label(title, 0, 9, { size: 18, bold: true, room: width })}
-      ${label(about.filter(Boolean).join(" · "), 0, 30, { size: 12, fill: "var(--soft)" })}
-      ${layout && html`<g id="picture" transform="translate(0 48)">
-        ${picture({ run, now: run.snapshots[frame] }, layout)}</g>`}
-      ${history && html`<g id="lanes" transform="translate(0 ${top})">
-        ${history.drawing}${history.cursor(time)}</g>`}
-    </g></svg>`;
-  return `${markup(file, lightColours(style))}\n`;
+  return html`<form class="sheet ${isEdit ? "edit" : ""} ${tabs.length > 1 ? "tabbed" : ""}" onSubmit=${confirm}>
+    ${tabs.length > 1 && html`<${Tabs} label="Pages" tabs=${tabs.map(tabLabel)} shown=${tab} onChoose=${setTab} />`}
+    <div class="form" key=${tab} tabindex="0" role=${tabs.length > 1 ? "tabpanel" : "group"} aria-label=${tabs[tab].label}>
+      ${partViews(sheet, tabs[tab].parts, values, set)}</div>
+    <${Shell} title=${hasWork ? "OK will run" : "As a cmdlet"} text=${hasWork ? click?.text : sheet.cmdlet} />
+    <footer class="row"><p role="status" class=${error || problem ? "bad" : "soft"}>
+        ${error || problem || (isEdit && !hasWork ? "Nothing has changed yet." : foot?.(values))}</p>
+      ${isWizard && html`<button type="button" disabled=${!tab} onClick=${() => setTab(tab - 1)}>Back</button>`}
+      ${make && html`<button class="main" disabled=${!canGoOn}>${hasNext ? "Next" : isWizard ? "Finish" : "OK"}</button>`}
+      <button type="button" onClick=${closeDialog}>${make ? "Cancel" : "Close"}</button></footer>
+  </form>`;
 }
 
-/**
- * For `run --svg`: at a time, or else at the first failure or at the end of the scenario.
- * @type {(recording: Recording, style: string, at?: number) => string}
- */
-export function sheetOfRecording(recording, style, at) {
-  const run = replay(recording);
-  const end = run.frames[run.frames.length - 1].at;
-  if (at !== undefined && at > end) throw `--svg-at is after its end at ${seconds(end, 3)}`;
-  const steps = (run.report?.steps ?? []).filter((it) => it.line);
-  const last = steps.length ? steps.reduce((last, it) => Math.max(last, it.until), 0) : end;
-  const time = Math.min(end, at ?? firstFailure(run)?.at ?? last);
-  // A report has whole microseconds.
-  let frame = frameAt(run, time + 0.001);
-  // When the scenario is over, all faults are healed at once.
-  const heals = run.frames.findIndex(
-    (it) => it.at >= time - 0.001 && it.events?.some(({ fault = 0 }) => fault < 0),
-  );
-  if (at === undefined && heals > 0) frame = Math.min(frame, heals - 1);
-  return sheet(run, { frame, time }, ["picture", "lanes"], style);
+/** @param {Sheet} sheet */
+export function openSheet(sheet) {
+  const { title, icon, about } = sheet;
+  update({ dialog: { title, icon, about, content: html`<${SheetForm} sheet=${sheet} />` } });
 }

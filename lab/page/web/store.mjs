@@ -1,6 +1,6 @@
 // The state of the page. Views read it; whatever changes it calls `update`.
 
-/** @import { PageData, State, Version } from "./types.js" */
+/** @import { PageData, Scene, State, Version } from "./types.js" */
 
 /** @type {PageData} */
 export const data = JSON.parse(document.getElementById("data")?.textContent ?? "");
@@ -22,6 +22,10 @@ export const state = {
   note: "",
   projector: false,
   ended: false,
+  list: "roles",
+  hidesPicture: false,
+  isSaved: true,
+  hasWorked: false,
 };
 
 /** @type {(() => void)[]} */
@@ -45,6 +49,9 @@ export function update(changes = {}) {
     for (const listener of listeners) listener();
   });
 }
+
+/** @returns {Scene | undefined} The run at the moment shown. */
+export const currentScene = () => state.run && { run: state.run, now: state.run.snapshots[state.frame] };
 
 /** @returns {Version} */
 export function currentVersion() {

@@ -1,24 +1,22 @@
 // The timeline with the event ids of Windows. A click on a line goes to its moment.
 
 /** @import { LogEvent, Run } from "./types.js" */
-import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo } from "preact/hooks";
+import { PictureToggle } from "./list.mjs";
+import { useSearch } from "./parts.mjs";
 import { go, hiddenAfter } from "./player.mjs";
 import { lastIndex } from "./recording.mjs";
 import { seconds } from "./text.mjs";
-import { find, html, valueOf } from "./ui.mjs";
+import { find, html } from "./ui.mjs";
 
 /** Lines around the current one that are drawn. */
 const LINES_MAX = 400;
 
 /** @typedef {{ frame: number, event: LogEvent }} Line */
 
-/** @type {(run: Run, filter: string, last?: number) => Line[]} */
-function linesOf({ frames }, filter, last = Infinity) {
-  const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
-  const matches = (/** @type {LogEvent} */ { node = "", id, text }) =>
-    words.every((it) => `${node} ${id ?? ""} ${text}`.toLowerCase().includes(it));
-  return frames.slice(0, last + 1).flatMap(({ events = [] }, frame) => events.filter(matches).map((event) => ({ frame, event })));
-}
+/** @type {(run: Run, matches: (text: string) => boolean, last?: number) => Line[]} */
+const linesOf = ({ frames }, matches, last = Infinity) => frames.slice(0, last + 1).flatMap(({ events = [] }, frame) =>
+  events.filter(({ node = "", id, text }) => matches(`${node} ${id ?? ""} ${text}`)).map((event) => ({ frame, event })));
 
 /**
  * Tab passes the list at once; the arrow keys go through it.
@@ -46,9 +44,9 @@ function drawLines(lines, shown) {
 
 /** @param {{ run: Run, frame: number }} props */
 export function Timeline({ run, frame }) {
-  const [filter, setFilter] = useState("");
+  const { field, words, matches } = useSearch("Search: n1, 1135, online");
   const last = hiddenAfter();
-  const lines = useMemo(() => linesOf(run, filter, last), [run, filter, last]);
+  const lines = useMemo(() => linesOf(run, matches, last), [run, words, last]);
   const drawn = useMemo(() => drawLines(lines, frame), [lines, frame]);
   useLayoutEffect(() => {
     // With `content-visibility` on the line, the offset of its button counts from that line.
@@ -56,9 +54,7 @@ export function Timeline({ run, frame }) {
     if (list && current) list.scrollTop = current.offsetTop - list.clientHeight / 2;
   }, [lines.length, frame]);
   return html`<section id="log" aria-labelledby="log-title">
-    <div class="bar"><h2 id="log-title">Timeline</h2>
-      <input id="filter" type="search" placeholder="Filter: n1, 1135, online" aria-label="Filter the timeline"
-        onInput=${(/** @type {Event} */ event) => setFilter(valueOf(event))} /></div>
+    <header class="row"><h2 id="log-title">Timeline</h2>${field}<${PictureToggle} /></header>
     <ol id="lines" onKeyDown=${moveFocus}>${lines.length ? drawn : html`<li class="small">No line has all of that.</li>`}</ol>
   </section>`;
 }

@@ -1,6 +1,6 @@
 // The JSON that lab/page/src writes, and what the page derives from it. Times are milliseconds.
 
-import type { Manager, Reply } from "./api.js";
+import type { Click, Entry, Manager, Reply } from "./api.js";
 export type View = import("preact").ComponentChildren;
 export type ByName<T> = Record<string, T>;
 
@@ -42,15 +42,18 @@ export interface Machine {
 export interface Network { name: string; subnet: string; role: string; site?: string }
 export interface Router { name: string; joins: string[]; delay: number }
 export interface Witness { kind: string; name: string; machine?: string; networks?: string[] }
-export interface Resource { name: string; type: string; disk?: string }
+export interface Resource { name: string; type: string; disk?: string; volume?: string }
 export interface Role {
   name: string;
+  /** It is the cluster's own: its core group, or one that only holds disks. */
   core: boolean;
+  isStorage?: boolean;
   priority: number;
   memory: number;
   resources: Resource[];
 }
 export interface Topology {
+  cluster: string;
   sites: { name: string; preferred: boolean }[];
   networks: Network[];
   routers: Router[];
@@ -72,6 +75,7 @@ export interface NodeState {
   forced?: boolean;
   lost?: string[];
   failed_count?: Count;
+  unreachable?: boolean;
 }
 export interface RoleState {
   state?: string;
@@ -120,12 +124,17 @@ export interface Snapshot {
   cluster: {
     members: string[];
     witness?: Witness;
+    disk_only?: boolean;
     networks: ByName<string>;
     pathless?: ByName<string[]>;
   };
   silences: Silence[];
   /** The numbers of the faults that are not healed. */
   faults: number[];
+  /** For each role that has moved: the node that it has left last. */
+  formerOwners: ByName<string>;
+  /** It has only what an administrator could see. */
+  hidesCauses?: boolean;
 }
 
 export interface LogEvent {
@@ -144,6 +153,8 @@ export interface Frame extends Partial<Snapshot> {
   events?: LogEvent[];
   /** Links of version 2 do not count such a frame. */
   only_served?: boolean;
+  /** The page has added it for the end of the run. */
+  isEnd?: boolean;
 }
 
 /** The words of an event, or of a line of the summary. */
@@ -292,6 +303,7 @@ export interface Recording {
   now?: number;
   backend?: string;
   generation?: string;
+  hides_causes?: boolean;
 }
 
 /** A recording with what `replay` derives from it. */
@@ -335,14 +347,16 @@ export interface Placed extends Station {
 export interface CardStyle {
   font: number;
   line: number;
-  /** The line of a node's box that tells its quorum, if there is room for that. */
-  quorumLine?: number;
-  hasResources: boolean;
+  /** A node's status stands beside its name, not under it. */
+  isWide: boolean;
+  /** There is room for a line on the node's quorum. */
+  hasNote: boolean;
   hasMemory: boolean;
   replicas: number;
-  /** The heights of each role, of what stands above the roles, and of the whole box. */
-  heights: Map<string, number>;
+  /** The heights of a role, of what stands above the roles, of all roles, and of the whole box. */
+  chip: number;
   head: number;
+  body: number;
   height: number;
 }
 export interface Layout {
@@ -366,9 +380,9 @@ export interface Layout {
 }
 
 /** A fault, a step, or a question's "what if", at a time. */
-export interface Act { at: number; fault?: string; step?: string; offer?: [number, number] }
-/** An entry of a menu. */
-export interface Action { label: string; fault?: string; step?: string; shell?: string }
+export interface Act { at: number; fault?: string; step?: string; offer?: [number, number]; label?: string; shell?: string }
+/** An action of the reader: its sentence, its cmdlets, and its line in a lab file. */
+export interface Done { at: number; label: string; text?: string; line?: string; error?: string }
 export interface RunRequest {
   lab: string;
   seed?: string;
@@ -388,9 +402,34 @@ export interface Place extends Partial<RunRequest> {
   trace?: string;
   teach?: boolean;
   build?: boolean;
+  /** The clicks of an administrator, from the time `until` on. */
+  history?: Click[];
 }
 
 export interface Answer { line: number; question: string; given: string | null; right: boolean }
+/** A lesson's answers, or the work on a ticket. `solution` is the first history that solved it. */
+export interface Progress {
+  seed?: string;
+  answers: Answer[];
+  history?: Click[];
+  solution?: Click[];
+  hints?: number;
+  revealed?: boolean;
+}
+
+/** An object: `cluster`, `node`, `group`, `resource`, `disk`, `network`, `machine`, `router` or `witness`. */
+export interface Selection { kind: string; name: string }
+export type Cell = string | Status;
+export interface Row extends Selection { icon: string; cells: Cell[] }
+export interface Menu {
+  label: string;
+  sections: Entry[][];
+  x: number;
+  y: number;
+  /** It gets the keyboard back. */
+  opener: HTMLElement;
+  onChoose: (entry: Entry) => unknown;
+}
 
 export interface Diagnostic {
   line: number;
@@ -440,7 +479,7 @@ export interface Answers {
   audit: Audit;
   why: Explained;
   live: Omit<Recording, "asks"> & Reply;
-  manage: { outcomes: Reply[]; responses: Reply[] };
+  manage: { outcomes: Reply[]; times: number[]; trial?: Reply; responses: Reply[]; recording?: Omit<Recording, "asks"> };
 }
 export type Failure = { error: string };
 export type Backend =
@@ -474,8 +513,18 @@ export interface State extends Version {
   ended: boolean;
   audit?: Audit;
   /** What is shown in place of the run. */
-  view?: "start" | "manager" | "audit" | "why";
+  view?: "start" | "audit" | "why";
+  /** Present while the lab follows an administrator, not its scenario. */
   manager?: Manager;
+  /** The entry of the tree that is shown. */
+  list: string;
+  selected?: Selection;
+  hidesPicture: boolean;
+  menu?: Menu;
+  /** The browser stores what the page gives it. */
+  isSaved: boolean;
+  /** There is progress or a cluster from this visit. */
+  hasWorked: boolean;
   explained?: Explained;
-  dialog?: { title: string; content: View };
+  dialog?: { title: string; icon?: string; about?: View; content: View };
 }

@@ -22,6 +22,12 @@ export const linked = (text) => text.split(/(https:\/\/[^\s<>"]+[^\s<>".,;)])/).
   : part));
 
 /**
+ * A text whose parts in backticks are code.
+ * @param {string} text
+ */
+export const withCode = (text) => text.split(/`([^`]+)`/).map((part, at) => (at % 2 ? html`<code>${part}</code>` : part));
+
+/**
  * A table that scrolls sideways. A `#` before a heading aligns its column for numbers, and a row
  * that is not a list is a finished `tr`.
  * @param {{ label: string, head: string[], rows: (View[] | View)[] }} props

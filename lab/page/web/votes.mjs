@@ -1,6 +1,9 @@
 // The votes of each partition: who has one, how many are needed, and whether the count still holds.
 
 /** @import { Count, Run, Snapshot } from "./types.js" */
+import { canAct } from "./backend.mjs";
+import { QUORUM } from "./commands.mjs";
+import { entryButton } from "./list.mjs";
 import { goneFrom, partitionOf, witnessHolder } from "./recording.mjs";
 import { grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -14,6 +17,9 @@ const SIDES_MAX = 3;
  * Nodes that count alike. `gone` are in their count and out of their reach; `is` is the outcome.
  * @typedef {Count & { names: string[], gone: string[], is: keyof typeof OUTCOMES }} Side
  */
+
+/** @type {Record<string, string>} */
+const COINS = { here: "Its vote is counted", away: "Its vote is missing", doubt: "Its vote is in doubt", none: "It has no vote" };
 
 const OUTCOMES = {
   held: ["good", "✓ quorum"],
@@ -56,16 +62,16 @@ function Coins({ now, side: { votes, voters, view, gone, is } }) {
   const hasWitness = votes.have > voters.filter((it) => view.includes(it)).length;
   /** @type {(name: string) => string[]} Its class and its text. */
   const coin = (name) => {
-    if (!voters.includes(name)) return ["none", "no vote"];
+    if (!voters.includes(name)) return ["none", "0"];
     if (gone.includes(name)) return ["doubt", "?"];
-    if (name === "witness" ? hasWitness : view.includes(name)) return ["here", "✓"];
-    return name === "witness" && is === "asking" ? ["doubt", "… asked"] : ["away", "✕"];
+    if (name === "witness" ? hasWitness : view.includes(name)) return ["here", "1"];
+    return name === "witness" && is === "asking" ? ["doubt", "…"] : ["away", "✕"];
   };
   const all = [...now.cluster.members, ...(now.cluster.witness ? ["witness"] : [])];
   const alike = grouped(all, (it) => (all.length > COINS_MAX && it !== "witness" ? coin(it)[0] : it));
   return html`<ul class="coins">${alike.map((names) => html`
-    <li class="coin ${coin(names[0])[0]}">
-      ${listed(names)} <small>${coin(names[0])[1]}</small></li>`)}</ul>`;
+    <li class="coin ${coin(names[0])[0]}" title=${COINS[coin(names[0])[0]]}>
+      <b>${coin(names[0])[1].replace("1", `${names.length}`)}</b> ${listed(names)}</li>`)}</ul>`;
 }
 
 /** @type {(run: Run, frame: number, side: Side) => string[]} */
@@ -85,10 +91,10 @@ function remarks(run, frame, { names, gone, voters }) {
 
 /** @param {{ side: Side }} props */
 const Tally = ({ side: { votes, is } }) => html`<p class="tally">
-  <b class=${OUTCOMES[is][0]}>${votes.have} of ${votes.total} votes</b>, ${votes.needed} needed: ${OUTCOMES[is][1]}</p>`;
+  <b class=${OUTCOMES[is][0]}>${votes.have} of ${votes.total} votes</b>, ${votes.needed} needed: <span>${OUTCOMES[is][1]}</span></p>`;
 
-/** @param {{ run: Run, frame: number }} props */
-export function Votes({ run, frame }) {
+/** @param {{ run: Run, frame: number, hasLink?: boolean }} props */
+export function Votes({ run, frame, hasLink }) {
   const now = run.snapshots[frame];
   const sides = sidesOf(run, now);
   const rest = grouped(sides.slice(SIDES_MAX), (it) => JSON.stringify([it.votes, it.is]))
@@ -102,5 +108,6 @@ export function Votes({ run, frame }) {
     ${rest.map((side) => html`<div class="side" data-nodes=${side.names.join(" ")}>
       <h3>Counted by ${listed(side.names)}</h3><${Tally} side=${side} /></div>`)}
     ${!sides.length && html`<p>No node is in a cluster, so nobody counts votes.</p>`}
+    ${hasLink && canAct && entryButton(QUORUM, "link bottom")}
   </section>`;
 }

@@ -5,17 +5,18 @@ import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
 import { Download, closeDialog } from "./dialogs.mjs";
 import { encoded, filesOf } from "./files.mjs";
+import { Shell } from "./parts.mjs";
 import { openLab } from "./runs.mjs";
 import { busy, data, state, update } from "./store.mjs";
-import { html, submitted } from "./ui.mjs";
+import { html, submitted, withCode } from "./ui.mjs";
 
 /** @param {{ incident: Incident, heading: string, outages: string[] }} props */
 function IncidentItem({ incident: { summary, details, checks, replays }, heading, outages }) {
   const replay = (/** @type {string} */ lab) => (closeDialog(), openLab(lab, { teach: false }));
   return html`<li><h3>${heading}</h3><p><b>${summary}</b></p>
     ${[...details, ...outages].map((it) => html`<p>${it}</p>`)}
-    ${checks.map((it) => html`<p class="small">Check next: ${it}</p>`)}
-    ${replays.flatMap((it) => it.remedies).map((it) => html`<p class="small">Tested in the simulator: ${it.text}</p>`)}
+    ${checks.map((it) => html`<p class="small">Check next: ${withCode(it)}</p>`)}
+    ${replays.flatMap((it) => it.remedies).map((it) => html`<p class="small">Tested in the simulator: ${withCode(it.text)}</p>`)}
     <div class="options">${replays.map(({ fault, lab }) =>
       html`<button onClick=${() => replay(lab)}>Replay: ${fault}</button>`)}</div></li>`;
 }
@@ -43,7 +44,7 @@ export const explainFiles = (files) => busy("Reading the logs …", async () => 
   if ("error" in explained) return explained.error;
   closeDialog();
   update({ view: "why", explained });
-  scrollTo(0, 0);
+  document.querySelector("main")?.scrollTo(0, 0);
 });
 
 function LogsForm() {
@@ -55,7 +56,7 @@ function LogsForm() {
   return html`<form id="logs" onSubmit=${start}>
     <p>Paste rows of cluster.log, events or SQL Server's ERRORLOG, or drop their files or a zip on the page.
       ${data.api ? " Only the looksalive on this computer reads them." : " They are read inside this page, and nothing is sent anywhere."}</p>
-    <pre class="code">Get-ClusterLog -TimeSpan 60 -Destination .</pre>
+    <${Shell} title="On a node" text="Get-ClusterLog -TimeSpan 60 -Destination ." />
     <textarea name="pasted" rows="10" wrap="off" aria-label="Rows of a log" />
     <div class="options"><input name="files" type="file" multiple aria-label="Files with logs" />
       <button class="main">Read</button></div>

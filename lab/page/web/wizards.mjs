@@ -1,12 +1,13 @@
-// Commands that create roles and shares, each of several operations.
+// The wizards that create roles and shares, each of several operations.
 
-/** @import { Click, Cluster, Command } from "./api.js" */
-import { quoted as q } from "./actions.mjs";
-import { call, createResource, form, names, setProperty, together } from "./commands.mjs";
+/** @import { Click, Cluster, Field, Part, Sheet, Values } from "./api.js" */
+import { address, choice, number, required, text } from "./fields.mjs";
+import { availableDisks, takeDisk } from "./forms.mjs";
+import { call, createResource, names, option, quoted as q, setProperty, together } from "./operations.mjs";
+import { AVAILABLE_STORAGE } from "./recording.mjs";
+import { html } from "./ui.mjs";
 
-const STORAGE = "Available Storage";
-
-/** @type {(group: string, name: string, type: string, values: Record<string, string>, providers?: string[]) => Click} */
+/** @type {(group: string, name: string, type: string, values: Values, providers?: string[]) => Click} */
 const resource = (group, name, type, values, providers = []) => together([
   createResource(group, name, type),
   ...Object.entries(values).map(([key, value]) => setProperty({ kind: "resource", name: `${group}/${name}` }, key, value, true)),
@@ -15,32 +16,127 @@ const resource = (group, name, type, values, providers = []) => together([
 
 /** @type {(group: string) => Click} */
 const createGroup = (group) => call(`Add-ClusterGroup ${q(group)}`, "create-group", { group });
+/** @type {(group: string) => Click} */
+const start = (group) => call(`Start-ClusterGroup ${q(group)}`, "online-group", { group });
 
-/** @type {(cluster: Cluster) => Command[]} */
-export function newRoles({ resources, networks, nodes }) {
-  const free = resources.filter((it) => it.group === STORAGE);
-  const fields = { Name: "FS2", Address: networks[0].address.replace(/\d+$/, "130"), "Disk of Available Storage": names(free) };
-  return [
-    form("Add file server", fields, (group, address, disk) => together([
-      createGroup(group),
-      // A resource moves only between roles of one owner.
-      ...(nodes.length > 1 ? [call("", "move-group", { group, to: free[0]?.owner })] : []),
-      call("", "move-resource", { resource: `${STORAGE}/${disk}`, group }),
-      resource(group, `IP Address ${address}`, "IP Address", { Address: address }),
-      resource(group, group, "Network Name", {}),
-      resource(group, `File Server (\\\\${group})`, "File Server", {}, [group, disk]),
-      call("", "online-group", { group }),
-    ], `Add-ClusterFileServerRole -Name ${q(group)} -StaticAddress ${address} -Storage ${q(disk)}`)),
-    form("Create empty role", { Name: "" }, createGroup),
-  ];
+/** @type {(cluster: Cluster, prefix: string) => string} */
+function freeName({ groups }, prefix) {
+  const taken = names(groups).map((it) => it.toUpperCase());
+  let count = 1;
+  while (taken.includes(`${prefix}${count}`)) count += 1;
+  return `${prefix}${count}`;
 }
 
-/** @type {(group: string, cluster: Cluster) => Command[]} */
-export function newShare(group, { resources }) {
+/** @type {(cluster: Cluster) => string[]} */
+const takenAddresses = ({ resources, interfaces }) => [...resources.map((it) => `${it.private?.Address}`), ...interfaces.map((it) => it.address)];
+
+/** @type {(cluster: Cluster) => string} The first free address after the highest one of a role. */
+function freeAddress(cluster) {
+  const network = cluster.networks.find((it) => it.properties?.Role === 3) ?? cluster.networks[0];
+  const prefix = network.address.replace(/\d+$/, "");
+  const hosts = takenAddresses(cluster).filter((it) => it.startsWith(prefix)).map((it) => Number(it.slice(prefix.length)));
+  return `${prefix}${Math.min(254, Math.max(0, ...hosts) + 1)}`;
+}
+
+/** @type {(cluster: Cluster, isComputerName?: boolean) => Field} */
+const nameField = ({ groups, nodes, cluster }, isComputerName) => text("Name", "Name", (name) => required(name) ||
+  (names([...groups, ...nodes, cluster]).some((it) => it.toLowerCase() === name.toLowerCase()) && `${name} is in use`) ||
+  (isComputerName && !/^[A-Za-z\d][A-Za-z\d-]{0,14}$/.test(name) && "enter at most 15 letters, digits and hyphens"));
+
+/** @type {(cluster: Cluster) => Sheet["tabs"][0]} */
+const accessPoint = (cluster) => ({
+  label: "Client access point",
+  parts: [() => html`<p class="soft">Clients reach the role by this name and address, on whichever node it runs.</p>`,
+    nameField(cluster, true),
+    text("Address", "IP address", (it) => address(it) || (takenAddresses(cluster).includes(it) && `${it} is in use`))],
+});
+
+/** @type {(cluster: Cluster, isOptional?: boolean) => Sheet["tabs"][0]} */
+const storage = (cluster, isOptional) => ({
+  label: "Storage",
+  parts: [() => html`<p class="soft">The disks of Available Storage. <b>Add disk</b> under Disks puts one there.</p>`,
+    choice("Disk", "Disk", { ...(isOptional && { "": "None" }), ...availableDisks(cluster) })],
+});
+
+/**
+ * The requests for a role with a name, an address and perhaps a disk, on which its `service` depends.
+ * @type {(cluster: Cluster, values: Values, service: [name: string, type: string, values: Values], text: string) => Click}
+ */
+function withAccessPoint(cluster, { Name: group, Address, Disk: disk }, service, cmdlet) {
+  const owner = cluster.groups.find((it) => it.name === AVAILABLE_STORAGE)?.owner;
+  return together([
+    createGroup(group),
+    ...(disk && cluster.nodes.length > 1 ? [call("", "move-group", { group, to: owner })] : []),
+    ...(disk ? [takeDisk(cluster, disk, group, owner)] : []),
+    resource(group, `IP Address ${Address}`, "IP Address", { Address }),
+    resource(group, group, "Network Name", {}),
+    resource(group, ...service, [group, ...(disk ? [disk] : [])]),
+    start(group),
+  ], `${cmdlet} -Name ${q(group)} -StaticAddress ${Address}${option("Storage", disk)}`);
+}
+
+/** @type {(title: string, icon: string, steps: Sheet["tabs"], present: Values, make: (values: Values) => Click) => Sheet} */
+function wizard(title, icon, steps, present, make) {
+  const fields = steps.flatMap((it) => it.parts).filter((it) => typeof it === "object");
+  /** @type {Part} */
+  const summary = (values) => html`<table><tbody>${fields.map((it) =>
+    html`<tr><th scope="row">${it.label}</th><td>${it.shown(values)}</td></tr>`)}</tbody></table>`;
+  return {
+    title, icon, present, isWizard: true,
+    tabs: [...steps, { label: "Confirmation", parts: [summary] }],
+    make: (values) => ({ ...make(values), label: `Created ${values.Name}` }),
+  };
+}
+
+/** @type {(cluster: Cluster) => Sheet} */
+const fileServer = (cluster) => wizard("New file server", "folder", [accessPoint(cluster), storage(cluster)],
+  { Name: freeName(cluster, "FS"), Address: freeAddress(cluster), Disk: Object.keys(availableDisks(cluster))[0] ?? "" },
+  (values) => withAccessPoint(cluster, values, [`File Server (\\\\${values.Name})`, "File Server", {}], "Add-ClusterFileServerRole"));
+
+/** @type {(cluster: Cluster) => Sheet} */
+const genericService = (cluster) => wizard("New generic service", "app", [
+  { label: "Service", parts: [() => html`<p class="soft">The cluster starts this Windows service on the role's node, and watches it.</p>`,
+    text("Service", "Service name", required)] },
+  accessPoint(cluster), storage(cluster, true),
+], { Service: "W3SVC", Name: freeName(cluster, "APP"), Address: freeAddress(cluster), Disk: "" },
+(values) => withAccessPoint(cluster, values, [`${values.Service} (${values.Name})`, "Generic Service", { ServiceName: values.Service }],
+  `Add-ClusterGenericServiceRole -ServiceName ${q(values.Service)}`));
+
+/** @type {(cluster: Cluster) => Sheet} */
+const virtualMachine = (cluster) => wizard("New virtual machine", "screen",
+  [{ label: "Virtual machine", parts: [nameField(cluster), number("Memory", "Memory", { unit: "GB", min: 1, max: 1024 })] }],
+  { Name: freeName(cluster, "VM"), Memory: "4" },
+  ({ Name: group, Memory }) => together([createGroup(group), createResource(group, `Virtual Machine ${group}`, "Virtual Machine"),
+    call("", "set-private-property", { target: { kind: "resource", name: `${group}/Virtual Machine ${group}` },
+      name: "LabMemoryBytes", value: Number(Memory) * 2 ** 30, create: true }), start(group)],
+    `New-VM ${q(group)} -MemoryStartupBytes ${Memory}GB\nAdd-ClusterVirtualMachineRole -VMName ${q(group)}\nStart-VM ${q(group)}`));
+
+/** @type {(cluster: Cluster) => Sheet} */
+const emptyRole = (cluster) => ({
+  title: "New empty role", icon: "role", present: { Name: freeName(cluster, "ROLE") },
+  tabs: [{ label: "Role", parts: [nameField(cluster)] }],
+  make: ({ Name }) => ({ ...createGroup(Name), label: `Created ${Name}` }),
+});
+
+/** @type {[label: string, icon: string, sheet: (cluster: Cluster) => Sheet][]} */
+export const WIZARDS = [
+  ["File server", "folder", fileServer], ["Generic service", "app", genericService],
+  ["Virtual machine", "screen", virtualMachine], ["Empty role", "role", emptyRole],
+];
+
+/** @type {(cluster: Cluster, group: string) => Sheet} */
+export function newShare({ resources }, group) {
   const own = resources.filter((it) => it.group === group);
   const [host, disk] = [own.find((it) => it.type === "Network Name"), own.find((it) => it.disk)];
-  return host && disk ? [form("Add file share", { Name: "Docs", Path: "D:\\Shares\\Docs" }, (name, path) => together([
-    resource(group, name, "File Share", { ShareName: name, Path: path }, [host.name, disk.name]),
-    call("", "online-resource", { resource: `${group}/${name}` }),
-  ], `New-SmbShare -Name ${q(name)} -Path ${q(path)} -ScopeName ${q(String(host.private?.Name))}`))] : [];
+  return {
+    title: `Add a file share to ${group}`, icon: "folder", present: { Name: "Docs", Path: "D:\\Shares\\Docs" },
+    tabs: [{ label: "Share", parts: [text("Name", "Share name", required), text("Path", "Folder", required)] }],
+    make: ({ Name: name, Path }) => ({
+      ...together([
+        resource(group, name, "File Share", { ShareName: name, Path }, names([host, disk].filter((it) => it !== undefined))),
+        call("", "online-resource", { resource: `${group}/${name}` }),
+      ], `New-SmbShare -Name ${q(name)} -Path ${q(Path)} -ScopeName ${q(String(host?.private?.Name))}`),
+      label: `Added the share ${name} to ${group}`,
+    }),
+  };
 }

@@ -30,7 +30,7 @@ pub(crate) fn draw(recording: &Recording, at: Option<Duration>) -> anyhow::Resul
 }
 
 fn call(context: &Ctx<'_>, json: String, millis: Option<f64>) -> rquickjs::Result<String> {
-    let module: Object<'_> = Module::import(context, "page/sheet.mjs")?.finish()?;
-    let draw: Function<'_> = module.get("sheetOfRecording")?;
+    let module: Object<'_> = Module::import(context, "page/svg.mjs")?.finish()?;
+    let draw: Function<'_> = module.get("svgOfRecording")?;
     draw.call((context.json_parse(json)?, html::STYLE, millis))
 }
