@@ -8,6 +8,9 @@ from pathlib import Path
 
 import page_building
 import page_manager
+import page_sheets
+import page_work
+import page_workspace
 from page_driver import Suite, check
 
 PAGE = Path(sys.argv[5]).resolve()
@@ -21,9 +24,10 @@ REPLAY = """(async () => {
   await it.openLab(data.labs[%d].text, { teach: false });
   await go(Infinity);
   await document.querySelector('.card .name')
-    .dispatchEvent(new MouseEvent('click', { bubbles: true }));
+    .dispatchEvent(new MouseEvent('contextmenu', { bubbles: true }));
   const [before, start] = [state.run, performance.now()];
-  document.querySelector('dialog .act').click();
+  [...document.querySelectorAll('[role=menuitem]')].find(one => /power/i.test(one.textContent))
+    .click();
   while (state.run === before) await new Promise(done => setTimeout(done));
   await new Promise(done => requestAnimationFrame(() => setTimeout(done)));
   return performance.now() - start;
@@ -83,5 +87,6 @@ page_manager.STATIC.append(PAGE.as_uri())
 Suite(*sys.argv[1:5]).run([
     a_lab_is_built_and_exported, the_lab_file_is_edited, a_listing_is_audited_and_nothing_is_sent,
     a_recording_can_be_broken_further, a_broken_module_plays_nothing, replay_benchmark,
-    *page_manager.CASES,
+    *page_manager.CASES, *page_workspace.CASES, *page_sheets.CASES, *page_work.CASES,
+    page_workspace.click_benchmark,
 ])
