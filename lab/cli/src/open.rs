@@ -28,6 +28,9 @@ use crate::{built_in, check, output, running};
 use http::{Request, Response};
 pub(crate) use live::Watched;
 
+/// The preferred port. Browsers keep stored work apart by port, so a new one would hide it.
+const USUAL_PORT: u16 = 13343;
+
 /// Show a lab or lesson in the browser, to watch, break and rewind it
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
@@ -44,7 +47,7 @@ pub(crate) struct Open {
     /// Ask the questions of the lab before their steps are shown
     #[arg(long, requires = "file")]
     ask: bool,
-    /// The port at 127.0.0.1; 0 picks a free one
+    /// The port at 127.0.0.1; 0 picks a free one, 13343 if possible
     #[arg(long, value_name = "N", default_value_t = 0)]
     port: u16,
     /// Only print the address
@@ -102,8 +105,13 @@ impl Open {
 
     /// Prints the address and the line `more`, and serves requests until the program ends.
     fn serve(&self, path: &str, more: &str, answer: &http::Answer<'_>) -> anyhow::Result<Exit> {
-        let place = (Ipv4Addr::LOCALHOST, self.port);
-        let listener = TcpListener::bind(place);
+        // The page of a running lab stores no work, so it leaves the usual port to the others.
+        let is_live = path != "/";
+        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+        let listener = match self.port {
+            0 if !is_live => bind(USUAL_PORT).or_else(|_| bind(0)),
+            port => bind(port),
+        };
         let listener = listener.with_context(|| format!("cannot listen at port {}", self.port))?;
         let port = listener.local_addr()?.port();
         let address = format!("http://127.0.0.1:{port}{path}");
