@@ -37,5 +37,7 @@ ticket:
   test:
     - name: each host can be drained
       for-each: { node: [HV1, HV2], steps: [{ do: drain, node: each }, { do: resume, node: each }] }
+    - name: a guest can migrate live
+      steps: [{ do: move, role: vm1, to: HV1 }, { do: migrate, role: vm1, to: HV2 }]
     - name: the guests run, and have not restarted
       expect: [{ role: [vm1, vm2], is: online }, { vm: [vm1, vm2], boots: 1 }]

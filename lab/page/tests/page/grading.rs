@@ -170,6 +170,29 @@ fn a_replica_has_time_to_catch_up_after_its_repair() {
 }
 
 #[test]
+fn a_failed_test_names_its_fault_and_the_lost_quorum() {
+    let failure = Managed::ticket(5).grade().failure.unwrap();
+    assert!(
+        failure.contains("no node has quorum (the test's last fault: n1"),
+        "{failure}"
+    );
+}
+
+#[test]
+fn quick_migrations_do_not_replace_the_live_ones_that_fail() {
+    let mut lab = Managed::ticket(11);
+    lab.operate(json!({ "action": "resume-node", "node": "HV1" }));
+    for name in ["vm1", "vm2"] {
+        lab.operate(json!({
+            "action": "set-property", "target": { "kind": "group", "name": name },
+            "name": "Priority", "value": 1000,
+        }));
+    }
+    let failure = lab.grade().failure.unwrap();
+    assert!(failure.starts_with("a guest can migrate live"), "{failure}");
+}
+
+#[test]
 fn no_more_is_asked_of_a_student_than_the_authors_repair_achieves() {
     let mut lab = Managed::of(
         "lab: 6

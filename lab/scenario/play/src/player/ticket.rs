@@ -13,7 +13,9 @@ use base::Timestamp;
 use file::model::{Lab, Start, Step, StepKind, Ticket};
 
 use super::{Acts, Downtime, Nobody, Player, Watcher};
+use crate::log::{What, WorldEvent};
 use crate::report::{self, Verdict};
+use crate::words::fault_text;
 use crate::workload::Record;
 use crate::{Backend, Emulated, Session};
 use grading::Standard;
@@ -177,6 +179,7 @@ impl OpenTicket {
         test: &[Step],
     ) -> Option<String> {
         standard.restore_names(copy);
+        let known = copy.world().log.entries().len();
         let (row, clients) = play(copy, test, self.seed, true);
         let Some(row) = row else {
             return losses(clients, copy).pop();
@@ -186,9 +189,10 @@ impl OpenTicket {
             .rfind(|it| (it.position.line, it.position.column) <= (row.line, row.column))
             .and_then(|it| it.name.as_ref());
         Some(format!(
-            "{}: {}",
+            "{}: {}{}",
             name.unwrap_or(&row.text),
-            row.detail.unwrap_or_default()
+            row.detail.unwrap_or_default(),
+            circumstances(copy, known)
         ))
     }
 
@@ -208,6 +212,23 @@ impl OpenTicket {
         });
         outages.chain(losses(self.clients.clone(), copy)).collect()
     }
+}
+
+/// Describes the last fault after the first `known` log entries, and a loss of quorum. The student
+/// sees neither, since they have happened to a copy.
+fn circumstances(copy: &Session, known: usize) -> String {
+    let world = copy.world();
+    let mut entries = world.log.entries().iter().skip(known).rev();
+    let fault = entries.find_map(|it| match &it.what {
+        What::World(WorldEvent::Fault(_, fault)) => Some(fault_text(fault, &world.plan.names)),
+        _ => None,
+    });
+    let quorum = match copy.observer().quorate().is_empty() {
+        true => "; no node has quorum",
+        false => "",
+    };
+    let fault = fault.map(|it| format!(" (the test's last fault: {it})"));
+    format!("{quorum}{}", fault.unwrap_or_default())
 }
 
 fn store(session: &Session) -> Option<Stored> {
