@@ -144,8 +144,10 @@ def wizards_create_roles(suite):
         for wizard, fields, row in [
             ("Generic service", {"Service": "Spooler"}, "APP1OnlineGeneric Service"),
             ("Virtual machine", {"Name": "web 01"}, "web 01OnlineVirtual Machine"),
-            ("File server", {"Name": "fs1"}, None),
-            ("File server", {"Address": "10.0.0.101"}, None),
+            ("File server", {"Name": "fs1"}, "fs1 is in use"),
+            ("File server", {"Address": "10.0.0.101"}, "101 is in use"),
+            ("File server", {"Address": "10.0.1.5"}, "a host in 10.0.0.0/24"),
+            ("File server", {"Address": "10.0.0.255"}, "a host in 10.0.0.0/24"),
             ("File server", {}, "FS2OnlineFile Server"),
         ]:
             page.click("#list button", "Add role")
@@ -153,7 +155,7 @@ def wizards_create_roles(suite):
             fill(page, fields)
             is_accessible(page, f"wizard-{wizard}")
             shown = confirm(page)
-            check(not shown and row in page.text("#list") if row else "in use" in shown, shown)
+            check(row in (shown or page.text("#list")), shown)
         check(not use(page, "roles", "web 01", "Live migration > Best"), "it does not migrate")
         check("wait" not in page.text("#list"), page.text("#list"))
 

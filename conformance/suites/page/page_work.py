@@ -38,6 +38,9 @@ def back_and_reload_work(suite):
         page.show("roles")
         page.reload()
         page.sees("#list", "Mine")
+        for title in ["Cluster", "Nodes"]:
+            page.run("history.back()")
+            page.sees("#list h2", title)
         back(page, "you can break")
         for lab, title in [("ticket-1", "did not fail over"), ("what-is-a-cluster", "What is a"),
                            ("two-node-disk-witness", "Two nodes")]:
@@ -46,6 +49,8 @@ def back_and_reload_work(suite):
             page.reload()
             page.sees("h1", title)
             page.sees("#list h2", "Nodes")
+            page.run("history.back()")
+            page.until("!document.querySelector('[data-list=nodes][aria-current]')")
             back(page, "you can break")
         page.run("history.forward()")
         page.sees("h1", "Two nodes")
@@ -61,6 +66,19 @@ def back_and_reload_work(suite):
         page.button("Create a cluster")
         page.type("dialog [name=name]", "CLUSTER1")
         page.sees("dialog", "already")
+
+
+def a_second_tab_follows_the_first(suite):
+    with start_screen(suite) as page:
+        create_cluster(page)
+        other = suite.open(page.call("link", "it.currentLink()"), LAPTOP)
+        use(other, "cluster", "CLUSTER1", "Add role > Empty role", {"Name": "First"})
+        page.page.ask("Page.bringToFront")
+        page.sees("#note", "Another tab")
+        use(page, "cluster", "CLUSTER1", "Add role > Empty role", {"Name": "Second"})
+        page.reload()
+        page.sees("#history", "Created First")
+        page.sees("#history", "Created Second")
 
 
 def graded(suite, page):
@@ -135,6 +153,6 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
 
 
 CASES = [
-    back_and_reload_work, a_solved_ticket_stays_solved_with_its_help,
+    back_and_reload_work, a_second_tab_follows_the_first, a_solved_ticket_stays_solved_with_its_help,
     progress_of_the_last_release_opens, work_is_saved_to_a_file_where_the_browser_stores_nothing,
 ]

@@ -52,7 +52,7 @@ def a_failover_plays_out_and_is_rewound(suite):
           new MutationObserver(() => seen.add(document.querySelector('#list tbody').textContent +
             document.querySelector('#mechanism').textContent))
           .observe(document.body, { subtree: true, childList: true, characterData: true }); 0""")
-        page.click("#history li:last-child button")
+        page.click("#history li button")
         page.sees("#story", "fs1 is online on n2")
         seen = page.run("[...seen].join()")
         for words in ["fs1node down", "n2 misses n1", "fs1Pending", "n2 challenges"]:

@@ -3,7 +3,7 @@
 /** @import { Click, Managed, Manager, Reply } from "./api.js" */
 /** @import { Answers, Card, Place } from "./types.js" */
 import { post, request } from "./backend.mjs";
-import { saveCluster } from "./clusters.mjs";
+import { clusters, saveCluster } from "./clusters.mjs";
 import { openDialog, showError } from "./dialogs.mjs";
 import { notebook, recordTicket } from "./notebook.mjs";
 import { Shell } from "./parts.mjs";
@@ -15,6 +15,8 @@ import { html } from "./ui.mjs";
 
 /** Milliseconds before a frame, to ask for it again: an action may have added to it. */
 const JUST_BEFORE = 0.0001;
+/** Milliseconds after which to look again whether the page is still busy. */
+const BUSY_PAUSE = 100;
 
 /** @type {(admin: object) => Promise<Reply>} */
 export async function askLive(admin) {
@@ -89,6 +91,20 @@ export const openManaged = (managed) => busy("Connecting …", async () => {
   adopt({ ...managed, ticket: found.responses[0].ticket ?? undefined }, found, -1);
   update(opened());
 });
+
+/** Takes over what another tab has stored of the open lab. The next action here would overwrite it. */
+async function followOtherTab() {
+  const { manager, run, view, list, selected } = state;
+  if (!manager || !run || view || data.live) return;
+  const saved = manager.isOwn ? clusters.get(manager.title) : manager.ticket && notebook.get(run.lab.name);
+  if (!saved?.history || JSON.stringify(saved.history) === JSON.stringify(manager.history)) return;
+  if (state.busy) return void setTimeout(followOtherTab, BUSY_PAUSE);
+  await openManaged({ ...manager, seed: Number(saved.seed), history: saved.history });
+  update({ list, selected, dialog: undefined, menu: undefined, note: "Another tab has changed this cluster." });
+}
+
+// After the timeout, the stores of clusters and tickets have read the change.
+addEventListener("storage", () => setTimeout(followOtherTab));
 
 /**
  * Opens a ticket where the student has left it, or with a new seed.

@@ -23,7 +23,7 @@ export interface Cluster {
   nodes: (Named & { id: number })[];
   groups: Group[];
   resources: Resource[];
-  networks: (Named & { address: string })[];
+  networks: (Named & { address: string; "prefix-length": number })[];
   interfaces: (Named & { node: string; network: string; address: string })[];
   types: Named[];
   disks: Disk[];

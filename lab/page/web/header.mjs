@@ -57,7 +57,7 @@ const tools = (run) => [
 
 /** @param {Run} run */
 function about({ report, generation, backend, seed, program, commit }) {
-  const how = data.live ? `Running on ${backend}` : report && report.backend !== "sim" ? `Recorded on ${report.backend}` : "Simulated";
+  const how = data.live ? `${state.ended ? "Ran" : "Running"} on ${backend}` : report && report.backend !== "sim" ? `Recorded on ${report.backend}` : "Simulated";
   const clocks = report?.speed && `clocks ${report.speed} times faster`;
   const by = program && `looksalive ${program}${commit ? ` (${commit})` : ""}`;
   return [how, `Windows Server ${report?.generation ?? generation}`, seed && `seed ${seed}`, clocks, by].filter(Boolean).join(" · ");

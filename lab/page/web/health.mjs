@@ -85,7 +85,7 @@ export function diskStatus(now, name) {
       ? now.nodes[witness.machine].life === "off"
       : now.wounds.stopped?.[witness.machine]);
   if (now.dead[name] || isHostDown) return { word: "not reachable", health: "bad", holder };
-  if (!holder) return { word: now.hidesCauses ? "not held" : "free", health: "offline" };
+  if (!holder) return { word: "not held", health: "offline" };
   const health = now.nodes[holder]?.life === "running" ? "good" : "warning";
   return { word: `held by ${holder}`, health, holder };
 }

@@ -38,7 +38,7 @@ export function Actions() {
     <button class="link soft" disabled=${data.live} title="Watch it again" onClick=${() => playFrom(at)}>${seconds(at, 0)}</button></li>`;
   return html`<section id="history" aria-labelledby="history-title"><h2 id="history-title">Your actions</h2>
     ${!all.length && html`<p class="small">None yet.${manager && !data.live && " Time passes only while you act."}</p>`}
-    <ol aria-live="polite">${all.map(item)}</ol>
+    <ol aria-live="polite" reversed>${all.map(item).reverse()}</ol>
     ${!data.live && html`<div class="row bottom"><button data-key="undo" title="Undo the last action (u)" disabled=${!canGoBack}
       onClick=${undoLast}>${glyph("undo")}Undo</button>
       ${manager && html`<button class="quiet soft end" disabled=${!canGoBack} onClick=${askToStartAgain}>Start again</button>`}</div>`}

@@ -77,6 +77,21 @@ const currentPage = () => (state.draft && !state.view ? "build" : namedAddress()
 /** @type {() => { hash: string, title: string, icon: string, actions: number } | undefined} */
 export const lastVisited = () => stored("last");
 
+/** Identifies the entries of the browser's history that show lists of what is open now. */
+let visit = Math.random();
+
+/**
+ * Shows another list, as a step that Back returns from.
+ * @param {string} list
+ */
+export async function visitList(list) {
+  if (list === state.list) return;
+  history.replaceState({ ...history.state, visit }, "", `#${location.hash.slice(1).split("/")[0]}/${state.list}`);
+  history.pushState(history.state, "", location.hash);
+  showList(list);
+  await currentLink();
+}
+
 /** Brings the address up to date, and returns it. */
 export async function currentLink() {
   const [{ run, view, list, audit, explained }, page] = [state, currentPage()];
@@ -86,7 +101,7 @@ export async function currentLink() {
   // Browsers limit how often a page may change its address, and a running lab changes all the time.
   if (data.live && location.hash === `#${hash}`) return location.href;
   // What was found in the reader's files is too large for an address, and too private.
-  history.replaceState(view === "why" ? { explained } : { audit: view ? undefined : audit }, "", `#${hash}`);
+  history.replaceState({ visit, ...(view === "why" ? { explained } : { audit: view ? undefined : audit }) }, "", `#${hash}`);
   if (!view && !audit && data.offers) {
     const icon = { Tickets: "ticket", Lessons: "book", Labs: "lab" }[shelfName() ?? "Labs"];
     store("last", { hash, title: title(), icon, actions: actionsDone().length });
@@ -170,6 +185,7 @@ let [shownPage, following] = [/** @type {string | undefined} */ (undefined), 0];
 export async function followLink() {
   const [address, list] = location.hash.slice(1).split("/");
   following += 1;
+  visit = history.state?.visit ?? Math.random();
   pause();
   update({ dialog: undefined, menu: undefined });
   const note = await openAddress(address);
@@ -188,10 +204,14 @@ export function keepAddressCurrent() {
     clearTimeout(timer);
     if (following) return;
     const isNew = currentPage() !== shownPage;
-    if (isNew) history.pushState(null, "", `#${namedAddress() ?? ""}`);
+    if (isNew) {
+      visit = Math.random();
+      history.pushState(null, "", `#${namedAddress() ?? ""}`);
+    }
     shownPage = currentPage();
     if (isNew) currentLink();
     if (!state.busy) timer = setTimeout(currentLink, data.live ? 0 : LINK_DELAY);
   });
-  addEventListener("popstate", followLink);
+  // The address of an earlier list may lack the actions since then.
+  addEventListener("popstate", () => (history.state?.visit === visit && !state.view ? showList(location.hash.split("/")[1] ?? "roles") : followLink()));
 }

@@ -99,7 +99,7 @@ function ClientLine({ alike, time, isRest }) {
       nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`
     : isRest ? html`<b class="bad">${wait}</b>`
     : state.manager && !isAffected ? html`<b class="bad">${wait}</b>`
-    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)} ${isOne && html`<small>${outage}</small>`}`
+    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)} ${isOne && outage && html`<small>(${outage})</small>`}`
     : `${wait} for ${isOne ? "it" : "them"} to start`;
   return html`<li class="client">${isOne ? "A client" : "Clients"} of ${roles} ${what}</li>`;
 }

@@ -31,7 +31,7 @@ export function TicketBox({ manager: { title, history }, ticket, name }) {
     <div class="row soft">${glyph("ticket")}Ticket${number > 0 && ` ${number} of ${all.length}`}
       <span class="tag end ${isSolved ? "good" : ""}">${isSolved ? "Solved" : "In progress"}</span></div>
     <h2 id="ticket-title">${title}</h2><blockquote>“${ticket.complaint}”</blockquote>
-    <button class="main" onClick=${() => check(false)}>${glyph("check")}Check my repair</button>
+    <button class="main" disabled=${Boolean(state.ended)} onClick=${() => check(false)}>${glyph("check")}Check my repair</button>
     <div class="row pair"><button disabled=${hints >= ticket.hints.length} onClick=${showHint}>
         ${ticket.hints.length ? `Hint ${Math.min(hints + 1, ticket.hints.length)} of ${ticket.hints.length}` : "No hints"}</button>
       <button onClick=${() => check(true)}>Show the cause</button></div>

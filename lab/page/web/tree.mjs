@@ -6,6 +6,7 @@ import { ADD_NODE, QUORUM, VALIDATE } from "./commands.mjs";
 import { SEVERITY } from "./health.mjs";
 import { glyph } from "./icons.mjs";
 import { entryButton } from "./list.mjs";
+import { visitList } from "./link.mjs";
 import { LISTS } from "./lists.mjs";
 import { openMenu, propertiesEntry } from "./menu.mjs";
 import { isSame, listedObject } from "./objects.mjs";
@@ -40,7 +41,7 @@ export function Tree({ scene, shown, hasStory, hasReport }) {
   const cluster = { kind: "cluster", name: scene.run.topology.cluster };
   /** @type {(list: string, icon: string, title: View, more?: object) => View} */
   const entry = (list, icon, title, more) => html`<button key=${list} data-list=${list} aria-current=${list === shown ? "page" : undefined}
-    onClick=${() => showList(list)} ...${more}>${glyph(icon)}${title}</button>`;
+    onClick=${() => visitList(list)} ...${more}>${glyph(icon)}${title}</button>`;
   return html`<nav id="tree" aria-label="Cluster">
     ${hasStory && entry("story", "book", "What happens")}
     ${entry("cluster", "cluster", html`<b>${cluster.name}</b>`, { onContextMenu: (/** @type {Event} */ event) => openMenu(event, cluster) })}

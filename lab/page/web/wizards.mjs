@@ -43,12 +43,24 @@ const nameField = ({ groups, nodes, cluster }, isComputerName) => text("Name", "
   (names([...groups, ...nodes, cluster]).some((it) => it.toLowerCase() === name.toLowerCase()) && `${name} is in use`) ||
   (isComputerName && !/^[A-Za-z\d][A-Za-z\d-]{0,14}$/.test(name) && "enter at most 15 letters, digits and hyphens"));
 
+/** @type {(cluster: Cluster, value: string) => string | false} Why no role can have a valid address. */
+function unusable(cluster, value) {
+  const numeric = (/** @type {string} */ it) => it.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+  const networks = cluster.networks.filter((it) => it.properties?.Role === 3);
+  const isInside = networks.some((it) => {
+    const host = numeric(value) - numeric(it.address);
+    return host > 0 && host < 2 ** (32 - it["prefix-length"]) - 1;
+  });
+  if (!isInside) return `enter the address of a host in ${networks.map((it) => `${it.address}/${it["prefix-length"]}`).join(" or ") || "a network for clients"}`;
+  return takenAddresses(cluster).includes(value) && `${value} is in use`;
+}
+
 /** @type {(cluster: Cluster) => Sheet["tabs"][0]} */
 const accessPoint = (cluster) => ({
   label: "Client access point",
   parts: [() => html`<p class="soft">Clients reach the role by this name and address, on whichever node it runs.</p>`,
     nameField(cluster, true),
-    text("Address", "IP address", (it) => address(it) || (takenAddresses(cluster).includes(it) && `${it} is in use`))],
+    text("Address", "IP address", (it) => address(it) || unusable(cluster, it))],
 });
 
 /** @type {(cluster: Cluster, isOptional?: boolean) => Sheet["tabs"][0]} */
