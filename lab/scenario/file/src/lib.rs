@@ -4,6 +4,7 @@
 //! the resolved [`model`] that the simulator, the conformance suite and the lab run. Start at
 //! [`check`], which performs all steps. Nothing here builds or runs a lab.
 
+mod acceptance;
 mod advice;
 mod depends;
 pub mod diagnostic;
@@ -20,6 +21,7 @@ pub mod rounds;
 mod rule;
 pub mod schema;
 pub mod settings;
+mod side_file;
 mod source;
 mod spelling;
 mod subject;
@@ -33,6 +35,7 @@ mod yaml;
 use std::io;
 use std::path::Path;
 
+pub use acceptance::{Acceptance, AcceptedFinding, LeftOutRole};
 pub use diagnostic::{Diagnostic, Severity};
 pub use nearest::nearest;
 pub use position::Position;

@@ -4,10 +4,9 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::diagnostic::Sink;
 use crate::rule::Rule;
-use crate::syntax::{At, Decode, Decoder, SubjectFile, Text};
-use crate::{Checked, parse, read};
+use crate::syntax::{At, Decoder, SubjectFile, Text};
+use crate::{Checked, read};
 
 /// The cluster software of a real cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -157,30 +156,7 @@ pub fn real_cluster(path: &Path) -> io::Result<(Checked, Option<RealCluster>)> {
 }
 
 fn check(name: &str, bytes: &[u8]) -> (Checked, Option<RealCluster>) {
-    let (source, root) = parse(name, bytes);
-    let (sink, cluster) = match root {
-        Ok(root) => {
-            let mut decoder = Decoder::new(&source);
-            let file = SubjectFile::decode(&root, &mut decoder);
-            let cluster = file.and_then(|file| resolve(&file, &mut decoder));
-            (decoder.sink, cluster)
-        }
-        Err(problem) => {
-            let mut sink = Sink::default();
-            sink.report(problem);
-            (sink, None)
-        }
-    };
-    let is_good = !sink.has_errors();
-    let (diagnostics, omitted) = sink.finish();
-    let checked = Checked {
-        source,
-        diagnostics,
-        omitted,
-        lab: None,
-        old_defaults: crate::OldDefaults::default(),
-    };
-    (checked, cluster.filter(|_| is_good))
+    crate::side_file::check(name, bytes, resolve)
 }
 
 fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster> {

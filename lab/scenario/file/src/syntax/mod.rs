@@ -4,6 +4,7 @@
 //! Every field is an `Option`, even for required keys. A missing key is reported and decoding
 //! continues, so that all errors are reported at once.
 
+mod acceptance;
 mod address;
 mod ask;
 mod cluster;
@@ -40,6 +41,7 @@ pub(crate) mod unknown_key;
 mod words;
 mod workload;
 
+pub(crate) use acceptance::{AcceptanceFile, AcceptedSpec, LeftOutSpec};
 pub(crate) use ask::{AnswerSpec, AskSpec};
 pub(crate) use cluster::{
     AfterSpec, ClusterSpec, DiskArbitrationSpec, FailbackKeyword, FailbackSpec, GroupSpec,

@@ -12,6 +12,7 @@ mod left_down;
 mod shorten;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
@@ -90,6 +91,22 @@ pub fn of(
         lines.insert(lines.partition_point(is_before), failure);
     }
     lines
+}
+
+/// Returns the sentence for the longest wait that has ended within a period, with its setting.
+#[must_use]
+pub fn longest_wait(entries: &[Entry], plan: &Plan, period: Range<Timestamp>) -> Option<String> {
+    let (mut nodes, mut waits, mut all) = (Nodes::default(), Waits::default(), Vec::new());
+    let entries = entries.iter().take_while(|it| it.at <= period.end);
+    for entry in entries.filter(|it| !it.is_routine()) {
+        nodes.note(entry);
+        all.extend(waits.observe(entry, &nodes, plan));
+    }
+    all.retain(|it| it.until > period.start);
+    let mut grouping = Grouping::default();
+    let longest = all.into_iter().max_by_key(|it| it.span)?;
+    grouping.add(Item::of_wait(longest, 0), plan);
+    Some(grouping.lines(plan).pop()?.sentence.say)
 }
 
 /// Returns a line for each step that has failed and each invariant that was broken.
