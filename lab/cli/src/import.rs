@@ -88,7 +88,11 @@ impl Import {
             .sources
             .inputs(&mut Contact::default())?
             .and_then(|it| it.listed());
-        Ok(listed.and_then(|listed| {
+        Ok(listed.and_then(|mut listed| {
+            // A failover test must know every role, since its steps can interrupt any.
+            if !self.plan.test_plan {
+                listed.leave_out_invalid_roles(self.generation)?;
+            }
             let model = Model::of(&listed, self.generation);
             if self.plan.test_plan {
                 return self.plan.lab_file(&model, self.sources.names_cluster());

@@ -61,7 +61,9 @@ public sealed record NodeVMDrive(string VMName, Guid VMId, string ComputerName, 
 public sealed record NodeVMAdapter(string VMName, Guid VMId, string ComputerName)
 {
     public string Name => "Network Adapter";
-    public string SwitchName => "Virtual Switch";
+    /// Every host of a lab has this one switch.
+    internal const string Switch = "Virtual Switch";
+    public string SwitchName => Switch;
     /// Hyper-V's prefix, and the end of the machine's id.
     public string MacAddress => "00155D" + $"{VMId:N}"[^6..].ToUpperInvariant();
     public string[] IPAddresses => [];
@@ -266,5 +268,18 @@ public class GetVMHostCommand : CimCommand
         computer.Name, ComputerName = computer.Name,
         FullyQualifiedDomainName = computer.Domain ?? "WORKGROUP",
         LogicalProcessorCount = Environment.ProcessorCount, MemoryCapacity = (long)computer.Memory,
+    }).ToObject());
+}
+
+[Cmdlet("Get", "VMSwitch")]
+public class GetVMSwitchCommand : CimCommand
+{
+    [Parameter]
+    [Alias("Cn")]
+    public override string[] ComputerName { get; set; }
+
+    private protected override void Run(Computer computer, string name) => WriteObject(new Row(new
+    {
+        Name = NodeVMAdapter.Switch, SwitchType = "External", ComputerName = computer.Name,
     }).ToObject());
 }

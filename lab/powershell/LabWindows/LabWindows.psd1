@@ -28,6 +28,7 @@
         'Switch-SqlAvailabilityGroup', 'Disable-StorageMaintenanceMode',
         'Enable-StorageMaintenanceMode', 'Get-ComputerInfo', 'Get-StorageFaultDomain',
         'Get-StorageNode', 'Get-StorageSubSystem', 'Get-VMHardDiskDrive', 'Get-VMHost',
+        'Get-VMSwitch',
         'Resolve-DnsName', 'Debug-StorageSubSystem', 'New-CimInstance', 'Get-NetAdapterRdma',
         'Get-NetAdapterAdvancedProperty', 'Get-NetAdapterVmq', 'Get-NetConnectionProfile',
         'Get-NetIPConfiguration', 'Get-NetIPInterface', 'Get-NetLbfoTeam', 'Get-NetRoute',

@@ -7,7 +7,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $ProgressPreference = 'SilentlyContinue'
     # Constrained language has no lists, so nested functions append to these arrays.
     $noted = @{ Errors = @(); Done = @() }
-    $document = [ordered]@{ looksalive = 4; Counts = [ordered]@{} }
+    $document = [ordered]@{ looksalive = 5; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
@@ -114,7 +114,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         New-Object PSObject -Property $row
     }
     $used = 'Address', 'DnsName', 'FailureConditionLevel', 'HealthCheckTimeout', 'HostRecordTTL',
-        'LeaseTimeout', 'MigrationExcludeNetworks', 'Name', 'Network', 'RegisterAllProvidersIP',
+        'LeaseTimeout', 'MigrationExcludeNetworks', 'Name', 'Network', 'ProbePort', 'RegisterAllProvidersIP',
         'ServiceName', 'SharePath', 'StatusDNS', 'StatusKerberos', 'SubnetMask', 'VmID',
         'VmStoreRootPath', 'ArbitrationDelay'
     $parameters = { $_ | Get-ClusterParameter | Where-Object { $_.Name -in $used } }
@@ -128,7 +128,11 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         'Name', 'VMId', 'MemoryAssigned', 'MemoryStartup', (Column Files {
             $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
             @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
-        })) $hosts { $_.Name }
+        }), (Column Switches { $_.NetworkAdapters | ForEach-Object { $_.SwitchName } | Where-Object { $_ } })
+    ) $hosts { $_.Name }
+    NodeSection HostSwitches {
+        New-Object PSObject -Property @{ Switches = @(Get-VMSwitch @at | ForEach-Object { $_.Name }) }
+    } @((Column Name { $object.Name }), 'Switches') $hosts { $_.Name }
     NodeSection StorageTimers {
         if ($_.Name -eq $env:COMPUTERNAME) { & $timers } else { Invoke-Command @at -ScriptBlock $timers }
     } @((Column Name { $object.Name }), 'PDORemovePeriod', 'LinkDownTime', 'MaxRequestHoldTime',

@@ -11,11 +11,29 @@ use base::restype::Hosted;
 
 use crate::model::Model;
 
-/// The differences found so far, each as a sentence.
+const STATE: &str = "the state";
+
+/// The differences found so far.
 #[derive(Default)]
-struct Differences(Vec<String>);
+struct Differences(Vec<Difference>);
+
+struct Difference {
+    /// The object; a resource as `group/resource`.
+    object: String,
+    is_of_state: bool,
+    sentence: String,
+}
 
 impl Differences {
+    fn add(&mut self, object: &str, is_of_state: bool, sentence: String) {
+        let object = object.to_owned();
+        self.0.push(Difference {
+            object,
+            is_of_state,
+            sentence,
+        });
+    }
+
     fn check<T: PartialEq + Debug>(
         &mut self,
         (object, what): (&str, &str),
@@ -25,7 +43,11 @@ impl Differences {
         if listed != simulated {
             let values =
                 format!("listed as {listed:?}, but is {simulated:?} in the lab").replace('"', "");
-            self.0.push(format!("{what} of {object} is {values}"));
+            self.add(
+                object,
+                what == STATE,
+                format!("{what} of {object} is {values}"),
+            );
         }
     }
 
@@ -59,7 +81,7 @@ impl Differences {
         for (name, object) in listed.iter().map(|it| (name(it), it)) {
             match simulated.get(&name) {
                 Some(other) => compare(self, &name, object, other),
-                None => self.0.push(format!("{name} is not in the lab")),
+                None => self.add(&name, true, format!("{name} is not in the lab")),
             }
         }
     }
@@ -69,7 +91,7 @@ impl Differences {
             (&listed.nodes, &simulated.nodes),
             |it| it.name.clone(),
             |all, name, one, other| {
-                all.check((name, "the state"), one.state, other.state);
+                all.check((name, STATE), one.state, other.state);
                 all.properties(name, &one.properties, &other.properties);
             },
         );
@@ -83,7 +105,7 @@ impl Differences {
                     (&other.address, other.prefix_length),
                 );
                 all.check(
-                    (name, "the state"),
+                    (name, STATE),
                     one.state,
                     if one.state == NetworkState::Unknown {
                         one.state
@@ -100,7 +122,7 @@ impl Differences {
             |all, name, one, other| {
                 all.check((name, "the address"), &one.address, &other.address);
                 all.check(
-                    (name, "the state"),
+                    (name, STATE),
                     one.state,
                     if one.state == InterfaceState::Unknown {
                         one.state
@@ -133,7 +155,7 @@ impl Differences {
         is_managed: bool,
     ) {
         if listed.state != GroupState::Unknown {
-            self.check((name, "the state"), listed.state, simulated.state);
+            self.check((name, STATE), listed.state, simulated.state);
         }
         if let Some(owner) = listed
             .owner
@@ -176,7 +198,7 @@ impl Differences {
             })
             .collect::<BTreeSet<_>>()
         };
-        self.check((name, "the state"), listed.state, simulated.state);
+        self.check((name, STATE), listed.state, simulated.state);
         self.check(
             (name, "the type"),
             (&listed.resource_type, listed.shared_volume),
@@ -213,6 +235,29 @@ impl Model {
     /// Returns a sentence for each difference between this model and the snapshot of a lab.
     #[must_use]
     pub fn differences(&self, simulated: &Snapshot) -> Vec<String> {
+        let all = self.compare(simulated).into_iter();
+        all.map(|it| it.sentence).collect()
+    }
+
+    /// Returns the roles that differ, by their real names, each with its first difference. A role
+    /// in another state can displace others, so while there are such roles, only they count.
+    #[must_use]
+    pub fn differing_roles(&self, simulated: &Snapshot) -> BTreeMap<String, String> {
+        let roles = self.snapshot.groups.iter().filter(|it| !it.core);
+        let roles = BTreeSet::from_iter(roles.map(|it| it.name.as_str()));
+        let role = |it: &Difference| roles.get(it.object.split('/').next()?).copied();
+        let mut all = self.compare(simulated);
+        all.retain(|it| role(it).is_some());
+        let has_state = all.iter().any(|it| it.is_of_state);
+        let all = all
+            .into_iter()
+            .filter(|it| it.is_of_state == has_state)
+            .rev();
+        all.filter_map(|it| Some((self.real_name(role(&it)?).to_owned(), it.sentence)))
+            .collect()
+    }
+
+    fn compare(&self, simulated: &Snapshot) -> Vec<Difference> {
         let (listed, mut all) = (&self.snapshot, Differences::default());
         all.check(
             ("the cluster", "the release"),

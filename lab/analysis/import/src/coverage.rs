@@ -29,6 +29,11 @@ impl Coverage {
         self.answered.contains(&kind)
     }
 
+    /// Returns whether there is a listing of this kind that nothing has been left out of.
+    pub(crate) fn is_whole(&self, kind: Kind) -> bool {
+        self.has(kind) && self.expects(kind)
+    }
+
     pub(crate) fn add(&mut self, kind: Kind, listing: &Listing) {
         let is_silent = !listing.is_collected && listing.records.is_empty();
         if is_silent && (NEEDED.contains(&kind) || prints_nothing(listing)) {

@@ -149,6 +149,8 @@ impl Inventory {
         let missing: Vec<String> = NEEDED
             .iter()
             .filter(|it| inventory.all(**it).is_empty())
+            // A cluster of Exchange without a witness has no resource at all.
+            .filter(|it| **it != Kind::Resource || !inventory.coverage.is_whole(**it))
             .map(|it| it.command())
             .collect();
         if missing.is_empty() {

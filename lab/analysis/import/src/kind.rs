@@ -31,7 +31,7 @@ pub(crate) enum Kind {
     /// Availability groups without their replicas.
     ReplicaGroup,
     AffinityRule,
-    /// The memory of nodes.
+    /// The memory or the virtual switches of nodes.
     Host,
     /// The memory or the files of virtual machines.
     Machine,
@@ -46,7 +46,7 @@ pub(crate) enum Kind {
 }
 
 /// The kind for each cmdlet noun, .NET type name and section of the collector.
-const NOUNS: [(&str, Kind); 31] = [
+const NOUNS: [(&str, Kind); 32] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
     ("ClusterQuorumSettings", Kind::Quorum),
@@ -72,6 +72,7 @@ const NOUNS: [(&str, Kind); 31] = [
     ("ClusterAffinityRule", Kind::AffinityRule),
     ("VolumeOwners", Kind::VolumeOwners),
     ("VMHost", Kind::Host),
+    ("HostSwitches", Kind::Host),
     ("VM", Kind::Machine),
     ("VMHardDiskDrive", Kind::Machine),
     ("MPIOSetting", Kind::Timers),

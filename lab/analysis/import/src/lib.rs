@@ -16,6 +16,7 @@ mod inventory;
 mod kind;
 mod model;
 mod notes;
+mod odd_roles;
 mod parts;
 mod read;
 mod record;

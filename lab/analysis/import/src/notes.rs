@@ -69,6 +69,8 @@ pub struct Notes {
     about: BTreeMap<(NoteKind, String), BTreeSet<String>>,
     /// The texts of the notes that concern only the lab file, and not the cluster.
     of_file: BTreeSet<String>,
+    /// The texts of the notes that limit a verdict so much that its headline names them.
+    caveats: BTreeSet<String>,
 }
 
 impl Notes {
@@ -96,6 +98,18 @@ impl Notes {
     pub(crate) fn add_for_file(&mut self, kind: NoteKind, text: &str, about: &str) {
         self.add(kind, text, about);
         self.of_file.insert(text.to_owned());
+    }
+
+    /// Adds a note that the headline of an audit has to name.
+    pub(crate) fn add_caveat(&mut self, kind: NoteKind, text: &str, about: &str) {
+        self.add(kind, text, about);
+        self.caveats.insert(text.to_owned());
+    }
+
+    /// Returns whether the headline of an audit has to name a note.
+    #[must_use]
+    pub fn is_caveat(&self, note: &Note) -> bool {
+        self.caveats.contains(&note.text)
     }
 
     /// Returns the notes, without those that concern only the lab file.

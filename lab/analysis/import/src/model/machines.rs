@@ -8,7 +8,7 @@ use base::restype::Hosted;
 
 use super::{Model, kind_of};
 use crate::kind::Kind;
-use crate::snapshot::machines::{ASSIGNED, CAPACITY, FILES, FREE, STARTUP};
+use crate::snapshot::machines::{ASSIGNED, CAPACITY, FILES, FREE, STARTUP, SWITCHES};
 use crate::unknown::Fact;
 
 /// The kind of storage that a virtual machine's file is on.
@@ -49,6 +49,7 @@ impl Model {
                 let runs = kind_of(machine).is_machine() && machine.state == ResourceState::Online;
                 if let Some(owner) = owners.get(&group).filter(|_| runs) {
                     self.place_files((at, owner), &own, &volumes, expects_files);
+                    self.keep_near_switches(at, owner);
                     running.push((at, owner));
                 }
             }
@@ -56,7 +57,7 @@ impl Model {
         self.size_memory(&running);
         for resource in &mut self.snapshot.resources {
             resource.private.retain(|name, _| {
-                ![FILES, ASSIGNED, STARTUP, "VmStoreRootPath"].contains(&name.as_str())
+                ![FILES, ASSIGNED, STARTUP, SWITCHES, "VmStoreRootPath"].contains(&name.as_str())
             });
         }
     }
@@ -117,6 +118,37 @@ impl Model {
                 .private
                 .insert(Hosted::VOLUME.to_owned(), Value::Text(volume));
         }
+    }
+
+    /// Takes the nodes that lack one of a virtual machine's switches out of its possible owners. A
+    /// migration there fails, and after a failover no client would reach the guest.
+    fn keep_near_switches(&mut self, at: usize, owner: &String) {
+        let switches = |of: &Properties| match of.get(SWITCHES) {
+            Some(Value::Texts(names)) => Some(names.clone()),
+            _ => None,
+        };
+        let machine = &mut self.snapshot.resources[at];
+        let needed = switches(&machine.private).unwrap_or_default();
+        let lacking = |node: &NodeInfo| {
+            let own = switches(&node.private).filter(|_| node.name != *owner)?;
+            let is_there = |name: &&String| own.iter().any(|it| it.eq_ignore_ascii_case(name));
+            Some((
+                needed.iter().find(|it| !is_there(it))?.clone(),
+                node.name.clone(),
+            ))
+        };
+        let (missing, nodes): (Vec<_>, Vec<_>) =
+            self.snapshot.nodes.iter().filter_map(lacking).unzip();
+        let Some(switch) = missing.into_iter().next() else {
+            return;
+        };
+        if machine.possible_owners.is_empty() {
+            let all = self.snapshot.nodes.iter();
+            machine.possible_owners = all.map(|it| it.name.clone()).collect();
+        }
+        machine.possible_owners.retain(|it| !nodes.contains(it));
+        let role = machine.group.clone();
+        self.missing_switches.insert(role, (switch, nodes));
     }
 
     /// Names the storage of a virtual machine with these files, shared volume and own disks.
@@ -212,15 +244,18 @@ impl Model {
             return;
         }
         let too_much = free.iter().filter_map(|it| it.1).max().unwrap_or(0) + 1;
-        self.memory.extend(
-            free.into_iter()
-                .map(|(node, free)| (node, free.unwrap_or(0))),
-        );
+        let of_hosts = free
+            .into_iter()
+            .map(|(node, free)| (node, free.unwrap_or(0)));
+        self.memory.extend(of_hosts);
+        self.memory_in_use.clone_from(&self.memory);
         for ((at, owner), needs) in running.iter().zip(needs) {
             let (machine, needs) = (&resources[*at], needs.unwrap_or(too_much));
-            self.memory
-                .insert(format!("{}/{}", machine.group, machine.name), needs);
-            *self.memory.entry((*owner).clone()).or_default() += needs;
+            let uses = size(&machine.private, [ASSIGNED; 2]).map_or(needs, mebibytes);
+            for (sizes, size) in [(&mut self.memory, needs), (&mut self.memory_in_use, uses)] {
+                sizes.insert(format!("{}/{}", machine.group, machine.name), size);
+                *sizes.entry((*owner).clone()).or_default() += size;
+            }
         }
     }
 }

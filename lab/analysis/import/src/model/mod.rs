@@ -2,6 +2,7 @@
 //! is recorded as a note.
 
 mod addresses;
+mod foreign;
 mod gaps;
 mod groups;
 mod location;
@@ -45,6 +46,15 @@ pub struct Model {
     /// The roles of virtual machines that have a file on a local disk, each with the path of that
     /// file.
     pub local_files: BTreeMap<String, String>,
+    /// The roles of virtual machines whose virtual switch another node lacks, each with that switch
+    /// and the nodes that lack it.
+    pub missing_switches: BTreeMap<String, (String, Vec<String>)>,
+    /// The roles with addresses that no name depends on.
+    pub loose_addresses: BTreeMap<String, Vec<ResourceInfo>>,
+    /// The lab's pool with the virtual disks that are not healthy although all nodes are up.
+    pub degraded_pool: Option<String>,
+    /// Whether the cluster has detected that it runs in Azure.
+    pub is_in_azure: bool,
     /// Whether one of the worst values that [`Self::assuming`] was given cannot be simulated, but
     /// is known to take a role down.
     pub is_known_to_fail: bool,
@@ -55,6 +65,8 @@ pub struct Model {
     /// The MiB that each node has for virtual machines, and that each machine (`group/resource`)
     /// needs.
     pub(crate) memory: BTreeMap<String, u64>,
+    /// The same with the MiB that the guests use now, which a live migration needs.
+    pub(crate) memory_in_use: BTreeMap<String, u64>,
     /// The volumes, shares and own disks that each running virtual machine has files on, by its
     /// group. The empty name stands for all storage that is not known.
     pub(crate) guest_storage: BTreeMap<String, BTreeSet<String>>,
@@ -111,9 +123,14 @@ impl Model {
             witness: Location::Outside,
             array: Location::Outside,
             local_files: BTreeMap::new(),
+            missing_switches: BTreeMap::new(),
+            loose_addresses: BTreeMap::new(),
+            degraded_pool: None,
+            is_in_azure: topology::is_in_azure(&snapshot),
             is_known_to_fail: false,
             unknowns: Unknowns::new(coverage, unfavourable),
             memory: BTreeMap::new(),
+            memory_in_use: BTreeMap::new(),
             guest_storage: BTreeMap::new(),
             lost_paths: BTreeMap::new(),
             timers: listed.timers.clone(),
@@ -134,6 +151,7 @@ impl Model {
     fn adapt(&mut self) {
         self.check_pools();
         self.find_gaps();
+        self.name_unjudged_data();
         self.locate();
         self.adapt_core_group();
         self.adapt_pools();
@@ -149,6 +167,7 @@ impl Model {
         self.adapt_resources();
         self.adapt_owners();
         self.omit_unusable_addresses();
+        self.omit_loose_addresses();
         self.adapt_properties();
         for (Unknown { fact, .. }, about) in &self.unknowns.found {
             let text = format!("{} ({})", fact.usual(), fact.command());

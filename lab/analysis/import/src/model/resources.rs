@@ -69,6 +69,30 @@ impl Model {
         }
     }
 
+    /// Removes the offline addresses of other subnets that nothing depends on. In a lab they would
+    /// fail at the role's start, and no client gains from them.
+    pub(super) fn omit_loose_addresses(&mut self) {
+        let owner = |role: &String| self.snapshot.group(role)?.owner.as_deref();
+        let by_group = self.resources_by_group();
+        let is_loose = |it: &&ResourceInfo| {
+            let mut providers = by_group[it.group.as_str()]
+                .iter()
+                .flat_map(|it| &it.depends);
+            is_address(it)
+                && !it.core
+                && it.state == ResourceState::Offline
+                && !self.is_kept_offline(it, owner(&it.group))
+                && !providers.any(|any| any.contains(&it.name))
+        };
+        for address in Vec::from_iter(self.snapshot.resources.iter().filter(is_loose).cloned()) {
+            self.snapshot.resources.retain(|it| *it != address);
+            self.notes
+                .omit("addresses that no name depends on", &address.name);
+            let own = self.loose_addresses.entry(address.group.clone());
+            own.or_default().push(address);
+        }
+    }
+
     fn name_cluster(&mut self, names: &mut Names) {
         let resource = self
             .snapshot

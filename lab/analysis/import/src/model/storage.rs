@@ -11,6 +11,9 @@ use super::names::{Names, plain};
 use crate::notes::NoteKind;
 use crate::snapshot::storage::ARRAY;
 
+/// The name of the pool that has the virtual disks which are listed as not healthy.
+const DEGRADED_POOL: &str = "degraded-pool";
+
 impl Model {
     /// Adds a note for each pool that is not online. For releases before 2016, in which a pool is
     /// on shared disks, also turns the pool's virtual disks into LUNs of the lab's array.
@@ -87,9 +90,9 @@ impl Model {
         {
             let volume = snapshot
                 .resources
-                .iter()
+                .iter_mut()
                 .find(|it| it.disk.as_ref() == Some(&disk.disk));
-            let name = volume.map_or(&disk.disk, |it| &it.name);
+            let name = &volume.as_ref().map_or(&disk.disk, |it| &it.name).clone();
             if disk.copies == 1 {
                 self.notes
                     .doubt("the virtual disk has no second copy", name);
@@ -107,10 +110,18 @@ impl Model {
             };
             match std::mem::replace(&mut disk.state, VirtualDiskState::Unknown) {
                 VirtualDiskState::Healthy | VirtualDiskState::Unknown => {}
-                _ if is_whole => self.notes.doubt(
-                    "virtual disks are not healthy, and it is not known which drives fail",
-                    name,
-                ),
+                _ if is_whole => {
+                    let text = "virtual disks are not healthy, and it is not known which drives \
+                                fail; the audit takes one drive away";
+                    self.notes.doubt(text, name);
+                    // A failed drive degrades every virtual disk of its pool in a lab.
+                    let lun = disk.disk.split_once('/').map_or("", |it| it.1);
+                    disk.disk = format!("{DEGRADED_POOL}/{lun}");
+                    if let Some(volume) = volume {
+                        volume.disk = Some(disk.disk.clone());
+                        self.degraded_pool = Some(DEGRADED_POOL.to_owned());
+                    }
+                }
                 _ => self.notes.assume(
                     "the virtual disk is unhealthy only because nodes are down",
                     name,

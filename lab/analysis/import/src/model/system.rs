@@ -9,7 +9,7 @@ use base::restype::Runner;
 use super::{Model, kind_of};
 
 /// The resource types of the cluster's own services.
-const TYPES: [&str; 8] = [
+pub(super) const TYPES: [&str; 8] = [
     "ClusterAwareUpdatingResource",
     "Health Service",
     "SDDC Management",

@@ -322,3 +322,11 @@ fn interface(node: &NodeInfo, network: &NetworkInfo) -> InterfaceInfo {
         properties: Properties::new(),
     }
 }
+
+/// Returns whether the cluster or one of its nodes reports Azure as its platform, which is 1.
+pub(super) fn is_in_azure(snapshot: &admin::Snapshot) -> bool {
+    let nodes = snapshot.nodes.iter().map(|it| &it.properties);
+    let all = nodes.chain([&snapshot.cluster.properties]);
+    let mut platforms = all.filter_map(|it| Some(it.get("DetectedCloudPlatform")?.to_string()));
+    platforms.any(|it| it == "1" || it.eq_ignore_ascii_case("Azure"))
+}

@@ -21,6 +21,9 @@ pub(crate) const STARTUP: &str = "MemoryStartup";
 /// The paths of a virtual machine's configuration and drives.
 pub(crate) const FILES: &str = "Files";
 
+/// The virtual switches of a node, or those that a virtual machine is connected to.
+pub(crate) const SWITCHES: &str = "Switches";
+
 /// Columns, each with the property that it sets and its unit in bytes.
 type Columns = [(&'static str, &'static str, u64)];
 
@@ -51,6 +54,7 @@ impl Builder<'_> {
                 .find(|it| Some(&it.name) == name.as_ref())
             {
                 add_sizes(record, OF_HOSTS, &mut node.private);
+                add_switches(record, &mut node.private);
             }
         }
         let machines = self.machines_by_name();
@@ -66,6 +70,7 @@ impl Builder<'_> {
                 let private = &mut self.snapshot.resources[at].private;
                 add_sizes(record, OF_MACHINES, private);
                 add_files(record, private);
+                add_switches(record, private);
             } else {
                 let name = record.any(&["VMName", "Name"]).unwrap_or_default();
                 self.notes
@@ -105,6 +110,12 @@ fn add_sizes(record: &Record, columns: &Columns, into: &mut Properties) {
                     .checked_mul(*unit)
             });
         into.extend(size.map(|it| ((*property).to_owned(), Value::Number(it))));
+    }
+}
+
+fn add_switches(record: &Record, into: &mut Properties) {
+    if let Some(names) = record.list(SWITCHES).ok().filter(|_| record.has(SWITCHES)) {
+        into.insert(SWITCHES.to_owned(), Value::Texts(names));
     }
 }
 

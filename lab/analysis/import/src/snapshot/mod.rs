@@ -15,6 +15,7 @@ use admin::{AccessPoint, Properties, Snapshot, Value};
 use base::Generation;
 
 pub use affinity::RULE;
+pub(crate) use resources::OTHER_TYPES;
 
 use crate::inventory::{Index, Inventory, only};
 use crate::kind::Kind;

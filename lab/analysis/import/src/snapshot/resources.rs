@@ -13,7 +13,7 @@ use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
 /// Parameters that can decide an audit's verdict, and that only resources have.
 const OF_RESOURCES: [&str; 3] = ["Address", "SharePath", "VmStoreRootPath"];
 /// Common resource types that labs do not have. They are needed to identify a truncated type name.
-const OTHER_TYPES: [&str; 12] = [
+pub(crate) const OTHER_TYPES: [&str; 12] = [
     "Distributed File System",
     "Distributed Transaction Coordinator",
     "Health Service",

@@ -113,7 +113,7 @@ impl Model {
         let place = named
             .or(all.clone().next_back())
             .map_or("the input", |it| it.1);
-        let message = format!("a lab cannot be this cluster: {}", error.message);
+        let message = format!("{}{}", crate::odd_roles::NO_LAB, error.message);
         Problem::new(
             place,
             message,
@@ -252,15 +252,30 @@ impl Model {
         all.skip(1)
     }
 
-    /// Returns the memory of a node or resource. Lab files do not accept a size of 0, so that
-    /// becomes 1 KiB for a node and is left out for a resource.
+    /// Returns an overlay for the lab file that gives the guests the memory that they use now, in
+    /// place of their startup memory; `None` if that is the same.
+    #[must_use]
+    pub fn memory_in_use(&self) -> Option<String> {
+        let sizes = Some(&self.memory_in_use).filter(|it| **it != self.memory)?;
+        let keys = |name: &str| Some(map([("memory", memory_of(sizes, name)?)]));
+        let nodes = self
+            .members()
+            .filter_map(|it| Some((&it.name, keys(&it.name)?)));
+        let role = |(name, own): (&str, Vec<&ResourceInfo>)| {
+            let own = own
+                .iter()
+                .filter_map(|it| Some((&it.name, keys(&roles::path_of(it))?)));
+            let own = Some(Vec::from_iter(own)).filter(|it| !it.is_empty())?;
+            Some((name.to_owned(), map([("resources", map(own))])))
+        };
+        let roles = map(self.resources_by_group().into_iter().filter_map(role));
+        let mut overlay = String::new();
+        map([("nodes", map(nodes)), ("cluster", map([("groups", roles)]))]).block(0, &mut overlay);
+        Some(overlay)
+    }
+
     fn memory_of(&self, name: &str) -> Yaml {
-        match self.memory.get(name) {
-            Some(0) if name.contains('/') => Yaml::EMPTY,
-            Some(0) => raw("1KiB"),
-            Some(size) => raw(format!("{size}MiB")),
-            None => Yaml::EMPTY,
-        }
+        memory_of(&self.memory, name).unwrap_or(Yaml::EMPTY)
     }
 
     fn storage(&self) -> Yaml {
@@ -377,6 +392,16 @@ impl Model {
             .nodes
             .iter()
             .find(|it| u64::from(it.id) == number)
+    }
+}
+
+/// Returns the memory of a node or resource. Lab files do not accept a size of 0, so that becomes
+/// 1 KiB for a node and is left out for a resource.
+fn memory_of(sizes: &BTreeMap<String, u64>, name: &str) -> Option<Yaml> {
+    match sizes.get(name)? {
+        0 if name.contains('/') => None,
+        0 => Some(raw("1KiB")),
+        size => Some(raw(format!("{size}MiB"))),
     }
 }
 
