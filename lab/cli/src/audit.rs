@@ -9,6 +9,7 @@ use anyhow::Context;
 use base::Generation;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
+use file::Acceptance;
 
 use crate::contact::Contact;
 use crate::exit::Exit;
@@ -38,6 +39,10 @@ pub(crate) struct Audit {
     /// Also exit with 1 if a failure of these kinds leaves a role down; `pair` implies --depth 2
     #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = kinds())]
     fail_on: Vec<String>,
+
+    /// A file that accepts findings and leaves out roles, each with a reason
+    #[arg(long, value_name = "FILE")]
+    accept: Option<PathBuf>,
 
     /// Assume no defaults: play the worst value of every fact that the listings lack
     #[arg(long)]
@@ -83,12 +88,16 @@ impl Audit {
     }
 
     fn audit(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
+        let Some(acceptance) = self.acceptance() else {
+            return Ok(Exit::Usage);
+        };
+        let options = self.options(acceptance);
         let subject = match self.subject(contact)? {
             Ok(subject) => subject,
             Err(exit) => return Ok(exit),
         };
         files::prepare(self.html.as_deref(), self.report.as_deref())?;
-        let audit = match with_progress(|it| ::audit::Audit::of(&subject, &self.options(), it)) {
+        let audit = match with_progress(|it| ::audit::Audit::of(&subject, &options, it)) {
             Err(::audit::Error::Usage(why)) => {
                 output::error(&why);
                 return Ok(Exit::Usage);
@@ -159,7 +168,18 @@ impl Audit {
         Ok(Exit::Inconclusive)
     }
 
-    fn options(&self) -> Options {
+    /// Reads the file of `--accept`; prints the errors of one that cannot be used.
+    fn acceptance(&self) -> Option<Acceptance> {
+        let Some(path) = &self.accept else {
+            return Some(Acceptance::default());
+        };
+        let tell = |why: &_| output::error(&format!("cannot read {}: {why}", path.display()));
+        let (checked, acceptance) = Acceptance::read(path).inspect_err(tell).ok()?;
+        output::diagnostics(&checked);
+        acceptance
+    }
+
+    fn options(&self, acceptance: Acceptance) -> Options {
         let (usual, is_named) = (Options::default(), |word: &str| {
             self.fail_on.iter().any(|it| it == word)
         });
@@ -181,6 +201,7 @@ impl Audit {
             strict: self.strict,
             witness_at: self.witness_at.clone(),
             array_at: self.array_at.clone(),
+            acceptance,
         }
     }
 

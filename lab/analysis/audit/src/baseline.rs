@@ -16,6 +16,7 @@ use play::workload::CachedName;
 use sim::{Options, Session, World};
 
 use crate::Error;
+use crate::failure::Failure;
 use crate::pauses::{StoragePause, longest_hold};
 use crate::remedy::{Effect, Remedy};
 use crate::subject::{Subject, extended};
@@ -84,13 +85,54 @@ pub(crate) struct Baseline {
     /// The maximum time for which a node holds I/O.
     pub(crate) hold: Duration,
     pub(crate) pauses: Vec<StoragePause>,
+    /// The pool whose virtual disks are listed as not healthy.
+    pub(crate) degraded_pool: Option<String>,
+    /// The same cluster with the memory that its guests use now, if that is not their startup
+    /// memory. Drains are played on it.
+    pub(crate) grown: Option<Box<Self>>,
 }
 
 impl Baseline {
     /// Forms the cluster under audit in the simulator, with these remedies (configuration changes)
     /// applied.
     pub(crate) fn form(subject: &Subject, remedies: &[&Remedy]) -> Result<Self, Error> {
-        let overlays: Vec<String> = remedies.iter().map(|it| it.overlay()).collect();
+        Self::form_with(subject, remedies, None)
+    }
+
+    /// Prepares for drains, which need the memory that guests use now.
+    pub(crate) fn for_drains(
+        mut self,
+        subject: &Subject,
+        remedies: &[&Remedy],
+    ) -> Result<Self, Error> {
+        if let Some(memory) = subject.model().and_then(import::Model::memory_in_use) {
+            let grown = Self::form_with(subject, remedies, Some(memory))?;
+            match grown.stands_for(&self) {
+                true => self.grown = Some(Box::new(grown)),
+                false => self
+                    .troubles
+                    .push("the guests do not run with the memory that they use".into()),
+            }
+        }
+        Ok(self)
+    }
+
+    /// Returns the cluster that a failure is played on.
+    pub(crate) fn before(&self, failure: &Failure) -> &Self {
+        let grown = self
+            .grown
+            .as_deref()
+            .filter(|_| failure.drained().is_some());
+        grown.unwrap_or(self)
+    }
+
+    fn form_with(
+        subject: &Subject,
+        remedies: &[&Remedy],
+        more: Option<String>,
+    ) -> Result<Self, Error> {
+        let overlays = remedies.iter().map(|it| it.overlay());
+        let overlays = Vec::from_iter(more.into_iter().chain(overlays));
         let mut lab = extended(&subject.text, &overlays)?;
         if remedies.iter().any(|it| it.effect == Effect::AmpleMemory) {
             lab.nodes
@@ -137,7 +179,9 @@ impl Baseline {
                 .map(isolation)
                 .unwrap_or_default(),
             snapshot,
-            roles: roles(&session),
+            roles: roles(&session, subject),
+            degraded_pool: model.and_then(|it| it.degraded_pool.clone()),
+            grown: None,
             session: Mutex::new(session),
             troubles,
             lab,
@@ -262,7 +306,7 @@ fn isolation(snapshot: &Snapshot) -> Duration {
     Duration::from_secs(all.filter_map(admin::Value::number).max().unwrap_or(0)).min(ISOLATION_MAX)
 }
 
-fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
+fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
     let (model, observer) = (&session.world().plan.model, session.observer());
     let machines = &session.world().plan.products.machines;
     let role = |(id, settings): (&GroupId, &top::rcm::model::GroupSettings)| {
@@ -309,7 +353,9 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
         Some((*id, role))
     };
     let is_role = |it: &(&GroupId, &top::rcm::model::GroupSettings)| {
-        it.0.0 != 0 && it.1.name != file::model::core::AVAILABLE_STORAGE
+        it.0.0 != 0
+            && it.1.name != file::model::core::AVAILABLE_STORAGE
+            && !subject.is_left_out(&it.1.name)
     };
     model
         .groups

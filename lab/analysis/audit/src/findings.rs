@@ -123,6 +123,10 @@ impl Diagnosis {
         else {
             return Ok(());
         };
+        let changed = match jobs.iter().any(|at| failures[*at].drained().is_some()) {
+            true => changed.for_drains(subject, remedies)?,
+            false => changed,
+        };
         let outcomes = in_parallel(&jobs, ("trying fixes", progress), |at| {
             trial::worst(&changed, failures[*at])
         })?;

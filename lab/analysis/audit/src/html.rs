@@ -46,7 +46,9 @@ impl Report {
         body.extend(replayed.first().map(|_| "<h2>Replays</h2>"));
         body.extend(replayed.iter().map(|at| replay(*at, &self.failures[*at])));
         let (verdict, tone) = match self.verdict {
-            Verdict::Passed if self.findings.is_empty() => ("passed", Tone::Good),
+            Verdict::Passed if self.findings.is_empty() && self.accepted_count() == 0 => {
+                ("passed", Tone::Good)
+            }
             Verdict::Passed => ("survives some failures, not all", Tone::Doubtful),
             Verdict::Failed => ("failed", Tone::Bad),
             Verdict::Inconclusive => ("inconclusive", Tone::Doubtful),
@@ -99,6 +101,10 @@ impl Report {
                 true => "until somebody acts".to_owned(),
                 false => Outage::longest(outages).unwrap_or_else(|| "none".to_owned()),
             };
+            let worst = survived().max_by(|one, other| one.longest().total_cmp(&other.longest()));
+            let waited = worst.and_then(|it| it.waited.as_ref());
+            let waited = waited.filter(|_| survived().count() == all.len());
+            let outage = waited.map_or(outage.clone(), |it| format!("{outage}. {it}"));
             vec![
                 Cell::plain(&capitalized(kind.phrase())),
                 answer,

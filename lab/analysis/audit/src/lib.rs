@@ -8,10 +8,12 @@
 //!
 //! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`.
 
+mod accepted;
 mod baseline;
 mod causes;
 mod failure;
 mod findings;
+mod headline;
 mod html;
 mod pauses;
 mod picture;
@@ -30,6 +32,7 @@ use baseline::Baseline;
 use findings::Diagnosis;
 use symmetry::Symmetry;
 
+pub use accepted::Accepted;
 pub use failure::FailureKind;
 pub use pauses::StoragePause;
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
@@ -55,6 +58,8 @@ pub struct Options {
     pub witness_at: Option<String>,
     /// The node, role or site that has the array, or `outside`; overrides the listing.
     pub array_at: Option<String>,
+    /// The findings and roles that the audit is not to fail for.
+    pub acceptance: file::Acceptance,
 }
 
 impl Default for Options {
@@ -66,6 +71,7 @@ impl Default for Options {
             strict: false,
             witness_at: None,
             array_at: None,
+            acceptance: file::Acceptance::default(),
         }
     }
 }
@@ -102,9 +108,16 @@ impl Audit {
     /// The simulator cannot build the lab, or the options do not fit the cluster.
     pub fn of(subject: &Subject, options: &Options, progress: Progress<'_>) -> Result<Self, Error> {
         progress("forming the cluster", 0, 1);
-        let baseline = Baseline::form(subject, &[])?.located(subject, options)?;
+        let (rest, baseline) = form_without_odd_roles(subject, options)?;
+        let accepted = Accepted::all(&options.acceptance, |it| {
+            subject.has_role(it, &baseline.lab)
+        });
+        let subject = &rest;
+        let baseline = baseline
+            .located(subject, options)?
+            .for_drains(subject, &[])?;
         let mut audit = Self {
-            report: Report::begin(subject, &baseline),
+            report: Report::begin(subject, &baseline, accepted),
             failures: Vec::new(),
             baseline,
         };
@@ -115,9 +128,8 @@ impl Audit {
         for at in 0..audit.report.findings.len() {
             audit.report.findings[at].lab = audit.replay(audit.report.findings[at].failures[0])?;
         }
-        let may_pass =
-            audit.report.differences.is_empty() && audit.report.findings.iter().all(|it| !it.fails);
-        let unknowns = unknowns::assess((subject, &audit.baseline), options, may_pass, progress)?;
+        let unknowns =
+            unknowns::assess((subject, &audit.baseline), options, &audit.report, progress)?;
         audit.report.conclude(unknowns, options.strict);
         Ok(audit)
     }
@@ -175,4 +187,32 @@ impl Audit {
             .ok_or_else(|| Error::Lab(format!("there is no failure {failure}")))?;
         trial::lab_file(&self.baseline, found, *variant)
     }
+}
+
+/// Forms the cluster. Roles that do not get into their listed state are removed, in a few rounds.
+fn form_without_odd_roles(
+    subject: &Subject,
+    options: &Options,
+) -> Result<(Subject, Baseline), Error> {
+    const ROUNDS_MAX: usize = 3;
+    let mut subject = subject.clone();
+    let left_out = options.acceptance.left_out.iter();
+    subject.left_out = left_out.map(|it| it.role.to_lowercase()).collect();
+    let baseline = Baseline::form(&subject, &[])?;
+    let odd_roles = |subject: &Subject, baseline: &Baseline| {
+        Some(
+            subject
+                .model()?
+                .differing_roles(baseline.snapshot.as_ref()?),
+        )
+    };
+    let mut last = (subject, baseline);
+    for _ in 0..ROUNDS_MAX {
+        let Some(rest) = odd_roles(&last.0, &last.1).and_then(|it| last.0.without(&it)) else {
+            break;
+        };
+        let baseline = Baseline::form(&rest, &[])?;
+        last = (rest, baseline);
+    }
+    Ok(last)
 }

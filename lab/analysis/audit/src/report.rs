@@ -10,6 +10,7 @@ use base::{GroupId, NodeId};
 use import::{Note, NoteKind};
 use serde::Serialize;
 
+use crate::accepted::Accepted;
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
@@ -58,6 +59,10 @@ pub struct Report {
     pub differences: Vec<String>,
     /// One finding for each cause of harm, those that decide the verdict first.
     pub findings: Vec<Finding>,
+    /// The entries of the user's file of accepted findings. What they accept is not in `findings`.
+    pub accepted: Vec<Accepted>,
+    /// The notes that limit the verdict so much that its headline names them.
+    pub caveats: Vec<Note>,
     /// The failures that do not decide the verdict and that no cluster design survives, such as
     /// that of the only array, by position in [`Self::failures`].
     pub unavoidable: BTreeSet<usize>,
@@ -135,6 +140,8 @@ pub struct Played {
     pub undrained: Vec<String>,
     /// The condition under which this outcome occurs, if the failure can also end better.
     pub only_if: Option<String>,
+    /// What the longest outage has waited for most, with its setting, if it ended after a minute.
+    pub waited: Option<String>,
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
     /// The longest time in which two nodes ran the same thing; set only if `played` is true.
@@ -184,6 +191,20 @@ impl Outage {
 }
 
 impl Played {
+    /// Returns the length of the longest outage, in seconds.
+    pub(crate) fn longest(&self) -> f64 {
+        self.outages
+            .values()
+            .map(|it| it.seconds)
+            .fold(0.0, f64::max)
+    }
+
+    /// Returns whether a role stays down, or on a drained node.
+    pub(crate) fn harms(&self, role: &str) -> bool {
+        self.outages.get(role).is_some_and(|it| it.stays_down)
+            || self.undrained.iter().any(|it| it == role)
+    }
+
     /// Returns whether the cluster stops, a role stays down, or a drain does not finish.
     #[must_use]
     pub fn does_harm(&self) -> bool {
@@ -204,13 +225,14 @@ pub(crate) struct Case<'a> {
 }
 
 impl Report {
-    pub(crate) fn begin(subject: &Subject, baseline: &Baseline) -> Self {
+    pub(crate) fn begin(subject: &Subject, baseline: &Baseline, accepted: Vec<Accepted>) -> Self {
         let (model, simulated) = (subject.model(), baseline.snapshot.as_ref());
         let compared = simulated.map_or_else(
             || vec!["the cluster has no quorum in the lab".to_owned()],
             |it| model.map(|model| model.differences(it)).unwrap_or_default(),
         );
-        let listed = subject.listed().or(simulated);
+        let (listed, notes) = (subject.listed().or(simulated), notes(subject));
+        let is_caveat = |note: &&Note| model.is_some_and(|it| it.notes.is_caveat(note));
         Self {
             version: VERSION,
             cluster: baseline.lab.cluster.name.clone(),
@@ -229,22 +251,15 @@ impl Report {
                 .chain(not_running(subject, baseline))
                 .collect(),
             findings: Vec::new(),
+            accepted,
+            caveats: notes.iter().filter(is_caveat).cloned().collect(),
             unavoidable: BTreeSet::new(),
             unknowns: Vec::new(),
             failures: Vec::new(),
             storage_pauses: baseline.pauses.clone(),
             picture: Picture::of(subject, baseline),
             advice: listed.map(admin::advice).unwrap_or_default(),
-            notes: model
-                .into_iter()
-                .flat_map(|it| it.notes.about_cluster())
-                .map(|mut note| {
-                    note.about
-                        .iter_mut()
-                        .for_each(|it| *it = subject.name(it).to_owned());
-                    note
-                })
-                .collect(),
+            notes,
         }
     }
 
@@ -266,10 +281,18 @@ impl Report {
             stays_down: it.stays_down,
         };
         for (at, damage) in damages.iter().enumerate() {
+            let mut stops = case.outcome.stops && at == 0;
+            let mut roles: BTreeSet<String> = damage.roles.iter().map(name).collect();
+            let has_harm = stops || !roles.is_empty();
+            for entry in &mut self.accepted {
+                entry.take(&damage.cause, &mut stops, &mut roles);
+            }
+            if has_harm && !stops && roles.is_empty() {
+                continue;
+            }
             let (failure, finding) = (self.failures.len(), self.finding_of(damage));
-            finding.stops_cluster |= case.outcome.stops && at == 0;
+            finding.stops_cluster |= stops;
             finding.failures.push(failure);
-            let roles: BTreeSet<String> = damage.roles.iter().map(name).collect();
             let is_needed = |it: &&Command| {
                 it.role
                     .as_ref()
@@ -308,6 +331,7 @@ impl Report {
                 .collect(),
             undrained: case.outcome.undrained.iter().map(name).collect(),
             only_if: case.outcome.condition.map(str::to_owned),
+            waited: case.outcome.waited.clone(),
             violation: case.outcome.violation.clone(),
             overlap: case.outcome.overlap.clone().filter(|_| case.is_played),
         });
@@ -392,8 +416,32 @@ impl Report {
     }
 }
 
+/// Returns the notes of a real cluster under its real names, without the roles that are left out.
+fn notes(subject: &Subject) -> Vec<Note> {
+    let resources = subject.listed().into_iter().flat_map(|it| &it.resources);
+    let left_out = resources.filter(|it| subject.is_left_out(&it.group));
+    let left_out = BTreeSet::from_iter(left_out.map(|it| it.name.as_str()));
+    let adapt = |mut note: Note| {
+        let is_of_cluster = note.about.is_empty();
+        note.about
+            .retain(|it| !subject.is_left_out(it) && !left_out.contains(it.as_str()));
+        note.about
+            .iter_mut()
+            .for_each(|it| *it = subject.name(it).to_owned());
+        (is_of_cluster || !note.about.is_empty()).then_some(note)
+    };
+    let all = subject
+        .model()
+        .into_iter()
+        .flat_map(|it| it.notes.about_cluster());
+    all.filter_map(adapt).collect()
+}
+
 /// Returns a message for each role that a lab file starts and that does not come online.
-fn not_running<'a>(subject: &Subject, baseline: &'a Baseline) -> impl Iterator<Item = String> + 'a {
+fn not_running<'a>(
+    subject: &'a Subject,
+    baseline: &'a Baseline,
+) -> impl Iterator<Item = String> + 'a {
     let (is_lab, running): (_, BTreeSet<&String>) = (
         subject.model().is_none(),
         baseline.roles.values().map(|it| &it.name).collect(),
@@ -412,6 +460,6 @@ fn not_running<'a>(subject: &Subject, baseline: &'a Baseline) -> impl Iterator<I
         .groups
         .iter()
         .filter(starts)
-        .filter(move |it| is_lab && !running.contains(&it.name));
+        .filter(move |it| is_lab && !running.contains(&it.name) && !subject.is_left_out(&it.name));
     groups.map(|it| format!("{} does not come online", it.name))
 }

@@ -1,6 +1,8 @@
 //! The cluster to audit: a real cluster, known from its listings (PowerShell output), or the
 //! cluster of a lab file.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use admin::snapshot::ResourceInfo;
 use admin::{Defect, Snapshot};
 use base::Generation;
@@ -21,6 +23,8 @@ pub struct Subject {
     real: Option<Real>,
     /// Whether the simulator keeps the whole log of its runs.
     pub(crate) keeps_log: bool,
+    /// The roles that run in the simulator but are not judged, by their real names in lower case.
+    pub(crate) left_out: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -28,7 +32,9 @@ struct Real {
     listed: Listed,
     generation: Option<Generation>,
     model: Model,
+    /// What is broken, and the names of all groups. Both include the roles that the model lacks.
     defects: Vec<Defect>,
+    roles: Vec<String>,
 }
 
 impl Subject {
@@ -40,7 +46,41 @@ impl Subject {
         // Drop the command lines of programs: they may hold passwords, and the lab files that
         // replay findings get shared.
         listed.forget_commands();
-        Self::of_model(Model::of(&listed, generation), listed, generation)
+        let build = |it: Listed| Self::of_model(Model::of(&it, generation), it, generation);
+        build(listed.clone()).or_else(|_| {
+            let mut rest = listed.clone();
+            rest.leave_out_invalid_roles(generation)?;
+            let roles = listed.snapshot.groups.iter().map(|it| it.name.clone());
+            Ok(build(rest)?.part_of(admin::defects(&listed.snapshot), roles.collect()))
+        })
+    }
+
+    /// Keeps the defects and the groups of the cluster that this one is left of.
+    fn part_of(mut self, defects: Vec<Defect>, roles: Vec<String>) -> Self {
+        if let Some(real) = &mut self.real {
+            (real.defects, real.roles) = (defects, roles);
+        }
+        self
+    }
+
+    /// Returns the cluster without these roles, each with the reason why it cannot be judged; `None`
+    /// if there are none, or the rest cannot be simulated.
+    pub(crate) fn without(&self, roles: &BTreeMap<String, String>) -> Option<Self> {
+        let real = self.real.as_ref().filter(|_| !roles.is_empty())?;
+        let mut listed = real.listed.clone();
+        for (role, why) in roles {
+            listed.leave_out(role, why);
+        }
+        let rest = Self::of_listing(listed, real.generation).ok()?;
+        Some(Self {
+            left_out: self.left_out.clone(),
+            ..rest.part_of(real.defects.clone(), real.roles.clone())
+        })
+    }
+
+    /// Returns whether the user has left out a role, by its real name or that in the lab.
+    pub(crate) fn is_left_out(&self, role: &str) -> bool {
+        self.left_out.contains(&self.name(role).to_lowercase())
     }
 
     fn of_model(
@@ -51,6 +91,7 @@ impl Subject {
         let text = model.setup_file()?;
         let real = Some(Real {
             defects: admin::defects(&listed.snapshot),
+            roles: Vec::from_iter(listed.snapshot.groups.iter().map(|it| it.name.clone())),
             listed,
             generation,
             model,
@@ -59,6 +100,7 @@ impl Subject {
             text,
             real,
             keeps_log: false,
+            left_out: BTreeSet::new(),
         })
     }
 
@@ -70,7 +112,10 @@ impl Subject {
         } = self.real.as_ref()?;
         let model = Some(Model::assuming(listed, *generation, unknowns))
             .filter(|it| !it.is_known_to_fail)?;
-        Self::of_model(model, listed.clone(), *generation).ok()
+        Some(Self {
+            left_out: self.left_out.clone(),
+            ..Self::of_model(model, listed.clone(), *generation).ok()?
+        })
     }
 
     /// Creates the subject for a lab's cluster. The lab's scenario is dropped, except for a first
@@ -96,6 +141,7 @@ impl Subject {
             text,
             real: None,
             keeps_log: false,
+            left_out: BTreeSet::new(),
         })
     }
 
@@ -103,6 +149,15 @@ impl Subject {
     #[must_use]
     pub fn lab_file(&self) -> &str {
         &self.text
+    }
+
+    /// Returns whether the listed cluster, or else the lab, has a role of this name in any case.
+    pub(crate) fn has_role(&self, name: &str, lab: &Lab) -> bool {
+        let is_it = |it: &String| it.to_lowercase() == name.to_lowercase();
+        match &self.real {
+            Some(real) => real.roles.iter().any(is_it),
+            None => lab.cluster.groups.iter().any(|it| is_it(&it.name)),
+        }
     }
 
     pub(crate) fn model(&self) -> Option<&Model> {

@@ -217,10 +217,22 @@ fn groups_by_owner(
                 observer.resource(it).state(),
             )
         });
+        let grown = baseline
+            .grown
+            .as_ref()
+            .and_then(|it| it.lab.group(&settings.name));
+        let in_use = grown.map(|it| Vec::from_iter(it.resources.iter().map(|it| it.memory_bytes)));
+        let is_judged = baseline.roles.contains_key(id);
         let shape = format!(
             "{} {:?}",
             shape(&plan.model, *id, settings),
-            (seen.state, steering, sizes.collect::<Vec<_>>())
+            (
+                seen.state,
+                steering,
+                sizes.collect::<Vec<_>>(),
+                in_use,
+                is_judged
+            )
         );
         seen.owner().into_iter().for_each(|it| {
             owned

@@ -1,6 +1,6 @@
 //! Formats an audit as text: the verdict first, then the findings and the assumptions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 use admin::Advice;
@@ -44,120 +44,6 @@ impl From<String> for Line {
 }
 
 impl Report {
-    /// Returns the verdict with its reason, as one sentence.
-    #[must_use]
-    pub fn summary(&self) -> String {
-        let verdict = match self.verdict {
-            Verdict::Passed => "passed",
-            Verdict::Failed => "failed",
-            Verdict::Inconclusive => "inconclusive",
-        };
-        format!("{verdict}: {}", self.reason())
-    }
-
-    /// Returns the reason for the verdict, as a clause.
-    pub(crate) fn reason(&self) -> String {
-        match self.verdict {
-            Verdict::Passed => self.why_passed(),
-            Verdict::Failed => self.why_failed(),
-            Verdict::Inconclusive => self.why_inconclusive(),
-        }
-    }
-
-    fn counted(&self) -> impl Iterator<Item = &Played> + Clone {
-        self.failures
-            .iter()
-            .filter(|it| self.fail_on.contains(&it.kind))
-    }
-
-    fn why_passed(&self) -> String {
-        let who = if self.roles.is_empty() {
-            "no role runs; the cluster survives"
-        } else {
-            "every running role survives"
-        };
-        let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
-        let impaired =
-            impaired.map(|it| format!("; not fully online already: {}", some_of(&it.objects)));
-        let broken = Vec::from_iter(self.broken.iter().map(|it| it.text.clone()));
-        let broken = (!broken.is_empty()).then(|| format!("; broken now: {}", some_of(&broken)));
-        let harmful = self
-            .findings
-            .iter()
-            .flat_map(|it| &it.failures)
-            .map(|at| &self.failures[*at]);
-        let others = self
-            .findings
-            .first()
-            .map(|_| format!(", but not always {}", kinds(harmful, " or ")));
-        format!(
-            "{who} {}{}{}{}",
-            kinds(self.counted(), " and "),
-            others.unwrap_or_default(),
-            impaired.unwrap_or_default(),
-            broken.unwrap_or_default()
-        )
-    }
-
-    fn why_failed(&self) -> String {
-        let stops = self.counted().filter(|it| it.stops_cluster);
-        let others = self.counted().filter(|it| !it.stops_cluster);
-        let down = |it: &Played| {
-            Vec::from_iter(
-                it.outages
-                    .iter()
-                    .filter(|it| it.1.stays_down)
-                    .map(|it| it.0.clone()),
-            )
-        };
-        let leaves = |roles_of: &dyn Fn(&Played) -> Vec<String>, state: &str| {
-            let failures = others.clone().filter(|it| !roles_of(it).is_empty());
-            let roles =
-                Vec::from_iter(failures.clone().flat_map(roles_of).collect::<BTreeSet<_>>());
-            (!roles.is_empty()).then(|| {
-                format!(
-                    "{} leaves {} {state}",
-                    kinds(failures, " or "),
-                    some_of(&roles)
-                )
-            })
-        };
-        let stop = stops
-            .clone()
-            .next()
-            .map(|_| format!("{} stops the cluster", kinds(stops, " or ")));
-        let clauses = [
-            stop,
-            leaves(&down, "down"),
-            leaves(&|it| it.undrained.clone(), "behind"),
-        ];
-        clauses.into_iter().flatten().collect::<Vec<_>>().join("; ")
-    }
-
-    fn why_inconclusive(&self) -> String {
-        let questions: BTreeSet<&str> = self
-            .unknowns
-            .iter()
-            .filter(|it| it.decides)
-            .map(|it| it.question)
-            .collect();
-        let doubt = self
-            .notes
-            .iter()
-            .find(|it| it.kind == NoteKind::Inconclusive);
-        match doubt {
-            _ if !self.differences.is_empty() => {
-                "the lab is not in the state of the cluster, so no failure was played".to_owned()
-            }
-            _ if !questions.is_empty() => format!(
-                "it is not known {}",
-                Vec::from_iter(questions).join(", nor ")
-            ),
-            Some(doubt) => doubt.to_string(),
-            None => "an invariant of the simulator did not hold".to_owned(),
-        }
-    }
-
     /// Returns the sentences after the findings, which state the limits of the verdict.
     #[must_use]
     pub fn closing_lines(&self) -> Vec<String> {
@@ -211,8 +97,16 @@ impl Report {
     }
 
     /// Returns the sections on advice and assumptions, which end the report.
-    pub(crate) fn remarks(&self) -> [Section; 3] {
+    pub(crate) fn remarks(&self) -> [Section; 5] {
+        let applying = self.accepted.iter().filter(|it| it.applies);
+        let stale = self.accepted.iter().filter(|_| self.differences.is_empty());
+        let stale = stale.filter_map(|it| it.staleness().map(Line::from));
         [
+            (
+                "Accepted",
+                applying.map(|it| it.to_string().into()).collect(),
+            ),
+            ("Accepted, but no longer applies", stale.collect()),
             (
                 "Settings to check",
                 self.advice.iter().map(advice).collect(),
@@ -310,12 +204,11 @@ impl Report {
             .iter()
             .filter(|it| !it.does_harm())
             .for_each(|it| kinds.entry(it.kind).or_default().push(it));
-        let longest = |it: &Played| it.outages.values().map(|it| it.seconds).fold(0.0, f64::max);
         let line = |(kind, all): (FailureKind, Vec<&Played>)| {
             let worst = all
                 .iter()
                 .rev()
-                .max_by(|one, other| longest(one).total_cmp(&longest(other)))?;
+                .max_by(|one, other| one.longest().total_cmp(&other.longest()))?;
             let of = self.failures.iter().filter(|it| it.kind == kind).count();
             let outage = match Outage::longest(all.iter().flat_map(|it| it.outages.values())) {
                 None => "no outage".to_owned(),
@@ -325,13 +218,15 @@ impl Report {
                     worst.failure
                 ),
             };
-            Some(format!(
+            let line = format!(
                 "{:<10} {:>3} of {of:<3} {outage}",
                 kind.to_string(),
                 all.len()
-            ))
+            );
+            let waited = worst.waited.as_ref().map(|it| format!("{:22}{it}", ""));
+            Some([line].into_iter().chain(waited))
         };
-        let lines = kinds.into_iter().filter_map(line).map(Line::from);
+        let lines = kinds.into_iter().filter_map(line).flatten().map(Line::from);
         ("Survived", lines.collect())
     }
 }
@@ -394,16 +289,6 @@ fn advice(advice: &Advice) -> Line {
     Line {
         text: format!("{level}: {}{}", advice.text, objects.unwrap_or_default()),
         source: Some(advice.source.clone()).filter(|it| !it.is_empty()),
-    }
-}
-
-/// Lists the kinds of these failures as a phrase, with `last_joint` before the last.
-fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> String {
-    let kinds: BTreeSet<FailureKind> = failures.map(|it| it.kind).collect();
-    let phrases: Vec<&str> = kinds.into_iter().map(FailureKind::phrase).collect();
-    match phrases.split_last() {
-        Some((last, rest @ [_, ..])) => format!("{}{last_joint}{last}", rest.join(", ")),
-        _ => phrases.concat(),
     }
 }
 

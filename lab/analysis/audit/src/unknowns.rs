@@ -6,10 +6,11 @@ use import::{Fact, Note, NoteKind, Unknown};
 use serde::Serialize;
 
 use crate::baseline::Baseline;
-use crate::failure::{self, FailureKind};
+use crate::failure::{self, Failure, FailureKind};
 use crate::subject::Subject;
 use crate::symmetry::Symmetry;
-use crate::{Error, Options, Progress, in_parallel, trial};
+use crate::trial::{self, Outcome};
+use crate::{Error, Options, Progress, Report, in_parallel};
 
 /// A fact that was not listed, and that can or does decide the verdict.
 #[derive(Clone, Debug, Serialize)]
@@ -47,20 +48,22 @@ impl UnknownFact {
 }
 
 /// Returns the unknown facts to report, without those whose worst value does not change the
-/// verdict. Nothing is played unless the audit `may_pass`.
+/// verdict. Nothing is played unless the audit may still pass.
 pub(crate) fn assess(
     (subject, baseline): (&Subject, &Baseline),
     options: &Options,
-    may_pass: bool,
+    report: &Report,
     progress: Progress<'_>,
 ) -> Result<Vec<UnknownFact>, Error> {
     let Some(all) = subject.model().map(import::Model::unknowns) else {
         return Ok(Vec::new());
     };
+    let may_pass = report.differences.is_empty() && report.findings.iter().all(|it| !it.fails);
     let counts_sites = [FailureKind::Site, FailureKind::Split, FailureKind::Pair]
         .iter()
         .any(|it| options.fail_on.contains(it));
     let is_open = |it: &Unknown| match it.fact {
+        _ if !all[it].is_empty() && all[it].iter().all(|it| subject.is_left_out(it)) => false,
         Fact::Sites => counts_sites,
         fact if fact.is_about_sites() && baseline.zones.members.is_empty() => false,
         Fact::WitnessServer | Fact::WitnessGuest | Fact::WitnessSite | Fact::NodeAddresses => {
@@ -76,7 +79,8 @@ pub(crate) fn assess(
     };
     let (played, assumed): (Vec<Unknown>, Vec<Unknown>) =
         all.keys().copied().filter(is_open).partition(is_played);
-    let harms = |unknowns: &[Unknown]| does_harm((subject, baseline), unknowns, options, progress);
+    let harms =
+        |unknowns: &[Unknown]| does_harm((subject, baseline, report), unknowns, options, progress);
     let mut decisive = Vec::new();
     for unknown in &played {
         decisive.extend(harms(&[*unknown])?.then_some(*unknown));
@@ -103,10 +107,11 @@ pub(crate) fn assess(
         .collect())
 }
 
-/// Returns whether a failure of the kinds in `options.fail_on` does harm if these unknowns have
-/// their worst values. Also true if the cluster cannot reach its listed state with those values.
+/// Returns whether a failure of the kinds in `options.fail_on` does more harm than in the report, if
+/// these unknowns have their worst values.
+/// Also true if the cluster cannot reach its listed state with those values.
 fn does_harm(
-    (subject, original): (&Subject, &Baseline),
+    (subject, original, report): (&Subject, &Baseline, &Report),
     unknowns: &[Unknown],
     options: &Options,
     progress: Progress<'_>,
@@ -116,7 +121,10 @@ fn does_harm(
     let Some(baseline) = baseline.filter(|it| it.stands_for(original)) else {
         return Ok(true);
     };
-    let baseline = baseline.located(subject, options)?;
+    let mut baseline = baseline.located(subject, options)?;
+    if let Some(worse) = worse.filter(|_| options.fail_on.contains(&FailureKind::Drain)) {
+        baseline = baseline.for_drains(&worse, &[])?;
+    }
     let mut failures = failure::all(&baseline, options.pairs);
     failures.retain(|it| options.fail_on.contains(&it.kind()));
     let distinct = Symmetry::of(&baseline, options.exhaustive)
@@ -125,5 +133,16 @@ fn does_harm(
     let outcomes = in_parallel(&distinct, ("playing what is not listed", progress), |it| {
         trial::worst(&baseline, it)
     })?;
-    Ok(outcomes.iter().any(trial::Outcome::is_bad))
+    // Harm that the report has was accepted, or else nothing would be played here.
+    let is_new = |(failure, outcome): (&&Failure, &Outcome)| {
+        let words = failure.words(Some(subject));
+        let Some(known) = report.failures.iter().find(|it| it.failure == words) else {
+            return outcome.is_bad();
+        };
+        let mut roles = outcome.down().chain(outcome.undrained.iter().copied());
+        outcome.violation.is_some()
+            || (outcome.stops && !known.stops_cluster)
+            || roles.any(|it| !known.harms(subject.name(&baseline.roles[&it].name)))
+    };
+    Ok(distinct.iter().zip(&outcomes).any(is_new))
 }

@@ -13,6 +13,11 @@ use crate::trial::list;
 
 /// The name of the endpoint of a new witness.
 const NEW_WITNESS: &str = "new-witness";
+const SHARE_WITNESS: &str = concat!(
+    r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
+    "  # on a machine outside the cluster and its sites"
+);
+const CLOUD_WITNESS: &str = "Set-ClusterQuorum -CloudWitness -AccountName ACCOUNT -AccessKey KEY";
 
 impl Search<'_> {
     pub(super) fn start_nodes(&self) -> Option<Remedy> {
@@ -123,12 +128,18 @@ impl Search<'_> {
     }
 
     fn witness_outside(&self, cause: &str) -> Option<Remedy> {
-        let line = concat!(
-            r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
-            "  # on a machine outside the cluster and its sites"
-        );
+        let is_in_azure = self.subject.model().is_some_and(|it| it.is_in_azure);
+        let is_disk = self.snapshot.witness().is_some_and(|it| it.disk.is_some());
+        // The lab's witness is a share outside the cluster, which fails as a cloud witness does.
+        let line = match (is_in_azure, is_disk) {
+            (false, _) => SHARE_WITNESS.to_owned(),
+            (true, false) => CLOUD_WITNESS.to_owned(),
+            (true, true) => format!(
+                "{CLOUD_WITNESS}  # Microsoft advises otherwise: a disk witness with shared disks"
+            ),
+        };
         let step = format!("{{ do: quorum, witness: {{ share: {NEW_WITNESS} }} }}");
-        let mut remedy = remedy(cause, [line.to_owned()], [step]);
+        let mut remedy = remedy(cause, [line], [step]);
         remedy.keys = format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
         remedy.effect = Effect::NewWitness;
         Some(remedy)

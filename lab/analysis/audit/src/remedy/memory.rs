@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Effect, Remedy, Search, remedy};
+use crate::baseline::Baseline;
 
 const GIB: u64 = 1 << 30;
 
@@ -11,7 +12,7 @@ type Host = (u64, Vec<u64>);
 
 impl Search<'_> {
     pub(super) fn add_memory(&self) -> Option<Remedy> {
-        let hosts = self.hosts();
+        let hosts = self.hosts(self.baseline);
         hosts.values().find(|(free, _)| *free < u64::MAX)?;
         let nodes = hosts.keys().map(|node| std::slice::from_ref(*node));
         let sites = self.baseline.zones.members.values().map(Vec::as_slice);
@@ -20,7 +21,17 @@ impl Search<'_> {
             nodes.map(lacking).max()?,
             sites.map(lacking).max().unwrap_or(0),
         );
+        let grown = self.baseline.grown.as_deref().map(|it| self.hosts(it));
+        let of_drain = grown.iter().flat_map(|hosts| {
+            hosts
+                .keys()
+                .map(|node| shortfall_gib(hosts, std::slice::from_ref(*node)))
+        });
         let change = match (of_node, of_site) {
+            (0, _) if let Some(drain) = of_drain.max().filter(|it| *it > 0) => format!(
+                "A live migration needs the memory that a guest uses now. For a drain, add \
+                 {drain} GiB of memory to each node, or free as much on each."
+            ),
             (0, 0) => "Add memory to the nodes, or add a node.".to_owned(),
             (0, site) => format!("For the loss of a site, add {site} GiB of memory to each node."),
             (node, _) => format!(
@@ -34,8 +45,8 @@ impl Search<'_> {
         })
     }
 
-    fn hosts(&self) -> BTreeMap<&String, Host> {
-        let lab = &self.baseline.lab;
+    fn hosts(&self, baseline: &Baseline) -> BTreeMap<&String, Host> {
+        let lab = &baseline.lab;
         let host = |node: &String| {
             let own = self
                 .baseline

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod memory;
+mod networking;
 mod replicas;
 mod roles;
 mod timers;
@@ -111,6 +112,8 @@ impl<'a> Search<'a> {
         ];
         let others = [
             self.share_files(),
+            self.add_switches(),
+            self.depend_on_any_address(),
             self.add_owners(),
             self.install_elsewhere(),
             self.set_on_groups(("Priority", 0, 2_000), "the priority is No Auto Start"),

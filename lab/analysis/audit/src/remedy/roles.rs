@@ -65,7 +65,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the steps that make these nodes possible owners of all resources of a role.
-    fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<String> {
+    pub(super) fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<String> {
         let step = |it: &&ResourceInfo| {
             let missing: Vec<&String> = nodes
                 .iter()

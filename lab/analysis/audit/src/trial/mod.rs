@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
 use play::report::Finding as Overlap;
+use play::story::summary::longest_wait;
 use play::{Backend, Rest, Stop};
 use sim::Session;
 use top::api::AdminReply;
@@ -33,6 +34,9 @@ const RECOVERY_MAX: Duration = Duration::from_secs(600);
 /// How long before the end of a run a role must have come back to count as recovered. The cluster
 /// counts as stopped if it has lacked quorum for the last half of this time.
 const STABLE: Duration = Duration::from_secs(60);
+
+/// An outage from this length on is explained by its longest wait.
+const LONG_OUTAGE: Duration = Duration::from_secs(60);
 
 /// The downtime of one role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,6 +65,8 @@ pub(crate) struct Outcome {
     pub(crate) overlap: Option<Overlap>,
     /// Whether a virtual disk is detached in the end.
     pub(crate) has_lost_pool: bool,
+    /// What the longest outage that ended has waited for most, if it was long.
+    pub(crate) waited: Option<String>,
     pub(crate) timeline: Timeline,
     pub(crate) variant: usize,
     /// The condition under which this outcome occurs, if other variants end better.
@@ -97,6 +103,7 @@ fn longest(overlaps: Vec<Overlap>) -> Option<Overlap> {
 
 /// Plays all variants of a failure, and returns the worst outcome.
 pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
+    let baseline = baseline.before(failure);
     let (mut worst, mut best) = (None::<Outcome>, None);
     let rank = |it: &Outcome| {
         (
@@ -152,6 +159,7 @@ pub(crate) fn lab_file(
     failure: &Failure,
     variant: usize,
 ) -> Result<String, Error> {
+    let baseline = baseline.before(failure);
     let steps = variants(baseline, failure)
         .into_iter()
         .nth(variant)
@@ -387,6 +395,11 @@ impl<'a> Trial<'a> {
         self.outcome.has_lost_pool = disks.any(|it| {
             world.outside.products().spaces().disk(*it) == admin::VirtualDiskState::Detached
         });
+        let ended = self.outcome.roles.iter().filter(|it| !it.1.stays_down);
+        let long = ended.filter(|it| it.1.total >= LONG_OUTAGE);
+        let back = long.max_by_key(|it| it.1.total).map(|it| self.back[it.0]);
+        self.outcome.waited =
+            back.and_then(|it| longest_wait(world.log.entries(), &world.plan, self.began..it));
         self.outcome.overlap = longest(Overlap::all(world));
         self.outcome.violation = world
             .checkers

@@ -79,12 +79,13 @@ pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -
         .iter()
         .filter(|_| is_race && snapshot.witness().is_some());
     let races = offsets.map(|it| (Some("a race for the witness is lost"), vec![Step::Run(*it)]));
-    [(None, Vec::new())]
-        .into_iter()
-        .chain(ties)
-        .chain(races)
-        .map(variant)
-        .collect()
+    let all = [(None, Vec::new())].into_iter().chain(ties).chain(races);
+    let drives = scene.lost_drives(failure);
+    let with_drives = |(condition, before): (Option<_>, Vec<Step>)| {
+        let each = drives.iter().cloned();
+        each.map(move |(own, first)| (condition.or(own), [first, before.clone()].concat()))
+    };
+    all.flat_map(with_drives).map(variant).collect()
 }
 
 /// Returns the step that takes the witness away, if the cluster has one.
@@ -184,6 +185,26 @@ impl Scene<'_> {
             ))
         });
         paths.chain(witness).map(Step::Fault).collect()
+    }
+
+    /// Returns alternative setup steps that degrade the virtual disks which are listed so. The
+    /// listing does not say where the lost copy is: in a node that the failure hits, or in another.
+    fn lost_drives(&self, failure: &Failure) -> Vec<(Option<&'static str>, Vec<Step>)> {
+        let Some(pool) = &self.baseline.degraded_pool else {
+            return vec![(None, Vec::new())];
+        };
+        let in_node = |is_hit: bool| {
+            let mut nodes = self.members().map(|it| &it.name);
+            let node =
+                nodes.find(|it| failure.parts.iter().any(|p| p.nodes.contains(it)) == is_hit)?;
+            let fault = format!("{{ array: {pool}, do: fail-drives, on: {node} }}");
+            let condition = (!is_hit).then_some("the copy that is lost is in another node");
+            Some((
+                condition,
+                vec![Step::Fault(fault), Step::Run(Duration::from_secs(10))],
+            ))
+        };
+        [true, false].into_iter().filter_map(in_node).collect()
     }
 
     /// Returns alternative setup steps, each giving the deciding vote to one side of the failure.

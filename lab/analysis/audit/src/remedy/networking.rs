@@ -1,0 +1,94 @@
+//! Remedies for the way of clients to a role: its addresses, and the switches of its guest.
+
+use admin::snapshot::ResourceInfo;
+use base::restype::ResourceKind;
+use file::edit::quote;
+use import::{kind_of, some_of};
+
+use super::{Change, Remedy, Search, for_roles, string};
+
+impl<'a> Search<'a> {
+    /// Lets the name of a role depend on any of its addresses, if it has left some out.
+    pub(super) fn depend_on_any_address(&self) -> Option<Remedy> {
+        let (played, mut keys) = (self.by_role(self.snapshot), String::new());
+        let change = |(role, loose): (&'a String, &Vec<ResourceInfo>)| {
+            let own = played.get(role)?;
+            let mut names = own
+                .iter()
+                .filter(|it| kind_of(it) == ResourceKind::NetworkName);
+            let name = names.next().filter(|_| names.next().is_none())?;
+            let [used] = name.depends.as_slice() else {
+                return None;
+            };
+            let used = own.iter().copied().filter(|it| used.contains(&it.name));
+            let either = |name_of: &dyn Fn(&ResourceInfo) -> String| {
+                let all = used
+                    .clone()
+                    .chain(loose)
+                    .map(|it| format!("[{}]", name_of(it)));
+                Vec::from_iter(all).join(" or ")
+            };
+            let depends = quote(&either(&|it| it.name.clone()));
+            keys += &format!("    {}:\n      resources:\n", quote(role));
+            keys += &format!("        {}: {{ depends: {depends} }}\n", quote(&name.name));
+            for it in loose {
+                let (kind, name) = (quote(&it.resource_type), quote(&it.name));
+                let value = |key| Some(quote(&it.private.get(key)?.to_string()));
+                let (address, network) = (value("Address")?, value("Network")?);
+                keys += &format!(
+                    "        {name}: {{ type: {kind}, address: {address}, network: {network} }}\n"
+                );
+            }
+            let line = format!(
+                "Set-ClusterResourceDependency {} {}",
+                string(self.subject.resource_name(name)),
+                string(&either(&|it| self.subject.resource_name(it).to_owned()))
+            );
+            let (lines, steps) = (vec![line], Vec::new());
+            Some(Change { role, lines, steps })
+        };
+        let changes = self
+            .subject
+            .model()?
+            .loose_addresses
+            .iter()
+            .filter_map(change);
+        let remedy = for_roles(
+            "the name does not depend on the address of another subnet",
+            changes,
+        )?;
+        let keys = format!("cluster:\n  groups:\n{keys}");
+        Some(Remedy { keys, ..remedy })
+    }
+
+    /// Advises to create the virtual switches that hosts lack. Their adapters are not known, so
+    /// there is no command.
+    pub(super) fn add_switches(&self) -> Option<Remedy> {
+        let (played, mut missing) = (self.by_role(self.snapshot), Vec::new());
+        let change = |(role, (switch, nodes)): (&'a String, &(String, Vec<String>))| {
+            let steps = Self::own(played.get(role)?, &Vec::from_iter(nodes));
+            missing.push(format!("{switch} on {}", self.for_people(nodes)));
+            Some(Change {
+                role,
+                lines: Vec::new(),
+                steps,
+            })
+        };
+        let changes = self
+            .subject
+            .model()?
+            .missing_switches
+            .iter()
+            .filter_map(change);
+        let remedy = for_roles(
+            "the other nodes lack the virtual switch of a virtual machine",
+            changes,
+        )?;
+        missing.sort();
+        missing.dedup();
+        Some(remedy.saying(format!(
+            "Create it with New-VMSwitch: {}.",
+            some_of(&missing)
+        )))
+    }
+}
