@@ -7,10 +7,10 @@ use serde_json::json;
 use super::windows::{Cluster, GIB, Witness};
 use super::{audit, audit_with, read, seeds};
 
-const SHARE: Witness = Witness::Share("fs9.corp.example");
-const SALES: &str = "SQL Server (SALES)";
+pub(crate) const SHARE: Witness = Witness::Share("fs9.corp.example");
+pub(crate) const SALES: &str = "SQL Server (SALES)";
 
-fn instance(nodes: usize, witness: Witness) -> Cluster {
+pub(crate) fn instance(nodes: usize, witness: Witness) -> Cluster {
     Cluster::new("2019", nodes, 1, witness).server("SQL Server", "SALES", 1)
 }
 
@@ -18,11 +18,11 @@ fn group(nodes: usize, sites: usize, witness: Witness) -> Cluster {
     Cluster::new("2022", nodes, sites, witness).availability_group("orders")
 }
 
-fn hyper_v(nodes: usize, witness: Witness) -> Cluster {
+pub(crate) fn hyper_v(nodes: usize, witness: Witness) -> Cluster {
     Cluster::new("2022", nodes, 1, witness).hyper_v()
 }
 
-fn azure_local(nodes: usize) -> Cluster {
+pub(crate) fn azure_local(nodes: usize) -> Cluster {
     Cluster::new("2025", nodes, 1, Witness::Cloud).azure_local()
 }
 

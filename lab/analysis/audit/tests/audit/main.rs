@@ -1,12 +1,15 @@
 //! Audits of listed and of generated clusters.
 
+mod accepted;
 mod cells;
 mod damaged;
 mod designs;
 mod generated;
 mod listings;
+mod odd;
 mod pauses;
 mod plans;
+mod present;
 mod sql;
 mod windows;
 

@@ -291,6 +291,11 @@ impl Cluster {
         self
     }
 
+    /// Audits the collector's file.
+    pub(crate) fn audit(&self, options: &audit::Options) -> audit::Report {
+        super::audit_with(super::read(&self.file.to_string()), options).report
+    }
+
     /// A console session, in tables or in lists.
     pub(crate) fn session(&self, in_tables: bool) -> String {
         self.outputs(in_tables).into_iter().map(|it| it.1).collect()
