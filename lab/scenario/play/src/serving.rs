@@ -11,7 +11,7 @@ use base::ResourceState::{Failed, Online};
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, VolumeState};
 use file::model::GuestState;
 use plan::Plan;
-use surroundings::products::Guest;
+use surroundings::products::Service;
 use top::rcm::model::ResourceSettings;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
@@ -124,8 +124,12 @@ pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, Outage>
 pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Result<(), Outage> {
     let names = &world.plan.names;
     let (name, on) = (|| names.of_resource(resource), || names.of_node(node));
-    let products = world.outside.products();
-    let is_paused = |it: &Guest| it.state() == GuestState::PausedCritical;
+    let service = Service {
+        plan: &world.plan,
+        node,
+        resource,
+    };
+    let of_disks = || disk_outage(world, node, resource);
     let why = match world.machine(node) {
         Some(machine) if !machine.powered => format!("{} has no power", on()),
         Some(machine) if !machine.is_awake() => {
@@ -135,40 +139,7 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         _ if is_stuck(world, node, resource) => {
             format!("the I/O of {} is stuck on {}", name(), on())
         }
-        _ if products.guest(resource).is_some_and(is_paused) => {
-            format!("the guest of {} is Paused-Critical", name())
-        }
-        _ if products.guest(resource).is_some_and(Guest::is_saving) => {
-            format!("the guest of {} is being saved (times.guest-save)", name())
-        }
-        _ if let Some(disk) = held_disk(world, node, resource) => {
-            format!(
-                "the I/O of {} on {} waits for {} to return",
-                name(),
-                on(),
-                names.of_disk(disk)
-            )
-        }
-        _ if let Some(disk) = lost_disk(world, node, resource) => {
-            format!("{} has lost {} on {}", name(), names.of_disk(disk), on())
-        }
-        _ if products.is_sql_silent(node, resource) => {
-            format!("SQL Server on {} does not answer", on())
-        }
-        _ if products.lacks_secondaries(node, resource) => {
-            format!(
-                "{} on {} lacks its required synchronized secondaries",
-                name(),
-                on()
-            )
-        }
-        _ if products.is_warming_up(resource) => match products.guest(resource) {
-            Some(_) => format!(
-                "the guest of {} is still booting (times.guest-boot)",
-                name()
-            ),
-            None => format!("{} still recovers (times.database-recovery)", name()),
-        },
+        _ if let Some(why) = world.outside.products().outage(&service, of_disks) => why,
         _ if lacks_network(world, node, resource) => {
             format!("the guest of {} has no network on {}", name(), on())
         }
@@ -178,6 +149,25 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         _ => return Ok(()),
     };
     Err(Outage(why))
+}
+
+/// Returns why a resource cannot use a disk with its data, if it cannot.
+fn disk_outage(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<String> {
+    let names = &world.plan.names;
+    let words = |disk| {
+        (
+            names.of_resource(resource),
+            names.of_node(node),
+            names.of_disk(disk),
+        )
+    };
+    if let Some((name, on, disk)) = held_disk(world, node, resource).map(words) {
+        return Some(format!(
+            "the I/O of {name} on {on} waits for {disk} to return"
+        ));
+    }
+    let (name, on, disk) = lost_disk(world, node, resource).map(words)?;
+    Some(format!("{name} has lost {disk} on {on}"))
 }
 
 /// Returns whether a resource has stopped working on a node in a way that fails its health check.

@@ -350,12 +350,10 @@ fn disk_time(world: &dyn Backend) -> Duration {
     world.plan.settings.disk_arbitration_interval + ANSWER_DEADLINE
 }
 
-/// Returns how long a primary replica counts a secondary that does not answer as synchronized.
+/// Returns how long a product may count a peer that does not answer as connected.
 fn session_time(world: &dyn Backend) -> Duration {
-    let servers = world.plan.products.sql.values();
-    let groups = servers.filter(|it| !it.replicas.is_empty());
-    let longest = groups.map(|it| it.session_timeout + QUIET).max();
-    longest.unwrap_or_default()
+    let longest = world.outside.products().detection_time(&world.plan);
+    longest.map_or(Duration::ZERO, |it| it + QUIET)
 }
 
 /// Returns how long a resource can go without its thorough health check.

@@ -6,9 +6,11 @@ use std::sync::Arc;
 
 use base::migration::Migration;
 use base::{DiskId, NodeId, NodeSet, NodeStanding, ResourceId, code};
+use file::model::GuestState;
 
 use super::Guest;
 use super::inputs::{Inputs, Turn};
+use super::product::{Faults, Product, Service};
 
 /// The volume with the files of a guest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -62,31 +64,6 @@ impl Guests {
         active.filter_map(|id| Some((*id, self.all.get(id)?)))
     }
 
-    pub(super) fn update(&mut self, turn: &mut Turn<'_>) {
-        let inputs = turn.inputs;
-        let machines = &inputs.plan.products.machines;
-        let is_replanned = !Arc::ptr_eq(&self.planned, &inputs.plan.products);
-        let hosts = if is_replanned {
-            self.planned = Arc::clone(&inputs.plan.products);
-            self.all.retain(|id, _| machines.contains_key(id));
-            Hosts::of(&inputs, machines.values().map(|it| it.volume).collect())
-        } else {
-            Hosts::of(&inputs, self.hosts.volumes.keys().copied().collect())
-        };
-        let mut due = std::mem::take(&mut self.active);
-        match is_replanned || hosts != self.hosts {
-            true => due.extend(machines.keys()),
-            false => due.extend(inputs.named),
-        }
-        self.hosts = hosts;
-        self.drains = drains(&inputs);
-        for (id, machine) in due.iter().filter_map(|id| machines.get_key_value(id)) {
-            let guest = self.all.entry(*id).or_default();
-            guest.update((*id, machine), self.hosts.volume(machine.volume), turn);
-            self.active.extend(guest.has_timer().then_some(*id));
-        }
-    }
-
     /// Migrates a guest live if its host is quarantined. From any other host it is only taken away,
     /// and boots again.
     pub(super) fn take_over(&mut self, id: ResourceId, from: NodeId, to: NodeId) {
@@ -122,6 +99,42 @@ impl Guests {
             None => guest.begin_move(kind, to),
         }
         refusal.map_or(Ok(()), Err)
+    }
+}
+
+impl Product for Guests {
+    fn update(&mut self, turn: &mut Turn<'_>) {
+        let inputs = turn.inputs;
+        let machines = &inputs.plan.products.machines;
+        let is_replanned = !Arc::ptr_eq(&self.planned, &inputs.plan.products);
+        let hosts = if is_replanned {
+            self.planned = Arc::clone(&inputs.plan.products);
+            self.all.retain(|id, _| machines.contains_key(id));
+            Hosts::of(&inputs, machines.values().map(|it| it.volume).collect())
+        } else {
+            Hosts::of(&inputs, self.hosts.volumes.keys().copied().collect())
+        };
+        let mut due = std::mem::take(&mut self.active);
+        match is_replanned || hosts != self.hosts {
+            true => due.extend(machines.keys()),
+            false => due.extend(inputs.named),
+        }
+        self.hosts = hosts;
+        self.drains = drains(&inputs);
+        for (id, machine) in due.iter().filter_map(|id| machines.get_key_value(id)) {
+            let guest = self.all.entry(*id).or_default();
+            guest.update((*id, machine), self.hosts.volume(machine.volume), turn);
+            self.active.extend(guest.has_timer().then_some(*id));
+        }
+    }
+
+    fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {
+        let state = match self.get(of.resource)? {
+            guest if guest.state() == GuestState::PausedCritical => "Paused-Critical",
+            guest if guest.is_saving() => "being saved (times.guest-save)",
+            _ => return None,
+        };
+        Some(format!("the guest of {} is {state}", of.name()))
     }
 }
 

@@ -14,17 +14,21 @@ mod inputs;
 mod instance;
 mod log;
 mod primary;
+mod product;
 mod replica;
 mod request;
 mod spaces;
+mod sql;
 mod starts;
 mod warm_up;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::time::Duration;
 
 use base::migration::Migration;
 use base::{DiskId, NodeId, ProductEvent, RequestId, ResourceId, Timestamp, code};
 use file::model::{AssumedTimes, SqlFault};
+use plan::Plan;
 use plan::products::Pool;
 use top::api::AdminCommand;
 
@@ -35,6 +39,8 @@ use health::Health;
 pub use inputs::Inputs;
 use inputs::Turn;
 pub use log::Commit;
+use product::Product;
+pub use product::Service;
 pub use spaces::{Drive, Spaces};
 
 use crate::FaultId;
@@ -74,12 +80,7 @@ pub struct Effects {
 #[derive(Clone, Debug, Default)]
 pub struct Products {
     faults: Vec<(FaultId, ProductFault)>,
-    groups: BTreeMap<ResourceId, AvailabilityGroup>,
-    /// The health of each SQL Server resource, on each node where it runs.
-    health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
-    /// The node on which each SQL Server resource was started last, while it runs there.
-    servers: BTreeMap<ResourceId, NodeId>,
-    starts: starts::Starts,
+    sql: sql::Sql,
     warm_ups: warm_up::WarmUps,
     times: AssumedTimes,
     guests: Guests,
@@ -96,7 +97,7 @@ impl Products {
     /// Returns whether there is nothing to update.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.health.is_empty() && self.guests.is_empty()
+        self.sql.health.is_empty() && self.guests.is_empty()
     }
 
     /// Returns when the next update is due if nothing changes.
@@ -120,12 +121,12 @@ impl Products {
     /// Returns the model of an availability group.
     #[must_use]
     pub fn availability_group(&self, resource: ResourceId) -> Option<&AvailabilityGroup> {
-        self.groups.get(&resource)
+        self.sql.groups.get(&resource)
     }
 
     /// Returns all availability groups.
     pub fn availability_groups(&self) -> impl Iterator<Item = (ResourceId, &AvailabilityGroup)> {
-        self.groups.iter().map(|(id, it)| (*id, it))
+        self.sql.groups.iter().map(|(id, it)| (*id, it))
     }
 
     /// Returns the guest of a virtual machine.
@@ -143,8 +144,8 @@ impl Products {
     /// Returns whether the next health check of a resource on a node fails.
     #[must_use]
     pub fn is_failing(&self, node: NodeId, resource: ResourceId) -> bool {
-        let health = self.health.get(&resource).and_then(|it| it.get(&node));
-        let (group, guest) = (self.groups.get(&resource), self.guests.get(resource));
+        let health = self.sql.health.get(&resource).and_then(|it| it.get(&node));
+        let (group, guest) = (self.sql.groups.get(&resource), self.guests.get(resource));
         health.is_some_and(Health::has_failed)
             || group.is_some_and(|it| it.has_lost_lease(node))
             || guest.is_some_and(Guest::has_failed)
@@ -153,8 +154,7 @@ impl Products {
     /// Returns whether the SQL Server of a resource answers no client on a node.
     #[must_use]
     pub fn is_sql_silent(&self, node: NodeId, resource: ResourceId) -> bool {
-        let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
-        has(SqlFault::Stalled) || has(SqlFault::ServiceDown) || has(SqlFault::DatabaseDiskLost)
+        sql::is_silent(node, resource, &self.faults)
     }
 
     /// Returns whether a resource's guest still boots, or its databases still recover.
@@ -163,25 +163,40 @@ impl Products {
         self.warm_ups.has(resource)
     }
 
-    /// Returns whether any guest boots, any database recovers, or any replica catches up.
-    #[must_use]
-    pub fn is_busy(&self) -> bool {
-        !self.warm_ups.is_empty() || self.groups.values().any(AvailabilityGroup::is_catching_up)
+    /// Returns why a product keeps a resource from serving its clients, if one does. `of_disks`
+    /// gives the outage of the resource's disks, which explains more than any product but a guest
+    /// that is paused or being saved.
+    pub fn outage(
+        &self,
+        of: &Service<'_>,
+        of_disks: impl FnOnce() -> Option<String>,
+    ) -> Option<String> {
+        let [guests, others @ ..] = self.all();
+        let outage = |it: &dyn Product| it.outage(of, &self.faults);
+        outage(guests)
+            .or_else(of_disks)
+            .or_else(|| others.into_iter().find_map(outage))
+            .or_else(|| self.warm_up(of))
     }
 
-    /// Returns whether the primary replica on a node has fewer synchronized secondaries than it
-    /// requires, which makes its databases unavailable.
+    /// Returns whether any guest boots, any database recovers, or any product is busy otherwise.
     #[must_use]
-    pub fn lacks_secondaries(&self, node: NodeId, resource: ResourceId) -> bool {
-        self.groups
-            .get(&resource)
-            .is_some_and(|it| it.lacks_secondaries(node))
+    pub fn is_busy(&self) -> bool {
+        !self.warm_ups.is_empty() || self.all().iter().any(|it| it.is_busy())
+    }
+
+    /// Returns how long products may take to notice a lost node or network; `None` if all rely on
+    /// the cluster for that.
+    #[must_use]
+    pub fn detection_time(&self, plan: &Plan) -> Option<Duration> {
+        let all = self.all().into_iter();
+        all.filter_map(|it| it.detection_time(plan)).max()
     }
 
     /// Returns the node on which a resource of SQL Server runs.
     #[must_use]
     pub fn sql_host(&self, resource: ResourceId) -> Option<NodeId> {
-        self.servers.get(&resource).copied()
+        self.sql.servers.get(&resource).copied()
     }
 
     /// Returns whether a guest is on its way to another node.
@@ -241,11 +256,12 @@ impl Products {
     pub fn called(&mut self, command: &AdminCommand, request: RequestId) {
         match command {
             AdminCommand::ReportReplicas { resource, .. } => {
-                let group = self.groups.get_mut(resource);
+                let group = self.sql.groups.get_mut(resource);
                 group.into_iter().for_each(|it| it.called(request));
             }
             AdminCommand::MoveGroup { .. } | AdminCommand::OnlineGroup { .. }
                 if self
+                    .sql
                     .groups
                     .values_mut()
                     .any(|it| it.follower.called(request)) => {}
@@ -257,7 +273,7 @@ impl Products {
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
         let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
-        self.update_sql(&mut turn);
+        self.sql.update(&mut turn);
         self.guests.update(&mut turn);
         self.spaces.update(&mut turn);
         self.update_warm_ups(&mut turn);
@@ -268,6 +284,16 @@ impl Products {
             .collect();
         (self.deadline, self.seen) = (turn.deadline, Some(inputs.changes));
         turn.effects
+    }
+
+    fn warm_up(&self, of: &Service<'_>) -> Option<String> {
+        self.is_warming_up(of.resource).then(|| {
+            let name = of.name();
+            match self.guest(of.resource) {
+                Some(_) => format!("the guest of {name} is still booting (times.guest-boot)"),
+                None => format!("{name} still recovers (times.database-recovery)"),
+            }
+        })
     }
 
     fn update_warm_ups(&mut self, turn: &mut Turn<'_>) {
@@ -281,23 +307,8 @@ impl Products {
         }
     }
 
-    fn update_sql(&mut self, turn: &mut Turn<'_>) {
-        let servers = &turn.inputs.plan.products.sql;
-        self.starts.is_enabled = turn.inputs.plan.waits_for_sql_server;
-        turn.servers.clone_from(&self.servers);
-        self.health.retain(|id, _| servers.contains_key(id));
-        self.groups.retain(|id, _| servers.contains_key(id));
-        for (id, server) in servers {
-            if !server.replicas.is_empty() {
-                self.groups
-                    .entry(*id)
-                    .or_default()
-                    .update(*id, server, turn);
-            }
-            for (node, health) in self.health.entry(*id).or_default() {
-                health.update((*id, *node), server, turn);
-            }
-        }
+    fn all(&self) -> [&dyn Product; 3] {
+        [&self.guests, &self.sql, &self.spaces]
     }
 
     /// Checks whether a resource may come online on a node; an error is a Windows error number.
@@ -309,8 +320,9 @@ impl Products {
     ) -> Result<(), u32> {
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
         let (is_down, is_stalled) = (has(SqlFault::ServiceDown), has(SqlFault::Stalled));
-        let group = self.groups.get(&resource);
+        let group = self.sql.groups.get(&resource);
         if self
+            .sql
             .starts
             .waits((resource, node), is_stalled && !is_down, now)
             || group.is_some_and(|it| it.awaits_instance(node))
@@ -336,17 +348,18 @@ impl Products {
     /// Records that a resource has started or stopped on a node.
     pub(crate) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         self.seen = None;
-        if let Some(health) = self.health.get_mut(&resource) {
+        if let Some(health) = self.sql.health.get_mut(&resource) {
             health.remove(&node);
             health.extend(runs.then(|| (node, Health::default())));
-            self.servers
+            self.sql
+                .servers
                 .retain(|id, host| (*id, *host) != (resource, node));
-            self.servers.extend(runs.then_some((resource, node)));
+            self.sql.servers.extend(runs.then_some((resource, node)));
             if runs {
                 self.warm_ups.begin(resource, self.times.database_recovery);
             }
         }
-        if let Some(group) = self.groups.get_mut(&resource) {
+        if let Some(group) = self.sql.groups.get_mut(&resource) {
             group.set_hosted(node, runs);
         }
         if let Some(guest) = self.guests.change(resource) {

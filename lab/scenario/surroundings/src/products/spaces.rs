@@ -17,6 +17,7 @@ use top::rcm::ResourceParameters;
 
 use super::ProductFault;
 use super::inputs::{Inputs, Turn};
+use super::product::Product;
 use super::request::Request;
 
 /// The grace period for first joins. A lab starts as if its cluster had been running, so nodes that
@@ -124,25 +125,6 @@ impl Spaces {
         self.request.called(request);
     }
 
-    pub(super) fn update(&mut self, turn: &mut Turn<'_>) {
-        let pools = &turn.inputs.plan.products.pools;
-        if pools.is_empty() {
-            return;
-        }
-        self.update_members(turn);
-        let mut states = States::default();
-        for pool in pools {
-            self.update_pool(pool, &mut states, turn);
-        }
-        self.detach(&states, turn);
-        // Publish a state only once the cluster has recorded it, so that a client that sees a
-        // degraded disk also finds node pauses refused.
-        if self.is_recorded(&states, turn) {
-            log_changes(&self.shown, &states, turn);
-            self.shown = states;
-        }
-    }
-
     /// Updates the set of members, which stays unchanged during a regroup.
     fn update_members(&mut self, turn: &mut Turn<'_>) {
         let inputs = turn.inputs;
@@ -234,6 +216,27 @@ impl Spaces {
                 .send(member.node, AdminCommand::ReportSpaces { degraded }, turn);
         }
         is_recorded
+    }
+}
+
+impl Product for Spaces {
+    fn update(&mut self, turn: &mut Turn<'_>) {
+        let pools = &turn.inputs.plan.products.pools;
+        if pools.is_empty() {
+            return;
+        }
+        self.update_members(turn);
+        let mut states = States::default();
+        for pool in pools {
+            self.update_pool(pool, &mut states, turn);
+        }
+        self.detach(&states, turn);
+        // Publish a state only once the cluster has recorded it, so that a client that sees a
+        // degraded disk also finds node pauses refused.
+        if self.is_recorded(&states, turn) {
+            log_changes(&self.shown, &states, turn);
+            self.shown = states;
+        }
     }
 }
 
