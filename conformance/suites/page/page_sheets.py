@@ -145,6 +145,8 @@ def wizards_create_roles(suite):
             ("Generic service", {"Service": "Spooler"}, "APP1OnlineGeneric Service"),
             ("Virtual machine", {"Name": "web 01"}, "web 01OnlineVirtual Machine"),
             ("File server", {"Name": "fs1"}, "fs1 is in use"),
+            ("File server", {"Name": "DC"}, "DC is in use"),
+            ("File server", {"Address": "10.0.0.3"}, "3 is in use"),
             ("File server", {"Address": "10.0.0.101"}, "101 is in use"),
             ("File server", {"Address": "10.0.1.5"}, "a host in 10.0.0.0/24"),
             ("File server", {"Address": "10.0.0.255"}, "a host in 10.0.0.0/24"),
@@ -158,6 +160,7 @@ def wizards_create_roles(suite):
             check(row in (shown or page.text("#list")), shown)
         check(not use(page, "roles", "web 01", "Live migration > Best"), "it does not migrate")
         check("wait" not in page.text("#list"), page.text("#list"))
+        check(not use(page, "roles", "APP1", "Remove", {}), "a running role is not removed")
 
 
 def validation_names_the_object(suite):

@@ -8,8 +8,11 @@ from page_manager import (
     LAPTOP,
     TICKETS,
     address_of_page,
+    confirm,
     create_cluster,
+    fill,
     grade,
+    open_menu,
     start_again,
     start_screen,
     use,
@@ -38,9 +41,11 @@ def back_and_reload_work(suite):
         page.show("roles")
         page.reload()
         page.sees("#list", "Mine")
+        page.click("#tree button", "Configure quorum")
         for title in ["Cluster", "Nodes"]:
             page.run("history.back()")
             page.sees("#list h2", title)
+        check(not page.count("dialog[open]"), "a sheet stays open after Back")
         back(page, "you can break")
         for lab, title in [("ticket-1", "did not fail over"), ("what-is-a-cluster", "What is a"),
                            ("two-node-disk-witness", "Two nodes")]:
@@ -72,10 +77,15 @@ def a_second_tab_follows_the_first(suite):
     with start_screen(suite) as page:
         create_cluster(page)
         other = suite.open(page.call("link", "it.currentLink()"), LAPTOP)
+        page.page.ask("Page.bringToFront")
+        open_menu(page, "cluster", "CLUSTER1")
+        page.choose("Add role > Empty role")
+        fill(page, {"Name": "Second"})
+        other.page.ask("Page.bringToFront")
         use(other, "cluster", "CLUSTER1", "Add role > Empty role", {"Name": "First"})
         page.page.ask("Page.bringToFront")
         page.sees("#note", "Another tab")
-        use(page, "cluster", "CLUSTER1", "Add role > Empty role", {"Name": "Second"})
+        check(not confirm(page), "the sheet that was open is refused")
         page.reload()
         page.sees("#history", "Created First")
         page.sees("#history", "Created Second")

@@ -20,7 +20,7 @@ const BUSY_PAUSE = 100;
 
 /** @type {(admin: object) => Promise<Reply>} */
 export async function askLive(admin) {
-  const reply = await post("live", { admin });
+  const reply = state.ended ? { error: "The lab has ended." } : await post("live", { admin });
   return "error" in reply ? { refusal: { reason: reply.error } } : reply;
 }
 
@@ -30,10 +30,10 @@ function current() {
   return manager ?? { title: "", lab, seed: 1, history: [], start: { acts, seed, deed, until: actionTime() } };
 }
 
-/** @type {(managed: Managed, more: object) => Promise<Answers["manage"] | undefined>} */
-async function answer({ lab, seed, start, history }, more) {
+/** @type {(managed: Managed, more: object, onError?: (why: string) => void) => Promise<Answers["manage"] | undefined>} */
+async function answer({ lab, seed, start, history }, more, onError = showError) {
   const found = await request("manage", { lab, seed, start, history, queries: [], ...more });
-  return "error" in found ? showError(found.error) : found;
+  return "error" in found ? void onError(found.error) : found;
 }
 
 /**
@@ -100,7 +100,7 @@ async function followOtherTab() {
   if (!saved?.history || JSON.stringify(saved.history) === JSON.stringify(manager.history)) return;
   if (state.busy) return void setTimeout(followOtherTab, BUSY_PAUSE);
   await openManaged({ ...manager, seed: Number(saved.seed), history: saved.history });
-  update({ list, selected, dialog: undefined, menu: undefined, note: "Another tab has changed this cluster." });
+  update({ list, selected, menu: undefined, note: "Another tab has changed this cluster." });
 }
 
 // After the timeout, the stores of clusters and tickets have read the change.
@@ -138,8 +138,11 @@ export async function execute(click, { isWhole } = {}) {
     const before = current();
     const next = { ...before, history: [...before.history, click] };
     const since = (manager ? run?.frames.findLast((it) => !it.isEnd)?.at ?? 0 : 0) - JUST_BEFORE;
-    const found = await answer(next, { since });
-    const reply = found?.outcomes.at(-1);
+    /** @type {Reply | undefined} */
+    let lost;
+    // A sheet shows the error itself, and keeps what was typed.
+    const found = await answer(next, { since }, isWhole ? (reason) => void (lost = { refusal: { reason } }) : showError);
+    const reply = lost ?? found?.outcomes.at(-1);
     // The reader may have left for another view meanwhile.
     if (!found || state.run !== run || state.view || (isWhole && reply?.refusal)) return reply;
     adopt(next, found, since);

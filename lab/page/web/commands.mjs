@@ -7,7 +7,7 @@ import * as forms from "./forms.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
 import { statusText } from "./icons.mjs";
 import { resourceAt, resourceOfDisk, resourcesOf, roleNamed } from "./objects.mjs";
-import { call, kebab, option, quoted as q } from "./operations.mjs";
+import { call, kebab, option, quoted as q, together } from "./operations.mjs";
 import { quorumSheet } from "./quorum.mjs";
 import { status } from "./recording.mjs";
 import { validationReport } from "./validation.mjs";
@@ -147,8 +147,9 @@ function ofGroup(scene, group) {
     ]),
     submenu("Simulate failure", "bolt", resources.map((it) => ({ ...failure(scene, it, it.name), note: it.type }))),
     { ...confirmed(entry("Remove", `Removed ${group}`,
-      call(`Remove-ClusterGroup ${own} -RemoveResources`, "delete-group", { group, "with-resources": true })),
-    `${group} and its resources will be deleted. Its disks return to Available Storage.`), isDisabled: isCore },
+      together([call(`Stop-ClusterGroup ${own}`, "offline-group", { group }),
+        call(`Remove-ClusterGroup ${own} -RemoveResources`, "delete-group", { group, "with-resources": true })])),
+    `${group} will be stopped, and deleted with its resources. Its disks return to Available Storage.`), isDisabled: isCore },
   ];
 }
 

@@ -33,7 +33,7 @@ export const required = (value) => !value && "enter a value";
 
 /** @param {string} value */
 export const address = (value) =>
-  !/^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?!$)|$)){4}$/.test(value) && "enter an address such as 10.0.0.130";
+  !/^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?!$)|$)){4}$/.test(value) && "enter an IPv4 address: four numbers with dots";
 
 /** @type {(name: string, label: string, choices: [string, string][], value: string, set: (value: string) => void) => View} */
 export const select = (name, label, choices, value, set) => html`<select name=${name} aria-label=${label} value=${value}

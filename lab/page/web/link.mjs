@@ -213,5 +213,9 @@ export function keepAddressCurrent() {
     if (!state.busy) timer = setTimeout(currentLink, data.live ? 0 : LINK_DELAY);
   });
   // The address of an earlier list may lack the actions since then.
-  addEventListener("popstate", () => (history.state?.visit === visit && !state.view ? showList(location.hash.split("/")[1] ?? "roles") : followLink()));
+  addEventListener("popstate", () => {
+    if (history.state?.visit !== visit || state.view) return void followLink();
+    update({ dialog: undefined, menu: undefined });
+    showList(location.hash.split("/")[1] ?? "roles");
+  });
 }

@@ -35,7 +35,9 @@ export function ObjectList({ scene, list }) {
   const { field, words, matches } = useSearch(`Search ${title.toLowerCase()}`);
   const all = rowsOf(scene);
   const rows = words ? all.filter((it) => matches(it.cells.map(cellText).join(" "))) : all;
-  const selected = state.selected && exists(scene, state.selected) ? state.selected : undefined;
+  // After a resource was removed, its role stays selected.
+  const role = state.selected?.kind === "resource" ? { kind: "group", name: state.selected.name.split("/")[0] } : undefined;
+  const selected = [state.selected, role].find((it) => it && exists(scene, it));
   const listed = selected && listedObject(scene, selected);
   const row = all.find((it) => isSame(it, listed));
   const name = selected?.kind === "resource" ? selected.name.slice((listed?.name.length ?? 0) + 1) : row?.cells[0];

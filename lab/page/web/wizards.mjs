@@ -5,6 +5,7 @@ import { address, choice, number, required, text } from "./fields.mjs";
 import { availableDisks, takeDisk } from "./forms.mjs";
 import { call, createResource, names, option, quoted as q, setProperty, together } from "./operations.mjs";
 import { AVAILABLE_STORAGE } from "./recording.mjs";
+import { state } from "./store.mjs";
 import { html } from "./ui.mjs";
 
 /** @type {(group: string, name: string, type: string, values: Values, providers?: string[]) => Click} */
@@ -27,8 +28,11 @@ function freeName({ groups }, prefix) {
   return `${prefix}${count}`;
 }
 
+/** All machines of the lab, also those that are no nodes. */
+const machines = () => state.run?.topology.machines ?? [];
+
 /** @type {(cluster: Cluster) => string[]} */
-const takenAddresses = ({ resources, interfaces }) => [...resources.map((it) => `${it.private?.Address}`), ...interfaces.map((it) => it.address)];
+const takenAddresses = ({ resources }) => [...resources.map((it) => `${it.private?.Address}`), ...machines().flatMap((it) => it.addresses)];
 
 /** @type {(cluster: Cluster) => string} The first free address after the highest one of a role. */
 function freeAddress(cluster) {
@@ -39,8 +43,9 @@ function freeAddress(cluster) {
 }
 
 /** @type {(cluster: Cluster, isComputerName?: boolean) => Field} */
-const nameField = ({ groups, nodes, cluster }, isComputerName) => text("Name", "Name", (name) => required(name) ||
-  (names([...groups, ...nodes, cluster]).some((it) => it.toLowerCase() === name.toLowerCase()) && `${name} is in use`) ||
+const nameField = ({ groups, resources, cluster }, isComputerName) => text("Name", "Name", (name) => required(name) ||
+  ([...names([...groups, cluster]), ...machines().map((it) => it.name), ...resources.map((it) => `${it.private?.Name ?? ""}`)]
+    .some((it) => it.toLowerCase() === name.toLowerCase()) && `${name} is in use`) ||
   (isComputerName && !/^[A-Za-z\d][A-Za-z\d-]{0,14}$/.test(name) && "enter at most 15 letters, digits and hyphens"));
 
 /** @type {(cluster: Cluster, value: string) => string | false} Why no role can have a valid address. */

@@ -235,7 +235,7 @@ fn quorum_text(witness: Witness, disk_only: bool, names: &Names) -> String {
     } else {
         ""
     };
-    format!("let the witness be {witness}{alone}")
+    format!("set the witness to {witness}{alone}")
 }
 
 fn object_text(object: &Object, names: &Names) -> String {
