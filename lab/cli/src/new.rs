@@ -41,6 +41,8 @@ enum Template {
     AvailabilityGroup,
     /// A SQL Server failover cluster instance
     SqlInstance,
+    /// The same in Azure, behind a load balancer
+    SqlInAzure,
     /// A patching round of Hyper-V hosts
     HyperVPatching,
 }
@@ -51,6 +53,9 @@ impl Template {
             Self::FileServer => include_str!("../../../topologies/templates/file-server.lab.yaml"),
             Self::AvailabilityGroup => {
                 include_str!("../../../topologies/templates/availability-group.lab.yaml")
+            }
+            Self::SqlInAzure => {
+                include_str!("../../../topologies/templates/sql-in-azure.lab.yaml")
             }
             Self::SqlInstance => {
                 include_str!("../../../topologies/templates/sql-instance.lab.yaml")

@@ -10,7 +10,7 @@ macro_rules! files {
 
 /// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
 /// are included by other lab files.
-pub const FILES: [(&str, &str); 39] = files!["":
+pub const FILES: [(&str, &str); 40] = files!["":
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "controller-takeover.lab.yaml",
@@ -25,6 +25,7 @@ pub const FILES: [(&str, &str); 39] = files!["":
     "four-node-file-share-witness.lab.yaml",
     "isolated-node.lab.yaml",
     "join-events.lab.yaml",
+    "load-balancer.lab.yaml",
     "name-events.lab.yaml",
     "name-not-registered.lab.yaml",
     "node-events.lab.yaml",

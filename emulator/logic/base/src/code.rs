@@ -189,6 +189,8 @@ codes! {
     DNS_NO_RECORDS = 9501 DNS_INFO_NO_RECORDS;
     /// The answer of a name server makes no sense.
     DNS_BAD_PACKET = 9502 DNS_ERROR_BAD_PACKET;
+    /// The port is in use, such as the probe port of an address.
+    PORT_IN_USE = 10048 WSAEADDRINUSE;
     /// As a COM result: no such object in the directory.
     NO_SUCH_OBJECT = 0x8007_2030 ERROR_DS_NO_SUCH_OBJECT;
 }

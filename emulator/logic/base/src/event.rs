@@ -209,6 +209,12 @@ events! {
         GuestReady = 0, "the guest has booted, and answers";
         /// SQL Server has finished the recovery of its databases.
         DatabasesRecovered = 0, "the databases have recovered";
+        /// An address behind a load balancer has come online, and listens on its probe port.
+        ProbeAwaited = 0, "the address listens on its probe port";
+        /// The load balancer has found the owner of an address.
+        ProbeAnswered = 0, "the load balancer sends clients to this node";
+        /// Online fails: another address of this node listens on the probe port.
+        ProbePortInUse = 0, "another address listens on the probe port";
         /// A database of an availability group with DB_FAILOVER is not online.
         DatabaseOffline = 0, "a database is not online, and DB_FAILOVER is on";
         /// All copies of the virtual disk are current.

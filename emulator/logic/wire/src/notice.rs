@@ -40,6 +40,7 @@ codec!(enum ProductEvent {
     12 = ComponentFailed, 13 = GuestBooted, 14 = GuestPausedCritical, 15 = GuestResumed,
     16 = GuestSaved, 17 = GuestTurnedOff, 18 = LiveMigrationStarted, 19 = LiveMigrationCompleted,
     20 = SpaceHealthy, 21 = SpaceDegraded, 22 = SpaceInService, 23 = SpaceDetached,
+    40 = ProbeAwaited, 41 = ProbeAnswered, 42 = ProbePortInUse,
     24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed, 27 = NoLogonToken,
     28 = GuestReady, 29 = DatabasesRecovered, 30 = DatabaseOffline,
 });

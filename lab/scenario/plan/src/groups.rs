@@ -20,7 +20,7 @@ use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
 use crate::{Names, Plan, PlanError, products};
 
 /// The property that gives an address a NetBT device.
-pub(crate) const ENABLE_NETBIOS: &str = "EnableNetBIOS";
+const STORED_APART: [&str; 2] = ["EnableNetBIOS", crate::probes::PROBE_PORT];
 
 /// The result of planning the groups.
 pub(crate) struct Grouped {
@@ -30,8 +30,8 @@ pub(crate) struct Grouped {
     pub(crate) witness: Option<ResourceId>,
     /// Bytes of memory that resources need.
     pub(crate) memory: BTreeMap<ResourceId, u64>,
-    /// The EnableNetBIOS values of addresses, which are stored in the database but not in `model`.
-    pub(crate) netbios: BTreeMap<ResourceId, u32>,
+    /// The private properties of addresses that are stored in the database but not in `model`.
+    pub(crate) stored_apart: Vec<(ResourceId, &'static str, u32)>,
 }
 
 pub(crate) fn plan(
@@ -45,7 +45,7 @@ pub(crate) fn plan(
         names: names.clone(),
         defaults,
         memory: BTreeMap::new(),
-        netbios: BTreeMap::new(),
+        stored_apart: Vec::new(),
         model: Model {
             cluster: ClusterPolicy {
                 enforced_anti_affinity: lab.cluster.enforced_anti_affinity,
@@ -64,7 +64,7 @@ pub(crate) fn plan(
         model,
         names,
         memory,
-        netbios,
+        stored_apart,
         ..
     } = planner;
     let resources = model.resources.len();
@@ -74,7 +74,7 @@ pub(crate) fn plan(
         names,
         witness,
         memory,
-        netbios,
+        stored_apart,
     })
 }
 
@@ -122,7 +122,7 @@ struct Planner<'a> {
     defaults: &'a Defaults,
     model: Model,
     memory: BTreeMap<ResourceId, u64>,
-    netbios: BTreeMap<ResourceId, u32>,
+    stored_apart: Vec<(ResourceId, &'static str, u32)>,
 }
 
 impl<'a> Planner<'a> {
@@ -134,7 +134,7 @@ impl<'a> Planner<'a> {
             defaults: &plan.defaults,
             model: Model::default(),
             memory: BTreeMap::new(),
-            netbios: BTreeMap::new(),
+            stored_apart: Vec::new(),
         }
     }
 
@@ -247,9 +247,9 @@ impl<'a> Planner<'a> {
             let id = self.add(settings)?;
             self.memory
                 .extend(resource.memory_bytes.map(|bytes| (id, bytes)));
-            let netbios = resource.property(ENABLE_NETBIOS);
-            let netbios = netbios.and_then(|value| value.parse().ok());
-            self.netbios.extend(netbios.map(|value| (id, value)));
+            let value = |name| Some((id, name, resource.property(name)?.parse().ok()?));
+            self.stored_apart
+                .extend(STORED_APART.into_iter().filter_map(value));
         }
         Ok(())
     }

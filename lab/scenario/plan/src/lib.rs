@@ -13,6 +13,7 @@ mod fault_domains;
 mod files;
 mod groups;
 mod names;
+mod probes;
 pub mod products;
 mod programs;
 mod stations;
@@ -36,6 +37,7 @@ use top::restype::{ResourceParameters, Runner};
 pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
+pub use probes::Probes;
 pub use products::Products;
 pub use programs::Programs;
 pub use storage::{Array, Disk, Mount, WitnessShare};
@@ -144,6 +146,8 @@ pub struct Plan {
     pub witness_resource: Option<ResourceId>,
     /// Bytes of memory that resources need on their node.
     pub memory: BTreeMap<ResourceId, u64>,
+    /// The load balancers, and the ports that they probe.
+    pub probes: Arc<Probes>,
     /// The current settings of SQL Server, virtual machines and pools.
     pub products: Arc<Products>,
     /// The cluster database as setup leaves it on every member.
@@ -214,9 +218,9 @@ impl Plan {
         }
         grouped.model.write(&mut hive);
         fault_domains::write(lab, &mut hive);
-        for (id, value) in &grouped.netbios {
+        for (id, name, value) in &grouped.stored_apart {
             let key = format!("{}\\{}", ResourceSettings::key(*id), private::SUBKEY);
-            hive.set(&key, groups::ENABLE_NETBIOS, Value::Dword(*value));
+            hive.set(&key, name, Value::Dword(*value));
         }
         let members = cluster::members(lab, &names, &defaults)?;
         write_memory(&members, &grouped.memory, &mut hive);
@@ -258,6 +262,7 @@ impl Plan {
             witness_shares: storage::witness_shares(lab, &names)?,
             witness_resource: grouped.witness,
             memory: grouped.memory,
+            probes: Arc::new(Probes::of(lab, &grouped.model, &hive)),
             names: grouped.names,
             model: grouped.model,
             defaults,
@@ -336,6 +341,7 @@ impl Plan {
             self.products = Arc::new(Products::of(&model, &self.names, pools));
             self.model = model;
             self.follow_settings(&Settings::read(hive));
+            self.probes = Arc::new(self.probes.with_ports(&self.model, hive));
             for id in self.products.machines.keys() {
                 match top::rcm::memory_in(hive, &ResourceSettings::key(*id)) {
                     Some(bytes) => self.memory.insert(*id, bytes),

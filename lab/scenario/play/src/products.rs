@@ -15,7 +15,9 @@ use crate::{faults, requests};
 #[inline]
 pub fn update_products(world: &mut impl Backend) {
     let products = world.outside.products();
-    let has_any = !world.plan.products.is_empty() || !products.is_empty();
+    let has_any = !world.plan.products.is_empty()
+        || !world.plan.probes.addresses.is_empty()
+        || !products.is_empty();
     if has_any && products.is_due(world.now(), world.changes) {
         update(world);
     }

@@ -123,7 +123,8 @@ pub struct Phases {
     /// The time until every resource of the group was online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub online: Option<Millis>,
-    /// The time until its guest had booted, or its databases had recovered.
+    /// The time until its guest had booted, its databases had recovered, and its load balancer had
+    /// found it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready: Option<Millis>,
 }

@@ -157,7 +157,7 @@ types! {
             P::text("DhcpServer").since(V2008).read_only(),
             P::text("DhcpSubnetMask").since(V2008).read_only(),
             P::dword("OverrideAddressMatch", 0, 1, 0).since(V2008).ignored(),
-            P::dword("ProbePort", 0, 65_535, 0).since(V2012).ignored(),
+            P::dword("ProbePort", 0, 65_535, 0).since(V2012).applied(),
             P::dword("ProbeFailureThreshold", 0, NONE, 0).since(V2012).ignored(),
         ],
     }

@@ -1,5 +1,6 @@
 //! The integration tests of the simulator and of the scenario player on it.
 
+mod balancers;
 mod bytes;
 mod clusters;
 mod evidence;

@@ -119,6 +119,7 @@ fn templates_are_short_and_pass() {
         "file-server",
         "availability-group",
         "sql-instance",
+        "sql-in-azure",
         "hyper-v-patching",
     ] {
         let path = folder.path().join(format!("{name}.lab.yaml"));

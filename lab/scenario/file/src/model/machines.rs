@@ -39,6 +39,8 @@ pub struct Network {
     pub site: Option<String>,
     /// The permanent impairment of its packets.
     pub impairment: Option<super::Impairment>,
+    /// The time between two probes of its load balancer; absent: it has none.
+    pub probe_interval: Option<std::time::Duration>,
 }
 
 /// The cluster's use of a network (`Role`: 0, 1, 3).

@@ -95,7 +95,24 @@ fn network(
         mtu: spec.mtu.as_ref().map(|mtu| mtu.value.0),
         site: spec.site.as_ref().map(|site| site.value.0.clone()),
         impairment: spec.impair.as_ref().map(|it| impairment(it, decoder)),
+        probe_interval: probe_interval(spec, decoder),
     })
+}
+
+fn probe_interval(spec: &NetworkSpec, decoder: &mut Decoder<'_>) -> Option<std::time::Duration> {
+    let is_balanced = spec.load_balancer.as_ref().is_some_and(|it| it.value);
+    let Some(given) = &spec.probe_interval else {
+        // The interval of Microsoft's guide for SQL Server.
+        return is_balanced.then_some(std::time::Duration::from_secs(5));
+    };
+    if !is_balanced {
+        let message = "`probe-interval` needs `load-balancer: true`";
+        decoder.sink.error(Rule::BadValue, given.span, message);
+    } else if !(1..=600).contains(&given.value.as_secs()) {
+        let message = "`probe-interval` must be from 1s to 10m";
+        decoder.sink.error(Rule::BadValue, given.span, message);
+    }
+    Some(given.value)
 }
 
 fn check_overlap(

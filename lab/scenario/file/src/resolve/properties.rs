@@ -59,6 +59,8 @@ fn check(
         validator.key(&[property], number, pair.value.span);
     }
     match (property.in_lab, property.is_only_stored) {
+        // Microsoft prescribes this mask behind a load balancer. It changes no route of a client.
+        _ if property.name == "SubnetMask" && text == "255.255.255.255" => {}
         (InLab::Ignored, true) => validator.without_effect(property.name, pair.span, REMOVE),
         (InLab::Ignored, false) => validator.without_effect(property.name, pair.span, SET),
         _ => {}

@@ -85,6 +85,13 @@ pub(super) fn check_made_later(resource: &Resource, span: Span, decoder: &mut De
              use `do: set` with `property: EnableNetBIOS` on its addresses afterwards",
         );
     }
+    if resource.property("ProbePort").is_some() {
+        let message = "ProbePort has no effect on an address that a step creates";
+        let warning = crate::Diagnostic::warning(Rule::NoEffect, span, message);
+        decoder
+            .sink
+            .report(warning.hint("set it with `do: set` before the address starts"));
+    }
 }
 
 /// Resolves one resource, without the checks that involve other resources of its group.

@@ -41,6 +41,11 @@ record! {
         optional site: At<Name>,
         /// The permanent impairment of its packets.
         optional impair: ImpairmentSpec,
+        /// Whether clients reach the addresses of roles only through a load balancer that probes
+        /// their ProbePort, as in one subnet of Azure; default false.
+        optional load_balancer: At<bool>,
+        /// The time between two probes of that load balancer; default 5s.
+        optional probe_interval: At<std::time::Duration>,
     }
     later { "subnet6" }
 }

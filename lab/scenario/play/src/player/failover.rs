@@ -127,6 +127,7 @@ fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Optio
             event:
                 ProductEvent::GuestReady
                 | ProductEvent::DatabasesRecovered
+                | ProductEvent::ProbeAnswered
                 | ProductEvent::GuestSaved
                 | ProductEvent::GuestResumed,
         }
@@ -238,12 +239,20 @@ impl Move<'_> {
             .map_or(Timestamp::NEVER, |entry| entry.at)
     }
 
-    /// Returns whether an entry ends a boot or recovery that had begun when the group was `online`.
+    /// Returns whether an entry ends a boot, a recovery or a wait for probes that belongs to the
+    /// start after which the group was `online`.
     fn ends_warm_up(&self, entry: &Entry, online: Timestamp) -> bool {
-        let What::Notice(_, Notice::OfProduct { event, .. }) = entry.what else {
+        let What::Notice(_, Notice::OfProduct { resource, event }) = entry.what else {
             return false;
         };
-        online < entry.at && entry.at <= online + assumed::warm_up(event, self.plan)
+        let Plan { times, probes, .. } = self.plan;
+        let longest = match event {
+            ProductEvent::ProbeAnswered => {
+                times.database_recovery.max(times.guest_boot) + probes.longest_wait(resource)
+            }
+            _ => assumed::warm_up(event, self.plan),
+        };
+        online < entry.at && entry.at <= online + longest
     }
 
     fn is_symptom(&self, entry: &Entry) -> bool {

@@ -16,6 +16,13 @@ pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wor
     let node = plan.names.of_node(node);
     let replica = |state: &str| format!("The replica of {role} on {node} is {state}.");
     match event {
+        ProductEvent::ProbeAnswered => plainly(format!(
+            "The load balancer sends the clients of {role} to {node}."
+        )),
+        ProductEvent::ProbePortInUse => because(
+            format!("The probe port of {role} is in use on {node}."),
+            "Two addresses with one ProbePort cannot be online on the same node (error 10048).",
+        ),
         ProductEvent::ReplicaPrimary => because(replica("PRIMARY"), "It accepts writes."),
         ProductEvent::NotFailoverReady => because(
             replica("not failover ready"),

@@ -7,6 +7,7 @@
 //! backend calls after every change and at [`Products::deadline`].
 
 mod availability;
+mod balancers;
 mod guest;
 mod guests;
 mod health;
@@ -80,6 +81,7 @@ pub struct Effects {
 #[derive(Clone, Debug, Default)]
 pub struct Products {
     faults: Vec<(FaultId, ProductFault)>,
+    balancers: balancers::Balancers,
     sql: sql::Sql,
     warm_ups: warm_up::WarmUps,
     times: AssumedTimes,
@@ -97,7 +99,7 @@ impl Products {
     /// Returns whether there is nothing to update.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.sql.health.is_empty() && self.guests.is_empty()
+        self.sql.health.is_empty() && self.guests.is_empty() && self.balancers.is_empty()
     }
 
     /// Returns when the next update is due if nothing changes.
@@ -157,10 +159,11 @@ impl Products {
         sql::is_silent(node, resource, &self.faults)
     }
 
-    /// Returns whether a resource's guest still boots, or its databases still recover.
+    /// Returns whether a resource's guest still boots, its databases still recover, or its load
+    /// balancer has yet to find it.
     #[must_use]
     pub fn is_warming_up(&self, resource: ResourceId) -> bool {
-        self.warm_ups.has(resource)
+        self.warm_ups.has(resource) || self.balancers.awaits_probe(resource)
     }
 
     /// Returns why a product keeps a resource from serving its clients, if one does. `of_disks`
@@ -273,10 +276,12 @@ impl Products {
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
         let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
+        self.balancers.update(&mut turn);
         self.sql.update(&mut turn);
         self.guests.update(&mut turn);
         self.spaces.update(&mut turn);
         self.update_warm_ups(&mut turn);
+        self.balancers.begin_probes(&mut turn, &self.warm_ups);
         let events = &mut turn.effects.events;
         events.retain(|it| inputs.powered.contains(it.0));
         self.held = events
@@ -287,7 +292,7 @@ impl Products {
     }
 
     fn warm_up(&self, of: &Service<'_>) -> Option<String> {
-        self.is_warming_up(of.resource).then(|| {
+        self.warm_ups.has(of.resource).then(|| {
             let name = of.name();
             match self.guest(of.resource) {
                 Some(_) => format!("the guest of {name} is still booting (times.guest-boot)"),
@@ -307,8 +312,8 @@ impl Products {
         }
     }
 
-    fn all(&self) -> [&dyn Product; 3] {
-        [&self.guests, &self.sql, &self.spaces]
+    fn all(&self) -> [&dyn Product; 4] {
+        [&self.guests, &self.sql, &self.balancers, &self.spaces]
     }
 
     /// Checks whether a resource may come online on a node; an error is a Windows error number.
@@ -318,6 +323,10 @@ impl Products {
         resource: ResourceId,
         now: Timestamp,
     ) -> Result<(), u32> {
+        if self.balancers.is_port_in_use(node, resource) {
+            self.log(node, resource, ProductEvent::ProbePortInUse);
+            return Err(code::PORT_IN_USE);
+        }
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
         let (is_down, is_stalled) = (has(SqlFault::ServiceDown), has(SqlFault::Stalled));
         let group = self.sql.groups.get(&resource);
@@ -348,6 +357,7 @@ impl Products {
     /// Records that a resource has started or stopped on a node.
     pub(crate) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         self.seen = None;
+        self.balancers.set_running(node, resource, runs);
         if let Some(health) = self.sql.health.get_mut(&resource) {
             health.remove(&node);
             health.extend(runs.then(|| (node, Health::default())));

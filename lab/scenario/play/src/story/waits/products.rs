@@ -94,6 +94,8 @@ impl Products {
                 Expired,
                 plan.times.database_recovery,
             ),
+            ProductEvent::ProbeAwaited => timers.begin(here, reasons::PROBE),
+            ProductEvent::ProbeAnswered => drop(timers.end(here, Expired)),
             ProductEvent::GuestPausedCritical => timers.begin(here, reasons::PAUSED_GUEST),
             ProductEvent::GuestTurnedOff => drop(timers.end(here, Expired)),
             ProductEvent::GuestResumed | ProductEvent::GuestSaved | ProductEvent::GuestBooted => {

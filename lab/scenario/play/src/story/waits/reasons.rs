@@ -90,6 +90,7 @@ reasons! {
     GUEST_SAVE: "the guest of ", " to be saved", Other "assumed: times.guest-save";
     GUEST_RESTORE: "the guest of ", " to be restored", Other "assumed: times.guest-restore";
     RECOVERY: "the databases of ", " to recover", Other "assumed: times.database-recovery";
+    PROBE: "the load balancer to find ", "", Property "probe-interval";
     REPAIR: "the repair of ", "", Property "repair-time";
 }
 
