@@ -213,6 +213,7 @@ fn groups_by_owner(
         let sizes = plan.model.of_group(*id).map(|(it, _)| {
             (
                 plan.memory.get(&it),
+                plan.probes.addresses.get(&it),
                 plan.products.machines.get(&it),
                 observer.resource(it).state(),
             )

@@ -113,6 +113,7 @@ impl<'a> Search<'a> {
         let others = [
             self.share_files(),
             self.add_switches(),
+            self.separate_probe_ports(),
             self.depend_on_any_address(),
             self.add_owners(),
             self.install_elsewhere(),

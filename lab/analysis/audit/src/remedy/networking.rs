@@ -1,11 +1,13 @@
 //! Remedies for the way of clients to a role: its addresses, and the switches of its guest.
 
+use std::collections::BTreeSet;
+
 use admin::snapshot::ResourceInfo;
 use base::restype::ResourceKind;
 use file::edit::quote;
-use import::{kind_of, some_of};
+use import::{PROBE_PORT, kind_of, some_of};
 
-use super::{Change, Remedy, Search, for_roles, string};
+use super::{Change, Command, Remedy, Search, for_roles, string};
 
 impl<'a> Search<'a> {
     /// Lets the name of a role depend on any of its addresses, if it has left some out.
@@ -59,6 +61,51 @@ impl<'a> Search<'a> {
         )?;
         let keys = format!("cluster:\n  groups:\n{keys}");
         Some(Remedy { keys, ..remedy })
+    }
+
+    /// Gives a free probe port to each address of a role that shares its port with an earlier one.
+    pub(super) fn separate_probe_ports(&self) -> Option<Remedy> {
+        let port = |it: &ResourceInfo| it.private.get(PROBE_PORT)?.number().filter(|it| *it > 0);
+        let taken = BTreeSet::from_iter(self.snapshot.resources.iter().filter_map(port));
+        // Microsoft's guides count down from this port.
+        let mut free = (1..=59_999).rev().filter(|it| !taken.contains(it));
+        let (mut used, mut keys, mut changes) = (BTreeSet::new(), String::new(), Vec::new());
+        let core = self.snapshot.resources.iter().filter(|it| it.core);
+        used.extend(core.filter_map(port));
+        for (role, own) in self.by_role(self.snapshot) {
+            // The addresses of one role are in different subnets, and so never on one node.
+            let ports = BTreeSet::from_iter(own.iter().filter_map(|it| port(it)));
+            let shared = own
+                .iter()
+                .filter(|it| port(it).is_some_and(|it| used.contains(&it)));
+            let mut lines = Vec::new();
+            for (at, (address, new)) in shared.zip(&mut free).enumerate() {
+                keys.extend((at == 0).then(|| format!("    {}:\n      resources:\n", quote(role))));
+                let name = quote(&address.name);
+                keys += &format!("        {name}: {{ properties: {{ {PROBE_PORT}: {new} }} }}\n");
+                lines.push(format!(
+                    "Get-ClusterResource {} | Set-ClusterParameter {PROBE_PORT} {new}  # then \
+                     restart the role, and change the load balancer's probe and the firewall",
+                    string(self.subject.resource_name(address))
+                ));
+            }
+            used.extend(ports);
+            let steps = Vec::new();
+            changes.extend((!lines.is_empty()).then_some(Change { role, lines, steps }));
+        }
+        let remedy = for_roles("two addresses have the same ProbePort", changes.into_iter())?;
+        // The role that keeps its port is harmed too, so the remedy is one of the whole cluster.
+        let fix = remedy
+            .fix
+            .into_iter()
+            .map(|it| Command { role: None, ..it });
+        let keys = format!("cluster:\n  groups:\n{keys}");
+        Some(Remedy {
+            keys,
+            fix: fix.collect(),
+            roles: None,
+            ..remedy
+        })
     }
 
     /// Advises to create the virtual switches that hosts lack. Their adapters are not known, so

@@ -10,6 +10,7 @@ mod odd;
 mod pauses;
 mod plans;
 mod present;
+mod probes;
 mod sql;
 mod windows;
 

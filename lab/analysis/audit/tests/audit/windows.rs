@@ -161,7 +161,7 @@ impl Cluster {
         self.add("ClusterResourceDependency", dependency);
     }
 
-    fn parameter(&mut self, object: &str, name: &str, value: &str) {
+    pub(crate) fn parameter(&mut self, object: &str, name: &str, value: &str) {
         self.add(
             "ClusterParameter",
             json!({ "ClusterObject": object, "Name": name, "Value": value }),

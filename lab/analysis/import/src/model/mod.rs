@@ -8,6 +8,7 @@ mod groups;
 mod location;
 mod machines;
 mod names;
+mod probes;
 pub(crate) mod properties;
 mod replicas;
 mod resources;
@@ -29,6 +30,7 @@ use crate::{Listed, StorageTimers};
 
 pub(crate) use addresses::Subnet;
 pub use location::Location;
+pub use probes::PROBE_PORT;
 
 /// A real cluster, reduced to what a lab can reproduce.
 #[derive(Clone, Debug)]
@@ -168,6 +170,7 @@ impl Model {
         self.adapt_owners();
         self.omit_unusable_addresses();
         self.omit_loose_addresses();
+        self.check_probe_ports();
         self.adapt_properties();
         for (Unknown { fact, .. }, about) in &self.unknowns.found {
             let text = format!("{} ({})", fact.usual(), fact.command());

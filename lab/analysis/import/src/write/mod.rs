@@ -143,6 +143,9 @@ impl Model {
             "networks",
             map(snapshot.networks.iter().map(|network| {
                 let mut keys = map(Subnet::of(network).map(|it| ("subnet", raw(it))));
+                if self.is_balanced(&network.name) {
+                    keys.put("load-balancer", raw(true));
+                }
                 setter.write(
                     (&NETWORK, file::properties::NETWORK),
                     Some(("network", &network.name)),

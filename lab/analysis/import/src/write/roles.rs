@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
-use admin::{GroupState, Properties, Value};
+use admin::{GroupState, Properties, ResourceState, Value};
 use base::Feature;
 use base::property::{InLab, Property};
 use base::restype::{Hosted, ResourceKind, keyword};
 
 use super::keys::Setter;
+use super::scenario::act;
 use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{GROUP, RESOURCE, default_of};
-use crate::model::{Model, kind_of};
+use crate::model::{Model, PROBE_PORT, kind_of};
 
 impl Model {
     pub(super) fn resource_types(&self) -> Yaml {
@@ -137,9 +138,15 @@ fn set_core_resource(resource: &ResourceInfo, setter: &mut Setter) {
             .private
             .get(property.name)
             .filter(|it| **it != default_of(property, setter.generation));
-        value
-            .into_iter()
-            .for_each(|it| setter.set(Some(("resource", &path)), property.name, it));
+        let Some(value) = value else { continue };
+        setter.set(Some(("resource", &path)), property.name, value);
+        // An address listens on a new probe port only after a restart.
+        if property.name == PROBE_PORT && resource.state == ResourceState::Online {
+            setter.steps.push(act("offline", [("resource", &path)]));
+            setter
+                .steps
+                .push(act("online", [("group", &resource.group)]));
+        }
     }
 }
 

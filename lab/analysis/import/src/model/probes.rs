@@ -1,0 +1,68 @@
+//! Finds the networks behind a load balancer, and the addresses in Azure that need one.
+
+use admin::snapshot::ResourceInfo;
+use admin::{GroupState, Value};
+use base::restype::ResourceKind;
+
+use super::{Model, kind_of};
+
+/// The private property with the port on which an address answers a load balancer.
+pub const PROBE_PORT: &str = "ProbePort";
+
+fn port(address: &ResourceInfo) -> Option<u64> {
+    address.private.get(PROBE_PORT)?.number()
+}
+
+fn network(address: &ResourceInfo) -> Option<String> {
+    address.private.get("Network").map(Value::to_string)
+}
+
+impl Model {
+    /// Adds notes on the addresses in Azure that can move within a subnet and have no probe port.
+    /// A role with a distributed name needs none, and neither does a subnet with one owner.
+    pub(super) fn check_probe_ports(&mut self) {
+        let all = self.resources_by_group();
+        let needs_port = |it: &&ResourceInfo| {
+            let is_distributed =
+                |it: &&ResourceInfo| kind_of(it) == ResourceKind::DistributedNetworkName;
+            let is_there =
+                |node: &&String| network(it).is_some_and(|on| self.is_attached(node, &on));
+            self.is_in_azure
+                && it.possible_owners.iter().filter(is_there).count() > 1
+                && !all[it.group.as_str()].iter().any(is_distributed)
+        };
+        let needy = self.addresses_of_roles().filter(needs_port);
+        for (role, port) in Vec::from_iter(needy.map(|it| (it.group.clone(), port(it)))) {
+            match port {
+                Some(0) => self.notes.doubt(
+                    "clients do not reach these roles: in one subnet of Azure, an address needs a \
+                     load balancer and a ProbePort, or else a distributed name",
+                    &role,
+                ),
+                Some(_) => {}
+                None => self.notes.assume(
+                    "each address has a ProbePort of its own (Get-ClusterResource | Get-ClusterParameter)",
+                    &role,
+                ),
+            }
+        }
+    }
+
+    /// Returns whether a network has addresses of roles, and all of them have a probe port.
+    pub(crate) fn is_balanced(&self, name: &String) -> bool {
+        let on_it = |it: &&ResourceInfo| network(it).as_ref() == Some(name);
+        let mut addresses = self.addresses_of_roles().filter(on_it).peekable();
+        addresses.peek().is_some() && addresses.all(|it| port(it).is_some_and(|it| it > 0))
+    }
+
+    /// Returns the IPv4 addresses of the roles that run.
+    fn addresses_of_roles(&self) -> impl Iterator<Item = &ResourceInfo> {
+        let runs = |role| {
+            self.snapshot
+                .group(role)
+                .is_some_and(|it| it.state != GroupState::Offline)
+        };
+        let all = self.snapshot.resources.iter();
+        all.filter(move |it| !it.core && kind_of(it) == ResourceKind::IpAddress && runs(&it.group))
+    }
+}
