@@ -162,8 +162,8 @@ mod tests {
 }
 
 events! {
-    /// What SQL Server, Hyper-V or Storage Spaces Direct report about a resource on one node
-    /// (reference section 16). The number is 0 where none is sourced.
+    /// What SQL Server, Hyper-V, Storage Spaces Direct or the replication of a disk report about a
+    /// resource on one node (reference section 16). The number is 0 where none is sourced.
     ProductEvent {
         /// The replica accepts writes.
         ReplicaPrimary = 0, "the replica is PRIMARY";
@@ -227,6 +227,20 @@ events! {
         SpaceDetached = 0, "the virtual disk is Detached";
         /// Too few drives of the pool are left.
         PoolQuorumLost = 0, "the pool has lost its quorum and is Read-only";
+        /// The destination of a replicated disk has caught up.
+        CopyInSync = 0, "the other copy is in sync";
+        /// The destination gets the writes that it has missed.
+        CopyCatchingUp = 0, "the other copy catches up";
+        /// The source goes on without the destination.
+        CopyBehind = 0, "the other copy is behind";
+        /// A synchronous destination does not answer, and still counts as in sync.
+        WritesWait = 0, "writes wait for the other copy";
+        /// The destination has become the source, because the disk has moved there.
+        DirectionTurned = 0, "the direction of replication turns";
+        /// Online fails: this node's copy is behind, or takes over only by hand.
+        CopyNotReady = 0, "this copy may lack writes, and takes over only by force";
+        /// An administrator has made the destination the source.
+        SourceForced = 0, "the destination is forced to be the source";
         /// The cluster's computer object cannot log on, so hosts cannot authenticate a migration.
         NoLogonToken = 1228, "the cluster's name has no logon token, which a live migration needs";
         /// An error of SQL Server.

@@ -42,7 +42,9 @@ codec!(enum ProductEvent {
     20 = SpaceHealthy, 21 = SpaceDegraded, 22 = SpaceInService, 23 = SpaceDetached,
     40 = ProbeAwaited, 41 = ProbeAnswered, 42 = ProbePortInUse,
     24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed, 27 = NoLogonToken,
-    28 = GuestReady, 29 = DatabasesRecovered, 30 = DatabaseOffline,
+    28 = GuestReady, 29 = DatabasesRecovered, 30 = DatabaseOffline, 31 = CopyInSync,
+    32 = CopyCatchingUp, 33 = CopyBehind, 34 = WritesWait, 35 = DirectionTurned, 36 = CopyNotReady,
+    37 = SourceForced,
 });
 codec!(enum Migration { 0 = Live, 1 = Quick, 2 = Restart });
 codec!(enum ResourceEvent {

@@ -16,6 +16,7 @@ mod names;
 mod probes;
 pub mod products;
 mod programs;
+mod replication;
 mod stations;
 mod storage;
 
@@ -228,6 +229,7 @@ impl Plan {
         Model::read(&hive)?;
         let disks = storage::disks(lab, &names);
         let pools = products::pools(lab, &names, &disks);
+        let replicated = replication::disks(lab, &names);
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
             lab.directory.as_ref().map_or(&[], |it| list(it))
         };
@@ -258,7 +260,7 @@ impl Plan {
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
             disks,
-            products: Arc::new(Products::of(&grouped.model, &names, pools)),
+            products: Arc::new(Products::of(&grouped.model, &names, pools, replicated)),
             witness_shares: storage::witness_shares(lab, &names)?,
             witness_resource: grouped.witness,
             memory: grouped.memory,
@@ -337,8 +339,11 @@ impl Plan {
         if let Ok(model) = read {
             self.model_source = Some(hive.clone());
             self.names.follow(&model);
-            let pools = self.products.pools.clone();
-            self.products = Arc::new(Products::of(&model, &self.names, pools));
+            let (pools, replicated) = (
+                self.products.pools.clone(),
+                self.products.replicated.clone(),
+            );
+            self.products = Arc::new(Products::of(&model, &self.names, pools, replicated));
             self.model = model;
             self.follow_settings(&Settings::read(hive));
             self.probes = Arc::new(self.probes.with_ports(&self.model, hive));

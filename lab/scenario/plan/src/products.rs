@@ -1,11 +1,12 @@
-//! The settings of the products that the lab models: SQL Server, Hyper-V and Storage Spaces Direct.
+//! The settings of the products that the lab models: SQL Server, Hyper-V, Storage Spaces Direct
+//! and replicated disks.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::restype::{Hosted, Runner};
 use base::{DiskId, Feature, GroupId, NodeId, NodeSet, ResourceId};
-use file::model::{self, Lab, PoolFaultDomain};
+use file::model::{self, Lab, PoolFaultDomain, Replication};
 use top::rcm::model::{Model, ResourceSettings};
 
 use crate::{Disk, Names};
@@ -31,6 +32,10 @@ pub struct Products {
     pub volumes: BTreeMap<DiskId, ResourceId>,
     /// Pools of Storage Spaces Direct.
     pub pools: Vec<Pool>,
+    /// Replicated disks, as they are at the start.
+    pub replicated: BTreeMap<DiskId, Replication<NodeSet>>,
+    /// The resource of each replicated disk that the cluster uses.
+    pub replicated_resources: BTreeMap<DiskId, ResourceId>,
 }
 
 /// An availability group or a failover cluster instance.
@@ -87,12 +92,21 @@ pub struct Pool {
 }
 
 impl Products {
-    pub(crate) fn of(model: &Model, names: &Names, pools: Vec<Pool>) -> Self {
+    pub(crate) fn of(
+        model: &Model,
+        names: &Names,
+        pools: Vec<Pool>,
+        replicated: BTreeMap<DiskId, Replication<NodeSet>>,
+    ) -> Self {
+        let resources = model.resources.iter();
+        let disks = resources.filter_map(|(id, it)| Some((it.parameters.disk()?, *id)));
         let resources = model.resources.iter();
         let volumes = resources.filter_map(|(id, it)| Some((it.parameters.shared_disk()?, *id)));
         let mut products = Self {
             volumes: volumes.collect(),
             pools,
+            replicated_resources: disks.filter(|it| replicated.contains_key(&it.0)).collect(),
+            replicated,
             ..Self::default()
         };
         let resources = model.resources.iter();
@@ -113,10 +127,20 @@ impl Products {
         products
     }
 
-    /// Returns whether the lab has no SQL Server, virtual machine or pool.
+    /// Returns whether the lab has no SQL Server, virtual machine, pool or replicated disk.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.sql.is_empty() && self.machines.is_empty() && self.pools.is_empty()
+        self.sql.is_empty()
+            && self.machines.is_empty()
+            && self.pools.is_empty()
+            && self.replicated.is_empty()
+    }
+
+    /// Returns the nodes that reach each replicated disk at the start.
+    #[must_use]
+    pub fn first_sources(&self) -> BTreeMap<DiskId, NodeSet> {
+        let all = self.replicated.iter();
+        all.map(|(id, it)| (*id, it.source)).collect()
     }
 }
 

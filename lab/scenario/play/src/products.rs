@@ -1,5 +1,5 @@
-//! Runs the lab's models of SQL Server, Hyper-V and Storage Spaces Direct (the products), in the
-//! same way on every backend.
+//! Runs the lab's models of SQL Server, Hyper-V, Storage Spaces Direct and replicated disks (the
+//! products), in the same way on every backend.
 
 use base::{NodeId, Notice, Timestamp};
 use surroundings::products::{Effects, Inputs, Products};
@@ -36,6 +36,10 @@ fn update(world: &mut dyn Backend) {
         world.state_mut().disk_paths.set_detached(disks);
         faults::update_paths(world);
     }
+    if let Some(sources) = effects.sources {
+        world.state_mut().disk_paths.set_sources(sources);
+        faults::update_paths(world);
+    }
     for (node, resource, event) in effects.events {
         let (now, notice) = (world.now(), Notice::OfProduct { resource, event });
         world.state_mut().log_notice(now, node, notice);
@@ -58,6 +62,10 @@ fn effects_of_update(world: &dyn Backend, now: Timestamp, products: &mut Product
         snapshot: &|node| world.snapshot(node),
         named,
         is_broken: &|node, id| named.contains(&id) && world.is_broken(node, id),
+        has_path: &|node, disk| {
+            let paths = &world.disk_paths;
+            paths.has_path(node, disk, &world.networks) && paths.is_healthy(disk)
+        },
         is_full: &|disk| world.disk_paths.has(Rule::Full(disk)),
         is_stuck: &|node, disk| world.is_stuck(node, disk),
         reply: &|request| world.asked(request)?.reply.as_ref(),

@@ -16,6 +16,7 @@ mod preconditions;
 mod products;
 mod property;
 mod random;
+mod replication;
 mod select;
 mod sides;
 mod tried;

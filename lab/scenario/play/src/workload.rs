@@ -19,6 +19,7 @@ mod files;
 mod findings;
 mod history;
 mod lost;
+mod replicated;
 mod resolver;
 pub(crate) mod roles;
 mod sql;

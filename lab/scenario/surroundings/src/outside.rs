@@ -128,6 +128,7 @@ impl Outside {
     /// Adds the own addresses and the memory limits of a plan's machines.
     #[must_use]
     pub fn beside(mut self, plan: &Plan) -> Self {
+        self.products = Products::of(plan);
         let members = plan.members.iter().map(|it| (&it.machine, Some(it.id)));
         let others = plan.others.iter().map(|machine| (machine, None));
         for ((machine, member), station) in members.chain(others).zip(0..) {

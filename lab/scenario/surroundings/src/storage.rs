@@ -72,6 +72,8 @@ pub struct DiskPaths {
     rules: Vec<(FaultId, Rule)>,
     /// Virtual disks of Storage Spaces Direct that no node can reach.
     detached: BTreeSet<DiskId>,
+    /// For each replicated disk, the nodes of its source. No other node can use it.
+    sources: BTreeMap<DiskId, NodeSet>,
 }
 
 impl DiskPaths {
@@ -97,7 +99,10 @@ impl DiskPaths {
                 networks: array.portals.clone(),
             });
         let arrays = plan.disks.iter().map(|disk| (disk.id, disk.array));
-        Self::new(portals.collect(), arrays.collect())
+        Self {
+            sources: plan.products.first_sources(),
+            ..Self::new(portals.collect(), arrays.collect())
+        }
     }
 
     /// Adds a rule of a fault.
@@ -113,6 +118,17 @@ impl DiskPaths {
     /// Replaces the set of detached virtual disks.
     pub fn set_detached(&mut self, disks: BTreeSet<DiskId>) {
         self.detached = disks;
+    }
+
+    /// Replaces the nodes that reach each replicated disk.
+    pub fn set_sources(&mut self, sources: BTreeMap<DiskId, NodeSet>) {
+        self.sources = sources;
+    }
+
+    /// Returns whether a disk is replicated, and a node does not have the writable copy.
+    #[must_use]
+    pub fn is_locked(&self, node: NodeId, disk: DiskId) -> bool {
+        self.sources.get(&disk).is_some_and(|it| !it.contains(node))
     }
 
     /// Returns whether a fault has added this rule.
@@ -141,7 +157,8 @@ impl DiskPaths {
         })
     }
 
-    /// Returns the timer of a hold that runs for a node and a disk; `None` if the disk answers.
+    /// Returns the timer of a hold that runs for a node and a disk; `None` if the disk answers,
+    /// or refuses at once because it is locked.
     #[must_use]
     pub fn timer(
         &self,
@@ -151,6 +168,7 @@ impl DiskPaths {
         networks: &Networks,
     ) -> Option<HoldTimer> {
         match self.reaches(node, disk, networks) {
+            _ if self.is_locked(node, disk) => None,
             true => self.has(Rule::Silent(disk)).then_some(hold.without_answer),
             false => Some(hold.without_path),
         }
@@ -169,6 +187,12 @@ impl DiskPaths {
     /// Returns whether a node's commands reach a disk.
     #[must_use]
     pub fn reaches(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
+        !self.is_locked(node, disk) && self.has_path(node, disk, networks)
+    }
+
+    /// Returns whether a node has a path to a disk, even if that is a locked copy.
+    #[must_use]
+    pub fn has_path(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
         let is_cut = self.rules.iter().any(|(_, rule)| match *rule {
             Rule::UnitUnreachable(unit, from) => unit == disk && from.contains(node),
             _ => false,

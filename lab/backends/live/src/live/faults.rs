@@ -148,7 +148,12 @@ impl Live {
     /// Returns the fault condition of a disk as a node sees it, if any.
     pub(super) fn condition(&self, node: NodeId, disk: DiskId) -> Option<DiskCondition> {
         let paths = &self.state.disk_paths;
-        if !paths.reaches(node, disk, &self.state.networks) {
+        // A new owner arbitrates before the lab hears of it, so a copy that may take over is open.
+        let replicated = self.state.outside.products().replicated_disk(disk);
+        let is_standby = replicated.is_some_and(|it| it.standby().contains(node));
+        if !paths.has_path(node, disk, &self.state.networks)
+            || (paths.is_locked(node, disk) && !is_standby)
+        {
             Some(DiskCondition::Unreachable)
         } else if paths.has(Rule::Silent(disk)) {
             Some(DiskCondition::Silent)

@@ -100,7 +100,9 @@ impl World {
         if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
             self.touched.insert(node);
         }
-        if !self.has_path(node, disk) {
+        // A new owner's first command may be sent before the direction of replication has turned,
+        // so a lock counts only when the command arrives.
+        if !self.has_path(node, disk) && !self.disk_paths.is_locked(node, disk) {
             return self.scsi_without_path(node, disk, io);
         }
         let incarnation = self.state.machines[node.index()].incarnation;

@@ -1,7 +1,8 @@
-//! Planted faults in how the cluster treats availability groups, virtual machines and pools.
+//! Planted faults in how the cluster treats availability groups, virtual machines, pools and
+//! replicated disks.
 
 use file::model::SqlFault;
-use play::{faults, requests};
+use play::{Backend, faults, requests};
 use sim::{Options, World};
 use surroundings::products::ProductFault;
 use surroundings::{Fault, MachineFault};
@@ -30,6 +31,11 @@ pub(crate) const PLANTS: &[Plant] = &[
         name: "a secondary that is behind stays recorded as synchronized",
         checkers: &["no-lost-commit"],
         play: record_is_not_written,
+    },
+    Plant {
+        name: "the destination of a replicated disk is not locked",
+        checkers: &["one-writable-copy"],
+        play: destination_is_not_locked,
     },
     Plant {
         name: "a host's refusal of a migration is taken for consent",
@@ -188,4 +194,37 @@ fn pauses_while_degraded<const WHAT: u8>() -> Vec<&'static str> {
     requests::ask(&mut world, node, AdminCommand::PauseNode { node, drain });
     runs(&mut world, 10);
     crate::found(&world)
+}
+
+const REPLICATED: &str = "
+lab: 6
+name: replicated
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+storage:
+  san:
+    kind: sas
+    luns: { data: { size: 1GiB, replication: { source: n1, destination: n2, state: behind } } }
+cluster:
+  name: C1
+  address: 10.1.1.100
+  roles:
+    fs: { PreferredOwners: [n1, n2], resources: { disk: { type: physical-disk, lun: san/data } } }
+";
+
+fn destination_is_not_locked() -> Vec<&'static str> {
+    let found = |is_locked: bool| {
+        let lab = file::check("lab", REPLICATED.as_bytes()).lab.unwrap();
+        let mut world = World::new(plan::Plan::new(&lab).unwrap(), Options::new(1));
+        runs(&mut world, 60);
+        if !is_locked {
+            world.state_mut().disk_paths.set_sources([].into());
+        }
+        let (group, to) = (world.plan.names.group("fs").unwrap(), Some(node(2)));
+        requests::ask(&mut world, node(1), AdminCommand::MoveGroup { group, to });
+        runs(&mut world, 60);
+        crate::found(&world)
+    };
+    assert_eq!(found(true), [""; 0]);
+    found(false)
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 pub use admin::{Kind as ObjectKind, Operation, StartOption, Value as PropertyValue};
 
-use super::{Group, LunRef, Resource, Selector, Witness};
+use super::{Group, LunRef, ReplicationChange, Resource, Selector, Witness};
 
 /// An administrative action: the `do` of a step.
 #[derive(Debug, Clone, PartialEq)]
@@ -34,6 +34,13 @@ pub enum Action {
         group: String,
         /// The new resource's settings.
         resource: Box<Resource>,
+    },
+    /// Changes the replication of a disk.
+    Replication {
+        /// Its logical unit.
+        lun: LunRef,
+        /// The change.
+        change: ReplicationChange,
     },
     /// Undoes every fault still in force.
     Heal,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState};
 
 use super::{
-    GuestState, LunRef, NicSelector, PoolState, ReplicaRole, ReplicaState, Selector,
+    CopyState, GuestState, LunRef, NicSelector, PoolState, ReplicaRole, ReplicaState, Selector,
     VirtualDiskState,
 };
 use crate::position::Position;
@@ -216,6 +216,15 @@ pub enum Claim {
         lun: LunRef,
         /// Its state.
         is: VirtualDiskState,
+    },
+    /// A replicated disk; everything that is given must be true.
+    ReplicatedDisk {
+        /// Its logical unit.
+        lun: LunRef,
+        /// Nodes of the writable copy.
+        source: Option<Selector>,
+        /// The state of the other copy.
+        is: Option<CopyState>,
     },
     /// Every selected network has this state in the cluster's view.
     Network {

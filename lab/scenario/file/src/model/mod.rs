@@ -20,6 +20,7 @@ mod nics;
 mod products;
 mod programs;
 mod random;
+mod replication;
 mod report;
 mod resource;
 mod scenario;
@@ -65,6 +66,7 @@ pub use products::{
 };
 pub use programs::WorkingDirectory;
 pub use random::{RandomFault, RandomFaults};
+pub use replication::{CopyState, Replication, ReplicationChange};
 pub use report::{
     Backend, BackendKind, Backends, Clock, Expose, Invariant, Invariants, Keep, Report,
     ReportFormat, Seed, Skipped,

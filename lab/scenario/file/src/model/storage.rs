@@ -101,6 +101,8 @@ pub struct Lun {
     pub block: BlockSize,
     /// Its file system; absent: the one that its resource needs.
     pub format: Option<LunFormat>,
+    /// Set if it stands for two copies, of which one is replicated to the other.
+    pub replication: Option<super::Replication>,
 }
 
 /// The file system of a disk.

@@ -45,8 +45,20 @@ impl Lab {
             .chain(clients)
             .chain(scripts)
             .chain(services)
+            .chain(self.mounted_replica())
             .next()?;
         Some(Unsupported { what, position })
+    }
+
+    /// Finds a replicated disk that is mounted. Programs would see one file system on both sides,
+    /// and so never miss a write.
+    fn mounted_replica(&self) -> Option<(&'static str, Position)> {
+        let is_replicated = |lun| self.lun(lun).is_some_and(|it| it.replication.is_some());
+        let mut resources = self.cluster.groups.iter().flat_map(|it| &it.resources);
+        let disk =
+            resources.find(|it| it.mount.is_some() && it.kind.lun().is_some_and(is_replicated));
+        let what = "`mount` on a replicated disk, because real data is not replicated";
+        disk.map(|it| (what, it.position))
     }
 
     /// Returns the first feature that cannot run with virtual NICs, if the lab needs them.

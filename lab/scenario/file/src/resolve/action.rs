@@ -8,9 +8,9 @@ use base::Generation;
 use super::operations::{on_group, on_nodes, on_resource, path, selected};
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{ending, operations, products, start, structure};
+use super::{ending, operations, products, replication, start, structure};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, Ending};
+use crate::model::{Action, Ending, ReplicationChange};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{
@@ -105,6 +105,24 @@ forms! {
             /// The node of the replica.
             required node: At<Name>,
         } => products::resume_replica(&group, node, cx, decoder);
+        /// Makes a copy of a replicated disk the source, even if writes are lost. Windows:
+        /// Set-SRPartnership.
+        "force-source" {
+            /// The disk, as `array/lun`.
+            required lun: At<LunName>,
+            /// Nodes of that copy, such as `site(west)`.
+            required to: SelectorSpec,
+        } => replication::force(&lun, &to, cx, decoder);
+        /// Stops the replication of a disk. Windows: Suspend-SRGroup.
+        "suspend-replication" {
+            /// The disk, as `array/lun`.
+            required lun: At<LunName>,
+        } => replication::change(&lun, ReplicationChange::Suspend, cx, decoder);
+        /// Lets the suspended copy of a disk catch up. Windows: Sync-SRGroup.
+        "resume-replication" {
+            /// The disk, as `array/lun`.
+            required lun: At<LunName>,
+        } => replication::change(&lun, ReplicationChange::Resume, cx, decoder);
         /// Brings a group online. Windows: Start-ClusterGroup.
         "online" {
             /// The role.

@@ -44,6 +44,11 @@ pub(super) fn resolve(
         decoder.sink.error(Rule::BadStep, span, message);
         return None;
     }
+    if let (Action::Replication { .. }, Some(span)) = (action, first_key(spec)) {
+        let message = "replication is not changed by the cluster, so this key does not apply";
+        decoder.sink.error(Rule::BadStep, span, message);
+        return None;
+    }
     if is_attempt(spec) {
         return Some(Ending::Any);
     }

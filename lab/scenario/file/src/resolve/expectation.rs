@@ -14,9 +14,9 @@ use super::scenario::{one_line, resource};
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Bounds, Claim, ClusterState, Expectation, GroupClaim, GuestState, NodeChange, NodeClaim,
-    PoolState, ReplicaRole, ReplicaState, ResourceClaim, ResourceKind, Selector, VirtualDiskState,
-    VolumeKeyword, Witness, WitnessState,
+    Bounds, Claim, ClusterState, CopyState, Expectation, GroupClaim, GuestState, NodeChange,
+    NodeClaim, PoolState, ReplicaRole, ReplicaState, ResourceClaim, ResourceKind, Selector,
+    VirtualDiskState, VolumeKeyword, Witness, WitnessState,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -277,6 +277,21 @@ forms! {
             let lun = super::cluster::lun(&value, span, cx.lab, &cx.scope.arrays, decoder)?;
             check_is_pool(&lun.array, span, cx.lab, decoder);
             Some(Claim::VirtualDisk { lun, is: is.value })
+        };
+        /// A replicated disk.
+        "" {
+            /// The replicated disk, as `array/lun`.
+            required replicated_disk: At<LunName>,
+            /// Nodes of the writable copy, such as `site(west)`.
+            optional source: SelectorSpec,
+            /// The state of the other copy.
+            optional is: At<CopyState>,
+        } => {
+            if rest.entries.len() == 1 {
+                says_nothing("source, is", rest.span, decoder);
+            }
+            let is = is.map(|it| it.value);
+            super::replication::claim(&replicated_disk, source.as_ref(), is, cx, decoder)
         };
         /// The witness.
         "" {

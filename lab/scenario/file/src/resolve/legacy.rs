@@ -6,8 +6,8 @@ use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, Re
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Claim, ClusterState, Expectation, GroupClaim, GuestState, Leftover, Mode, NodeClaim, PoolState,
-    ReplicaRole, ReplicaState, ResourceClaim, Step, StepKind, Timing, VirtualDiskState,
+    Claim, ClusterState, CopyState, Expectation, GroupClaim, GuestState, Leftover, Mode, NodeClaim,
+    PoolState, ReplicaRole, ReplicaState, ResourceClaim, Step, StepKind, Timing, VirtualDiskState,
     VolumeKeyword, WitnessState,
 };
 use crate::rule::Rule;
@@ -55,6 +55,10 @@ pub(super) fn mode_of_within(claim: &Claim) -> Mode {
         Claim::VirtualDisk { is, .. } => match is {
             VirtualDiskState::InService => Mode::Immediate,
             _ => healthy_if(*is == VirtualDiskState::Healthy),
+        },
+        Claim::ReplicatedDisk { is, .. } => match is {
+            Some(CopyState::CatchingUp) => Mode::Immediate,
+            _ => is.map_or(VALUE, |it| healthy_if(it == CopyState::InSync)),
         },
         Claim::Network { is, .. } => healthy_if(*is == NetworkState::Up),
         Claim::Nic { is, .. } => healthy_if(*is == InterfaceState::Up),

@@ -41,6 +41,7 @@ mod publish;
 mod quorum;
 mod random;
 mod replicas;
+mod replication;
 mod resiliency;
 mod resource;
 mod resource_kind;
@@ -168,7 +169,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     lab.endpoints = storage::endpoints(file, &lab, &scope, decoder);
     cluster::resolve(file, &mut lab, &mut scope, &mut book, decoder);
     undeclared(file, &mut lab, &mut scope, decoder);
-    pools::check(file, &lab, decoder);
+    storage::check(file, &lab, decoder);
     io_hold::resolve(file, &mut lab, decoder);
     software::check_ports(&lab, decoder);
     products::check_volumes(file, &lab, decoder);

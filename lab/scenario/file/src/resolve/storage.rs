@@ -25,6 +25,12 @@ pub(crate) fn arrays(
         .collect()
 }
 
+/// Reports pools and replicated units that the cluster cannot have.
+pub(super) fn check(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
+    super::pools::check(file, lab, decoder);
+    super::replication::check(file, lab, decoder);
+}
+
 fn array(
     entry: &Entry<ArraySpec>,
     chap_by_default: bool,
@@ -52,6 +58,8 @@ fn array(
                     .as_ref()
                     .map_or(BlockSize::B512e, |block| block.value),
                 format: unit.value.format.as_ref().map(|it| it.value),
+                replication: (unit.value.replication.as_ref())
+                    .and_then(|it| super::replication::resolve(it, lab, scope, decoder)),
             }
         })
         .collect();

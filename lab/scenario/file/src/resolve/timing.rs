@@ -409,6 +409,7 @@ fn why_unaffected(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String>
         | Claim::Replica { .. }
         | Claim::Pool { .. }
         | Claim::VirtualDisk { .. }
+        | Claim::ReplicatedDisk { .. }
         | Claim::Network { .. }
         | Claim::Nic { .. }
         | Claim::Witness(_)

@@ -26,6 +26,7 @@ mod plain;
 mod products;
 mod quantity;
 mod random;
+mod replication;
 mod request;
 mod resource;
 mod resource_type;
@@ -65,6 +66,7 @@ pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
 pub(crate) use quantity::{ByteSize, Period, Seconds};
 pub use quantity::{parse_duration, span_text};
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
+pub(crate) use replication::{ReplicationMode, ReplicationSpec, Takeover};
 pub(crate) use request::OperationSpec;
 #[cfg(test)]
 pub(crate) use request::to_json;

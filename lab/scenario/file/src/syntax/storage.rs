@@ -12,7 +12,7 @@ use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{Name, ObjectName, Text};
 use super::quantity::{ByteSize, Seconds};
-use super::{At, Named, OneOrMany};
+use super::{At, Named, OneOrMany, ReplicationSpec};
 use crate::model::{
     BlockSize, CacheLoss, LunFormat, Overwrite, PoolFaultDomain, ReservationSupport,
 };
@@ -173,6 +173,8 @@ record! {
         /// For spaces-direct: 2, 3 or 4 copies of its data; default 3, and 2 with two nodes or
         /// racks. Single parity survives as much as 2, dual parity as 3.
         optional copies: At<Natural>,
+        /// Makes it two copies in two sites, of which only the source is writable.
+        optional replication: ReplicationSpec,
     }
     later { "replica-of", "mode", "lag" }
 }
@@ -205,6 +207,7 @@ pub(crate) struct LunSpec {
     pub(crate) block: Option<At<BlockSize>>,
     pub(crate) format: Option<At<LunFormat>>,
     pub(crate) copies: Option<At<Natural>>,
+    pub(crate) replication: Option<ReplicationSpec>,
 }
 
 impl Decode for LunSpec {
@@ -220,6 +223,7 @@ impl Decode for LunSpec {
                 block: None,
                 format: None,
                 copies: None,
+                replication: None,
             });
         }
         let map = LunMap::decode(node, decoder)?;
@@ -229,6 +233,7 @@ impl Decode for LunSpec {
             block: map.block.map(|keyword| keyword.0),
             format: map.format,
             copies: map.copies,
+            replication: map.replication,
         })
     }
 }

@@ -20,6 +20,7 @@ mod no_leaks;
 mod no_lost_commit;
 mod one_primary;
 mod one_primary_replica;
+mod one_writable_copy;
 mod references;
 mod replica_tags;
 mod reply_truth;
@@ -318,6 +319,7 @@ impl Checkers {
                 Box::<causal_order::CausalOrder>::default(),
                 Box::<one_primary_replica::OnePrimaryReplica>::default(),
                 Box::<no_lost_commit::NoLostCommit>::default(),
+                Box::<one_writable_copy::OneWritableCopy>::default(),
                 Box::<failed_migration::FailedMigration>::default(),
                 Box::<degraded_pause::DegradedPause>::default(),
                 Box::<no_leaks::NoLeaks>::default(),

@@ -1,5 +1,7 @@
 //! Only a forced failover of an availability group loses acknowledged writes (reference section
-//! 16).
+//! 16). The same holds for a disk with synchronous replication.
+
+use base::DiskId;
 
 use super::{Change, Checker, Scene};
 
@@ -20,7 +22,22 @@ impl Checker for NoLostCommit {
         let Change::Products = change else {
             return Ok(());
         };
-        let mut groups = scene.outside.products().availability_groups();
+        let (products, mut disks) = (
+            scene.outside.products(),
+            scene.plan.products.replicated.keys(),
+        );
+        let has_lost = |id: &&DiskId| {
+            products
+                .replicated_disk(**id)
+                .is_some_and(|it| it.has_lost_writes())
+        };
+        if let Some(disk) = disks.find(has_lost) {
+            let name = scene.plan.names.of_disk(*disk);
+            return Err(format!(
+                "a copy of {name} has taken over without force, and lacks acknowledged writes"
+            ));
+        }
+        let mut groups = products.availability_groups();
         let lost = groups.find_map(|(id, it)| Some((id, it.primary_that_lost_writes()?)));
         lost.map_or(Ok(()), |(resource, node)| {
             let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));

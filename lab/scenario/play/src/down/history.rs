@@ -201,7 +201,10 @@ impl History {
             }
             Notice::OfProduct {
                 resource,
-                event: ProductEvent::NotFailoverReady | ProductEvent::NeedsForcedFailover,
+                event:
+                    ProductEvent::NotFailoverReady
+                    | ProductEvent::NeedsForcedFailover
+                    | ProductEvent::CopyNotReady,
             } => {
                 self.failures.entry((node, resource)).or_default().refusal =
                     Some(Rule::NoReadyReplica);

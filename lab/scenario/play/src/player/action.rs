@@ -1,7 +1,7 @@
 //! Formats actions in the lab file's syntax.
 
 use admin::{MigrationType, Operation, StartOption, Value, Witness};
-use file::model::{Action, Ending, Step};
+use file::model::{Action, Ending, ReplicationChange, Step};
 
 /// Formats a step's action, without `do:`, with the error that the action is expected to end with.
 /// The key for a group is spelled `role` only if the step spells it so, so that reports of older
@@ -29,6 +29,11 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
         Action::CreateResource { group, resource } => {
             format!("create, resource: {group}/{}", resource.name)
         }
+        Action::Replication { lun, change } => match change {
+            ReplicationChange::Force(to) => format!("force-source, lun: {lun}, to: {to}"),
+            ReplicationChange::Suspend => format!("suspend-replication, lun: {lun}"),
+            ReplicationChange::Resume => format!("resume-replication, lun: {lun}"),
+        },
         Action::Heal => "heal".to_owned(),
         Action::Exec { nodes, command, .. } => {
             let command: Vec<&str> = command.split_whitespace().collect();
@@ -57,6 +62,9 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
 /// Returns whether an action stops or moves something that clients use.
 #[must_use]
 pub fn is_disruptive(action: &Action) -> bool {
+    if let Action::Replication { change, .. } = action {
+        return matches!(change, ReplicationChange::Force(_));
+    }
     matches!(
         action.operation(),
         Some(

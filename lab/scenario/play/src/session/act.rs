@@ -59,6 +59,10 @@ impl Session {
                 self.write_key(nodes, key, value)?;
                 Vec::new()
             }
+            Action::Replication { lun, change } => {
+                self.change_replication(lun, change)?;
+                Vec::new()
+            }
             Action::Heal => {
                 self.heal();
                 Vec::new()

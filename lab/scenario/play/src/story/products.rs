@@ -1,5 +1,5 @@
-//! Builds the sentences of a run's narrative that are about availability groups and virtual
-//! machines.
+//! Builds the sentences of a run's narrative that are about availability groups, virtual machines
+//! and replicated disks.
 
 use base::{NodeId, Notice, ProductEvent};
 use plan::Plan;
@@ -15,6 +15,7 @@ pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wor
         .of_group(plan.model.resources.get(resource)?.group);
     let node = plan.names.of_node(node);
     let replica = |state: &str| format!("The replica of {role} on {node} is {state}.");
+    let disk = || plan.names.of_resource(*resource);
     match event {
         ProductEvent::ProbeAnswered => plainly(format!(
             "The load balancer sends the clients of {role} to {node}."
@@ -50,6 +51,27 @@ pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wor
             format!("The guest of {role} is Paused-Critical."),
             "Its volume is gone. It goes on where it was when the volume is back.",
         ),
+        ProductEvent::WritesWait => because(
+            format!("Writes to {} wait for its other copy.", disk()),
+            "The source goes on alone once the cluster has recorded that the copy is behind.",
+        ),
+        ProductEvent::CopyBehind => because(
+            format!("The other copy of {} is behind.", disk()),
+            "Until it has caught up, it takes over only by force.",
+        ),
+        ProductEvent::CopyInSync => plainly(format!("The other copy of {} is in sync.", disk())),
+        ProductEvent::DirectionTurned => because(
+            format!("The copy of {} at {node} becomes the source.", disk()),
+            "Replication follows the owner of the disk.",
+        ),
+        ProductEvent::CopyNotReady => because(
+            format!("The copy of {} at {node} does not take over.", disk()),
+            "It may lack writes, so an administrator has to force it.",
+        ),
+        ProductEvent::SourceForced => plainly(format!(
+            "The destination of {} is forced to be the source.",
+            disk()
+        )),
         _ => None,
     }
 }

@@ -3,13 +3,13 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use base::{NodeId, ResourceId};
+use base::{NodeId, ResourceId, Timestamp};
 use file::model::{Verify, Workload};
 
 use surroundings::files::{FileIo, SLOTS};
 
 use super::path::Path;
-use super::{Findings, Look};
+use super::{Findings, Look, replicated};
 use crate::backend::Backend;
 
 /// A client of a share.
@@ -21,6 +21,8 @@ pub(super) struct Writer {
     answered: u64,
     /// The latest acknowledged value of each slot of the file.
     acknowledged: Vec<u64>,
+    /// The time of each of these acknowledgements.
+    acknowledged_at: Vec<Timestamp>,
     lost: Findings,
     stale: Findings,
 }
@@ -32,6 +34,7 @@ impl Writer {
             share,
             answered: 0,
             acknowledged: vec![0; SLOTS],
+            acknowledged_at: vec![Timestamp::ZERO; SLOTS],
             lost: Findings::new(Verify::NoLostAck, workload),
             stale: Findings::new(Verify::NoStaleRead, workload),
         }
@@ -85,7 +88,15 @@ impl Writer {
         let now = backend.now();
         let answer = backend.file_io(self.share, at, io).ok()??;
         match io {
-            FileIo::Write { slot, value } => self.acknowledged[slot] = value,
+            FileIo::Write { slot, value } => {
+                (self.acknowledged[slot], self.acknowledged_at[slot]) = (value, now);
+            }
+            // Both copies of a replicated disk share one set of blocks, so only the model knows.
+            FileIo::Read { slot } if self.is_lost_with_copy(backend, slot) => {
+                let wanted = std::mem::take(&mut self.acknowledged[slot]);
+                let what = format!("{wanted} was acknowledged, and only the other copy had it");
+                self.lost.add(now, what);
+            }
             FileIo::Read { slot } if answer.value < self.acknowledged[slot] => {
                 // Lower the expected value, so that the same loss is reported only once.
                 let wanted = std::mem::replace(&mut self.acknowledged[slot], answer.value);
@@ -103,6 +114,11 @@ impl Writer {
             FileIo::Read { .. } => {}
         }
         Some(answer.after)
+    }
+
+    fn is_lost_with_copy(&self, backend: &dyn Backend, slot: usize) -> bool {
+        self.acknowledged[slot] != 0
+            && !replicated::has_write(backend, self.share)(self.acknowledged_at[slot])
     }
 
     /// Returns the next request. Writes alternate with reads, and the reads alternate between the

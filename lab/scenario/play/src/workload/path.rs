@@ -14,9 +14,9 @@ use plan::Plan;
 use surroundings::net::Station;
 use top::rcm::ResourceParameters;
 
-use super::Look;
 use super::resolver::Resolver;
 use super::route::{ByName, CONNECT_TIMEOUT, Route, Server, address_of, server_at};
+use super::{Look, replicated};
 use crate::backend::Backend;
 use crate::serving;
 pub(crate) use obstacle::Obstacle;
@@ -142,7 +142,7 @@ impl Path {
                 || (after_ttl && name.resolver.resolve(backend).iter().any(works)))
     }
 
-    /// Draws the round trip to a server, and that of a commit to its synchronous secondaries.
+    /// Draws the round trip to a server, and that of a write to its synchronous copies.
     fn delay(&mut self, backend: &dyn Backend, (node, network): Server) -> Option<Duration> {
         let mut round_trip = |from: Station, to: NodeId, on| {
             backend.networks.round_trip(from, to.into(), on).delay_of(
@@ -152,17 +152,16 @@ impl Path {
             )
         };
         let own = round_trip(self.station, node, network)?;
-        let written = self
-            .services
-            .first()
-            .filter(|_| self.kind == WorkloadKind::SqlWrites);
-        let group = written.and_then(|it| backend.outside.products().availability_group(*it));
-        let mut secondaries = group
-            .map(|it| it.awaited_by(node))
-            .unwrap_or_default()
-            .iter();
-        secondaries.try_fold(own, |longest, it| {
-            Some(longest.max(own + round_trip(node.into(), it, None)?))
+        let writes = matches!(self.kind, WorkloadKind::SqlWrites | WorkloadKind::SmbIo);
+        let Some(&service) = self.services.first().filter(|_| writes) else {
+            return Some(own);
+        };
+        let group = backend.outside.products().availability_group(service);
+        let secondaries = group.map(|it| it.awaited_by(node)).unwrap_or_default();
+        let mut links = (secondaries.iter().map(|it| (node, it)))
+            .chain(replicated::awaited_links(backend, service));
+        links.try_fold(own, |longest, (from, to)| {
+            Some(longest.max(own + round_trip(from.into(), to, None)?))
         })
     }
 }

@@ -7,9 +7,9 @@ use base::{NodeId, ResourceId, Timestamp};
 use surroundings::products::Commit;
 use surroundings::storage::Rule;
 
-use super::Look;
 use super::lost::{Lost, Suspects};
 use super::path::Path;
+use super::{Look, replicated};
 use crate::backend::Backend;
 use crate::report::writes::{LostWrites, Writes};
 use crate::serving;
@@ -72,7 +72,11 @@ impl SqlClient {
     pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
         let model = backend.outside.products().availability_group(self.server);
         // An instance writes its log through to the disk before it acknowledges.
-        let has = |node, commit| model.is_none_or(|it| it.has(node, commit));
+        let is_on_disk = replicated::has_write(backend, self.server);
+        let has = |node, commit: Commit| match model {
+            Some(group) => group.has(node, commit),
+            None => is_on_disk(commit.at),
+        };
         let lost = self
             .path
             .clone()

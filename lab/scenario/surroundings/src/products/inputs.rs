@@ -1,5 +1,5 @@
-//! The lab state that the models of SQL Server, Hyper-V and Storage Spaces Direct read in one
-//! update, and the context that collects their effects.
+//! The lab state that the models of products read in one update, and the context that collects
+//! their effects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub struct Inputs<'a> {
     pub is_broken: &'a dyn Fn(NodeId, ResourceId) -> bool,
     /// Whether a node's I/O to a disk is stuck in a driver.
     pub is_stuck: &'a dyn Fn(NodeId, DiskId) -> bool,
+    /// Whether a node has a path to its own copy of a disk, and the disk works.
+    pub has_path: &'a dyn Fn(NodeId, DiskId) -> bool,
     /// Whether a disk has no space left.
     pub is_full: &'a dyn Fn(DiskId) -> bool,
     /// The reply to a request, once there is one.

@@ -1,6 +1,5 @@
-//! The transaction log of an availability group's replica. The model assumes that the database is
-//! written to all the time, so a log stores only the time up to which it has each primary's
-//! commits.
+//! The log of an availability group's replica, or of a copy of a replicated disk. The models assume
+//! writes all the time, so a log stores only the time up to which it has each primary's commits.
 
 use std::collections::BTreeMap;
 

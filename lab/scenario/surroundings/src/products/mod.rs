@@ -1,5 +1,5 @@
-//! Models of the products that run on a cluster: SQL Server, the guests of Hyper-V and Storage
-//! Spaces Direct.
+//! Models of the products that run on a cluster: SQL Server, the guests of Hyper-V, Storage
+//! Spaces Direct and replicated disks.
 //!
 //! They make the decisions that determine availability (reference section 16), and move no data.
 //! Resource hosts reach them through [`Outside`](crate::outside::Outside), which only records
@@ -17,17 +17,19 @@ mod log;
 mod primary;
 mod product;
 mod replica;
+mod replicated_disk;
+mod replication;
 mod request;
 mod spaces;
 mod sql;
 mod starts;
 mod warm_up;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::migration::Migration;
-use base::{DiskId, NodeId, ProductEvent, RequestId, ResourceId, Timestamp, code};
+use base::{DiskId, NodeId, NodeSet, ProductEvent, RequestId, ResourceId, Timestamp, code};
 use file::model::{AssumedTimes, SqlFault};
 use plan::Plan;
 use plan::products::Pool;
@@ -42,6 +44,7 @@ use inputs::Turn;
 pub use log::Commit;
 use product::Product;
 pub use product::Service;
+pub use replicated_disk::ReplicatedDisk;
 pub use spaces::{Drive, Spaces};
 
 use crate::FaultId;
@@ -75,6 +78,9 @@ pub struct Effects {
     pub calls: Vec<Call>,
     /// The virtual disks that no node can reach; `None` if that set has not changed.
     pub detached: Option<BTreeSet<DiskId>>,
+    /// The nodes that reach each replicated disk; `None` unless those or
+    /// [`ReplicatedDisk::standby`] have changed.
+    pub sources: Option<BTreeMap<DiskId, NodeSet>>,
 }
 
 /// The state of all products of a lab.
@@ -87,6 +93,7 @@ pub struct Products {
     times: AssumedTimes,
     guests: Guests,
     spaces: Spaces,
+    replication: replication::Replication,
     /// Events that are not logged yet, such as those of frozen machines.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
     deadline: Option<Timestamp>,
@@ -96,6 +103,14 @@ pub struct Products {
 }
 
 impl Products {
+    /// Creates the products of a lab at its start.
+    pub(crate) fn of(plan: &Plan) -> Self {
+        Self {
+            replication: replication::Replication::of(plan),
+            ..Self::default()
+        }
+    }
+
     /// Returns whether there is nothing to update.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -141,6 +156,12 @@ impl Products {
     #[must_use]
     pub fn spaces(&self) -> &Spaces {
         &self.spaces
+    }
+
+    /// Returns the model of a replicated disk.
+    #[must_use]
+    pub fn replicated_disk(&self, disk: DiskId) -> Option<&ReplicatedDisk> {
+        self.replication.disks.get(&disk)
     }
 
     /// Returns whether the next health check of a resource on a node fails.
@@ -233,6 +254,22 @@ impl Products {
         self.seen = None;
     }
 
+    /// Makes the destination of a replicated disk its source, even if that loses writes.
+    pub fn force_source(&mut self, disk: DiskId, now: Timestamp) {
+        if let Some(disk) = self.replication.disks.get_mut(&disk) {
+            disk.force(now);
+            self.seen = None;
+        }
+    }
+
+    /// Suspends the replication of a disk, or with `false` resumes it.
+    pub fn suspend_replication(&mut self, disk: DiskId, is_suspended: bool, now: Timestamp) {
+        if let Some(disk) = self.replication.disks.get_mut(&disk) {
+            disk.set_suspended(is_suspended, now);
+            self.seen = None;
+        }
+    }
+
     /// Announces that a resource is about to go offline gracefully, so that its guest is saved.
     pub fn prepare_offline(&mut self, resource: ResourceId) {
         if let Some(guest) = self.guests.change(resource) {
@@ -280,6 +317,7 @@ impl Products {
         self.sql.update(&mut turn);
         self.guests.update(&mut turn);
         self.spaces.update(&mut turn);
+        self.replication.update(&mut turn);
         self.update_warm_ups(&mut turn);
         self.balancers.begin_probes(&mut turn, &self.warm_ups);
         let events = &mut turn.effects.events;
@@ -312,8 +350,14 @@ impl Products {
         }
     }
 
-    fn all(&self) -> [&dyn Product; 4] {
-        [&self.guests, &self.sql, &self.balancers, &self.spaces]
+    fn all(&self) -> [&dyn Product; 5] {
+        [
+            &self.guests,
+            &self.sql,
+            &self.balancers,
+            &self.spaces,
+            &self.replication,
+        ]
     }
 
     /// Checks whether a resource may come online on a node; an error is a Windows error number.

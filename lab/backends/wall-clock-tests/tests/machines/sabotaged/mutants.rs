@@ -110,6 +110,9 @@ const PRODUCTS: &[Mutant] = &[
     ("pool: good, is: healthy", "healthy", "read-only"),
     ("virtual-disk: good/data, is: healthy", "good", "worn"),
     ("virtual-disk: worn/data, is: degraded", "degraded", "detached"),
+    ("replicated-disk: san/current, is: in-sync", "current", "stale"),
+    ("replicated-disk: san/stale, is: behind", "behind", "in-sync"),
+    ("replicated-disk: san/current, source: n1", "n1", "n2"),
     ("workload: commits, pause: { at-most: 5m }", "5m", "1s"),
 ];
 /// The planned failover at the end of [`PRODUCT_LAB`], and a forced one in its place.
@@ -436,6 +439,7 @@ fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
         Claim::Guest { group, resource, is, boots } => named!("vm": group, resource, is, boots),
         Claim::Pool { array, is } => named!("pool": array, is),
         Claim::VirtualDisk { lun, is } => named!("virtual-disk": lun, is),
+        Claim::ReplicatedDisk { lun, source, is } => named!("replicated-disk": lun, source, is),
         Claim::Network { networks, is } => named!("network": networks, is),
         Claim::Nic { nics, is } => named!("nic": nics, is),
         Claim::Node { nodes, is, at } => named!("node": nodes, is, at),

@@ -8,6 +8,11 @@ nodes:
 storage:
   good: { kind: spaces-direct, luns: { data: 64MiB } }
   worn: { kind: spaces-direct, luns: { data: 64MiB } }
+  san:
+    kind: iscsi
+    luns:
+      current: { size: 64MiB, replication: { source: n1, destination: n2 } }
+      stale: { size: 64MiB, replication: { source: n1, destination: n2, state: behind } }
 cluster:
   name: CLU1
   address: 10.8.0.100

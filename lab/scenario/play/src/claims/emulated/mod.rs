@@ -45,6 +45,9 @@ impl Inspector<'_> {
             } => self.guest((group, resource), *is, *boots),
             Claim::Pool { array, is } => self.pool(array, *is),
             Claim::VirtualDisk { lun, is } => self.virtual_disk(lun, *is),
+            Claim::ReplicatedDisk { lun, source, is } => {
+                self.replicated_disk(lun, source.as_ref(), *is)
+            }
             Claim::Network { networks, is } => self.networks(networks, *is),
             Claim::Nic { nics, is } => self.nics(nics, *is),
             Claim::Node {

@@ -1,8 +1,9 @@
 //! Evaluates claims (the conditions in a scenario's expectations) about availability groups, guests
-//! of virtual machines and Storage Spaces Direct.
+//! of virtual machines, Storage Spaces Direct and replicated disks.
 
 use file::model::{
-    Bounds, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector, VirtualDiskState,
+    Bounds, CopyState, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector,
+    VirtualDiskState,
 };
 
 use super::Inspector;
@@ -92,6 +93,29 @@ impl Inspector<'_> {
             }
             _ => Ok(()),
         }
+    }
+
+    pub(super) fn replicated_disk(
+        &mut self,
+        lun: &LunRef,
+        source: Option<&Selector>,
+        is: Option<CopyState>,
+    ) -> Found {
+        let wanted = source.map(|it| self.session.expected_nodes(it));
+        let wanted = wanted.transpose().map_err(text)?;
+        let (_, disk) = self.session.replicated_disk(lun).map_err(text)?;
+        let is_source = |nodes: Vec<_>| {
+            nodes.iter().any(|it| disk.source().contains(*it))
+                && !nodes.iter().any(|it| disk.destination().contains(*it))
+        };
+        if wanted.is_none_or(is_source) && is.is_none_or(|it| it == disk.state()) {
+            return Ok(());
+        }
+        let nodes = self.session.world().plan.names.of_nodes(disk.source());
+        let state = disk.state();
+        Err(format!(
+            "the source of {lun} is at {nodes}, and the other copy is {state}"
+        ))
     }
 
     /// Returns whether no node can use a disk. The pool model alone cannot show that, because it

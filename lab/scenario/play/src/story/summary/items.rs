@@ -283,6 +283,7 @@ fn is_decisive(entry: &Entry, topic: Topic, id: Option<u16>) -> bool {
             ProductEvent::ReplicaPrimary
                 | ProductEvent::LiveMigrationStarted
                 | ProductEvent::GuestBooted
+                | ProductEvent::CopyInSync
         ),
         Notice::GroupState { state, .. } => state == GroupState::Failed,
         Notice::Joined { formed } => formed,

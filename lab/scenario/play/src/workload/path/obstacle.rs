@@ -5,6 +5,7 @@ use std::fmt;
 use base::ResourceId;
 use file::model::GuestState;
 
+use super::super::replicated;
 use super::super::route::{Route, resource_at, server_at};
 use super::{Path, serves};
 use crate::backend::Backend;
@@ -108,7 +109,9 @@ fn of_service(backend: &dyn Backend, service: ResourceId) -> Option<Obstacle> {
             .filter(|it| backend.awake().contains(*it)),
     );
     let mut disks = data_disks(&backend.plan, service).chain(volume);
-    if disks.any(|disk| hosts.iter().any(|it| backend.io_holds.has(*it, disk))) {
+    if disks.any(|disk| hosts.iter().any(|it| backend.io_holds.has(*it, disk)))
+        || (!hosts.is_empty() && replicated::holds_writes(backend, service))
+    {
         return Some(Obstacle::HeldIo);
     }
     let guest = backend.outside.products().guest(service)?;

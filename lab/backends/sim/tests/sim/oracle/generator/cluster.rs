@@ -247,7 +247,8 @@ fn witness(words: &mut Words) -> String {
 fn storage(words: &Words) -> String {
     let array = match (words.has("san"), words.has("pool")) {
         (true, _) => {
-            "storage:\n  san: { kind: iscsi, luns: { quorum: 512MiB, data: 64MiB, unused: 64MiB }\
+            "storage:\n  san: { kind: iscsi, luns: { quorum: 512MiB, data: 64MiB, unused: 64MiB, \
+             mirror: { size: 64MiB, replication: { source: n1, destination: n2 } } }\
              <|, portals: [{ network: lan, address: 10.0.1.50 }]> }\n"
         }
         (_, true) => {

@@ -105,6 +105,8 @@ pub(super) const OPERATIONS: Table = &[
     (1, "do: request, operation: { action: <offline|online>-group, group: <role> }<|, via: n2>"),
     (4, "do: failover, role: app, to: <peer>, allow-data-loss: true; \
          do: resume-replica, role: app, node: n1<replicas>"),
+    (1, "do: force-source, lun: san/mirror, to: <n1|n2><san>"),
+    (1, "do: <suspend|resume>-replication, lun: san/mirror<san>"),
     (8, "do: repair, resource: app/name<name><domain>"),
     (1, "do: create, role: new, resources: { prog: { type: generic-application, command: demo } }; \
          do: <online|delete, with-resources: true>, role: new"),
@@ -173,6 +175,7 @@ pub(super) const CLAIMS: Table = &[
     (5, "replica: app/main, node: <node>, role: <secondary|secondary|resolving><replicas>"),
     (5, "replica: app/main, node: <peer>, is: <synchronized|synchronized|not-synchronizing>\
          <replicas>"),
+    (2, "replicated-disk: san/mirror, <source: n1|source: n2|is: in-sync|is: behind><san>"),
     (15, "pool: pool, is: <healthy|healthy|degraded|read-only><pool>"),
     (15, "virtual-disk: pool/data, is: <healthy|healthy|degraded|in-service|detached><pool>"),
 ];

@@ -78,6 +78,16 @@ impl Client<'_> {
             } => self.about(group, resource, |id| self.guest(id, *is, *boots)),
             Claim::Pool { is, .. } => (spaces.pool(0) == *is).into(),
             Claim::VirtualDisk { lun, is } => (spaces.disk(names.disk(lun).unwrap()) == *is).into(),
+            Claim::ReplicatedDisk { lun, source, is } => {
+                let disk = world
+                    .outside
+                    .products()
+                    .replicated_disk(names.disk(lun).unwrap());
+                let disk = disk.unwrap();
+                let is_source = |it| disk.source().contains(self.node(it));
+                (source.as_ref().is_none_or(is_source) && is.is_none_or(|it| it == disk.state()))
+                    .into()
+            }
             Claim::Network { networks, is } => {
                 let network = names.network(name(networks)).unwrap();
                 self.ask(|it| it.networks.get(&network).unwrap_or(&NetworkState::Up) == is)
