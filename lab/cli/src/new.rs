@@ -45,6 +45,8 @@ enum Template {
     SqlInAzure,
     /// A patching round of Hyper-V hosts
     HyperVPatching,
+    /// SQL Server on a disk that is replicated between two sites
+    StretchCluster,
 }
 
 impl Template {
@@ -62,6 +64,9 @@ impl Template {
             }
             Self::HyperVPatching => {
                 include_str!("../../../topologies/templates/hyper-v-patching.lab.yaml")
+            }
+            Self::StretchCluster => {
+                include_str!("../../../topologies/templates/stretch-cluster.lab.yaml")
             }
         }
     }

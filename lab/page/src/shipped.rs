@@ -10,7 +10,7 @@ macro_rules! files {
 
 /// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
 /// are included by other lab files.
-pub const FILES: [(&str, &str); 40] = files!["":
+pub const FILES: [(&str, &str); 43] = files!["":
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "controller-takeover.lab.yaml",
@@ -37,6 +37,9 @@ pub const FILES: [(&str, &str); 40] = files!["":
     "preemption.lab.yaml",
     "quarantine.lab.yaml",
     "real-time.lab.yaml",
+    "replica-asynchronous.lab.yaml",
+    "replica-moves.lab.yaml",
+    "replica-site-loss.lab.yaml",
     "restart-ladder.lab.yaml",
     "rolling-upgrade.lab.yaml",
     "sixteen-nodes.lab.yaml",

@@ -121,6 +121,7 @@ fn templates_are_short_and_pass() {
         "sql-instance",
         "sql-in-azure",
         "hyper-v-patching",
+        "stretch-cluster",
     ] {
         let path = folder.path().join(format!("{name}.lab.yaml"));
         let path = path.to_str().unwrap();
