@@ -16,6 +16,7 @@ mod majority;
 mod operations;
 mod quarantine;
 mod recovery;
+mod replicated_disks;
 mod secondaries;
 mod settings;
 mod sides;
