@@ -24,6 +24,7 @@ pub mod module;
 mod network_faults;
 mod properties;
 pub mod recording;
+mod replicated;
 pub mod run_request;
 pub mod scene;
 pub mod shipped;

@@ -128,6 +128,9 @@ pub(crate) struct Configuration {
     /// For each array, the nodes that reach none of its disks while other nodes do.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) pathless: BTreeMap<String, Vec<String>>,
+    /// The two copies of each replicated disk.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    copies: BTreeMap<String, [crate::replicated::CopyScene; 2]>,
 }
 
 impl Configuration {
@@ -150,16 +153,21 @@ impl Configuration {
             disk_only: plan.settings.model == QuorumModel::DiskOnly,
             networks: networks.filter_map(state).collect(),
             pathless: pathless(world),
+            copies: crate::replicated::copies(world),
         }
     }
 }
 
 fn pathless(world: &dyn Backend) -> BTreeMap<String, Vec<String>> {
     let plan = &world.plan;
+    // The locked copy of a replicated disk is no missing path.
+    let paths = &world.disk_paths;
+    let has_path =
+        |node, disk| paths.has_path(node, disk, &world.networks) && paths.is_healthy(disk);
     let of_array = |(place, array): (usize, &plan::Array)| {
         let disks = || plan.disks.iter().filter(|it| it.array == place);
         let nodes = plan.settings.nodes.keys();
-        let without = nodes.filter(|node| !disks().any(|it| world.serves(**node, it.id)));
+        let without = nodes.filter(|node| !disks().any(|it| has_path(**node, it.id)));
         let without: Vec<String> = without.map(|it| plan.names.of_node(*it)).collect();
         let is_some = (1..plan.settings.nodes.len()).contains(&without.len());
         is_some.then(|| (array.name.clone(), without))

@@ -2,7 +2,7 @@
 
 /** @import { Bar, Cable, Layout, Line, NetworkFault, Scene, Status, View } from "./types.js" */
 import { cutLinks, cutsOf } from "./cuts.mjs";
-import { diskStatus, networkStatus, routerStatus } from "./health.mjs";
+import { copyStatus, networkStatus, routerStatus } from "./health.mjs";
 import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { html } from "./ui.mjs";
 
@@ -108,8 +108,8 @@ export function networkTitles({ run: { topology }, now }, { networks, routers })
  * @type {(scene: Scene, layout: Layout) => View}
  */
 const holdLines = ({ now }, { disks, paths }) =>
-  disks.map(({ name, line }) => {
-    const { holder, health } = diskStatus(now, name);
+  disks.map(({ name, copy, line }) => {
+    const { holder, health } = copyStatus(now, name, copy);
     const cable = paths.find((it) => it.from === holder && name.startsWith(`${it.to}/`));
     return (
       cable &&

@@ -286,14 +286,14 @@ export function machineBox({ now }, { name, kind }, box) {
 }
 
 /**
- * A disk, or a witness of any kind.
- * @type {(scene: Scene, name: string, box: Box) => View}
+ * A disk, one copy of a replicated disk, or a witness of any kind.
+ * @type {(scene: Scene, name: string, box: Box, copy?: number) => View}
  */
-export function diskBox({ now }, name, box) {
-  const [status, { witness }] = [health.diskStatus(now, name), now.cluster];
+export function diskBox({ now }, name, box, copy = 0) {
+  const [status, { witness }] = [health.copyStatus(now, name, copy), now.cluster];
   const kind = witness?.name === name ? witness.kind : undefined;
   const words = kind ? `witness, ${status.word.replace("held by", "on")}` : status.word;
-  return html`<g key=${name} class="thing ${kind ? "witness" : "disk"}" data-holder=${status.holder} data-health=${status.health}
+  return html`<g key=${`${name} ${copy}`} class="thing ${kind ? "witness" : "disk"}" data-holder=${status.holder} data-health=${status.health}
     ...${selectable(kind && kind !== "disk" ? "witness" : "disk", name)}><title>${name}, ${kind ? WITNESSES[kind] : "disk"}, ${status.word}</title>
     ${smallBox(kind === "share" ? "folder" : kind ?? "disk", name, words, status, box)}</g>`;
 }

@@ -90,6 +90,18 @@ export function diskStatus(now, name) {
   return { word: `held by ${holder}`, health, holder };
 }
 
+/**
+ * The status of one copy of a replicated disk; any other disk has only one.
+ * @type {(now: Snapshot, name: string, copy: number) => Status & { holder?: string }}
+ */
+export function copyStatus(now, name, copy) {
+  const [status, own] = [diskStatus(now, name), now.cluster.copies?.[name]?.[copy]];
+  if (!own) return status;
+  const word = `${own.place}: ${own.state}`;
+  if (own.state === "source") return { ...status, word };
+  return { word, health: own.state === "in sync" ? "good" : "warning" };
+}
+
 /** @type {(word: string) => Status} Of the state that the cluster gives a network. */
 export const stateOfNetwork = (word) => ({ word, health: word === "Up" ? "good" : word === "Partitioned" ? "warning" : "bad" });
 

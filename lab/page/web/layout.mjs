@@ -193,13 +193,14 @@ const networkCables = ({ name, kind, networks, box, isFirst, slots }, bars) =>
  * @type {(run: Run, placed: Placed[], top: number, width: number) =>
  *   Pick<Layout, "arrays" | "paths" | "disks"> & { bottom: number }}
  */
-function storage({ topology }, placed, top, width) {
+function storage({ topology, frames }, placed, top, width) {
   /** @type {Pick<Layout, "arrays" | "paths" | "disks">} */
   const { arrays, paths, disks } = { arrays: [], paths: [], disks: [] };
   const [pitch, perRow] = [
     SMALL_WIDTH + 12,
     Math.max(1, Math.floor((width - 8) / (SMALL_WIDTH + 12))),
   ];
+  const copies = frames.find((it) => it.cluster)?.cluster?.copies;
   let y = top;
   topology.arrays.forEach(({ name, networks }, slot) => {
     const own = Object.keys(topology.capacities).filter((it) => it.startsWith(`${name}/`));
@@ -225,7 +226,7 @@ function storage({ topology }, placed, top, width) {
           ];
       paths.push({ from: it.name, kind: it.kind, to: name, line: [...start, [x, bar.y]] });
     }
-    const shown = own.slice(0, DISKS_MAX);
+    const shown = own.slice(0, DISKS_MAX).flatMap((disk) => (copies?.[disk] ? [0, 1] : [0]).map((copy) => ({ name: disk, copy })));
     const left = (width - Math.min(shown.length, perRow) * pitch + 12) / 2;
     shown.forEach((disk, at) => {
       const row = Math.floor(at / perRow);
@@ -247,7 +248,7 @@ function storage({ topology }, placed, top, width) {
             [middle, box.y],
             [middle, bar.y],
           ];
-      disks.push({ name: disk, box, line });
+      disks.push({ ...disk, box, line });
       y = box.y + box.height;
     });
   });

@@ -126,7 +126,7 @@ export function picture(scene, layout) {
     ${layout.summaryLines > 0 && healthSummary(scene, layout)}${alarm(scene, layout)}${sites(scene, layout)}
     ${wiring(scene, layout, isShown)}${networkTitles(scene, layout)}
     ${layout.stations.map((it) => [station(it), shares(it)])}
-    ${layout.disks.map((it) => diskBox(scene, it.name, it.box))}${failoverArrows(scene, layout)}
+    ${layout.disks.map((it) => diskBox(scene, it.name, it.box, it.copy))}${failoverArrows(scene, layout)}
     ${lostRoles(scene, owned.get(""), layout.lost, layout.style)}
   </g>`;
 }

@@ -127,6 +127,8 @@ export interface Snapshot {
     disk_only?: boolean;
     networks: ByName<string>;
     pathless?: ByName<string[]>;
+    /** The two copies of each replicated disk. One has the state `source`. */
+    copies?: ByName<{ place: string; state: string }[]>;
   };
   silences: Silence[];
   /** The numbers of the faults that are not healed. */
@@ -370,7 +372,8 @@ export interface Layout {
   /** `more` counts the disks that are not drawn. */
   arrays: (Bar & { more: number })[];
   stations: Placed[];
-  disks: { name: string; box: Box; line: Line }[];
+  /** A replicated disk has an entry for each `copy`. */
+  disks: { name: string; copy: number; box: Box; line: Line }[];
   /** To networks, from those to routers, and to arrays. */
   cables: Cable[];
   uplinks: Cable[];
