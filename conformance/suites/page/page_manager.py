@@ -41,6 +41,8 @@ TICKETS = [
       ("nodes", "HV1", "Resume > Do not")]),
     ([("nodes", "n3", "Start cluster service > Normally")],
      [("nodes", "n3", "Start cluster service > Force quorum"), START]),
+    ([("nodes", "n2", "Start cluster service > Normally")],
+     [("nodes", "n2", "Start cluster service > Normally"), ("nodes", "n2", "Resume > Do not")]),
 ]
 LISTS = ["cluster", "nodes", "disks", "networks", "events", "log", "roles"]
 
@@ -156,7 +158,7 @@ def tickets_are_solved_by_clicks(suite):
         handed[0]["history"] = []
         path = suite.write("tickets.json", json.dumps(handed))
         rows = json.loads(suite.looksalive("lessons", "grade", path, "--format", "json"))
-        check([it["right"] for it in rows] == [False] + [True] * 11, rows)
+        check([it["right"] for it in rows] == [False] + [True] * 12, rows)
 
 
 def create_cluster(page):

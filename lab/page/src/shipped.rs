@@ -70,7 +70,7 @@ pub const SCRIPTS: [(&str, &str); 3] =
     files!["applications/": "serve-page", "sqlite-server", "start-postgres"];
 
 /// The tickets. Their names must not give their causes away.
-pub const TICKETS: [(&str, &str); 14] = files!["tickets/":
+pub const TICKETS: [(&str, &str); 15] = files!["tickets/":
     "file-server.yaml",
     "sql.yaml",
     "ticket-1.lab.yaml",
@@ -85,6 +85,7 @@ pub const TICKETS: [(&str, &str); 14] = files!["tickets/":
     "ticket-10.lab.yaml",
     "ticket-11.lab.yaml",
     "ticket-12.lab.yaml",
+    "ticket-13.lab.yaml",
 ];
 
 /// Returns the labs among these files, easy ones first.

@@ -6,7 +6,7 @@ use play::report::Verdict;
 
 #[test]
 fn each_ticket_fails_as_it_is_and_passes_with_its_repair_whichever_node_is_broken() {
-    assert_eq!(labs(&TICKETS).len(), 12);
+    assert_eq!(labs(&TICKETS).len(), 13);
     for (lab, seed) in labs(&TICKETS)
         .iter()
         .flat_map(|it| [1, 2, 3].map(|seed| (it, seed)))
