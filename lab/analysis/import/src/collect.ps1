@@ -116,7 +116,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $used = 'Address', 'DnsName', 'FailureConditionLevel', 'HealthCheckTimeout', 'HostRecordTTL',
         'LeaseTimeout', 'MigrationExcludeNetworks', 'Name', 'Network', 'ProbePort', 'RegisterAllProvidersIP',
         'ServiceName', 'SharePath', 'StatusDNS', 'StatusKerberos', 'SubnetMask', 'VmID',
-        'VmStoreRootPath', 'ArbitrationDelay'
+        'VmStoreRootPath', 'ArbitrationDelay', 'ReplicationGroupName'
     $parameters = { $_ | Get-ClusterParameter | Where-Object { $_.Name -in $used } }
     $owners = { $_ | Get-ClusterOwnerNode }
     $ownerGroup = Column OwnerGroup { "$($object.OwnerGroup)" }
@@ -175,6 +175,10 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         (Column VirtualDisk { $object.FriendlyName })) @(if ($cluster.S2DEnabled) {
         Quietly { Get-VirtualDisk } | Where-Object { -not $_.ResiliencySettingName }
     })
+    $replicated = @(OfType 'Storage Replica' | Select-Object -First 1)
+    Section SRGroup { Get-SRGroup } @('Name', 'IsPrimary', 'IsAutoFailover', 'ReplicationMode',
+        'ReplicationStatus', (Column DataVolumes { $_.Replicas | ForEach-Object { $_.DataVolume } })) $replicated
+    Section SRPartnership { Get-SRPartnership } @('SourceRGName', 'DestinationRGName') $replicated
     $document['Errors'] = $noted.Errors
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)

@@ -177,6 +177,8 @@ fn of(kind: Kind) -> (Columns, Option<Object>) {
             "*",
             &[("State", "Running Off Saved Paused 2 3 6 9")],
         ),
+        Kind::Partnership => reading("DestinationRGName SourceRGName", "*"),
+        Kind::ReplicationGroup => reading("Name ReplicationStatus", "*"),
         Kind::Host | Kind::Timers => reading("Name", "*"),
         Kind::Unrelated => limited("*", "", &[("HealthStatus", "Healthy 0")]),
     }

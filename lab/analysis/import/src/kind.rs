@@ -30,6 +30,10 @@ pub(crate) enum Kind {
     Replica,
     /// Availability groups without their replicas.
     ReplicaGroup,
+    /// The replication groups of Storage Replica.
+    ReplicationGroup,
+    /// The pairs of those groups.
+    Partnership,
     AffinityRule,
     /// The memory or the virtual switches of nodes.
     Host,
@@ -46,7 +50,7 @@ pub(crate) enum Kind {
 }
 
 /// The kind for each cmdlet noun, .NET type name and section of the collector.
-const NOUNS: [(&str, Kind); 32] = [
+const NOUNS: [(&str, Kind); 34] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
     ("ClusterQuorumSettings", Kind::Quorum),
@@ -70,6 +74,8 @@ const NOUNS: [(&str, Kind); 32] = [
     ("LabAvailabilityReplica", Kind::Replica),
     ("AvailabilityReplica", Kind::Replica),
     ("ClusterAffinityRule", Kind::AffinityRule),
+    ("SRGroup", Kind::ReplicationGroup),
+    ("SRPartnership", Kind::Partnership),
     ("VolumeOwners", Kind::VolumeOwners),
     ("VMHost", Kind::Host),
     ("HostSwitches", Kind::Host),
@@ -89,7 +95,7 @@ const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf 
 
 /// Sets of columns that identify a kind of listing. The first set of which a listing has all
 /// columns decides.
-const MARKS: [(&[&str], Kind); 43] = [
+const MARKS: [(&[&str], Kind); 45] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -118,6 +124,8 @@ const MARKS: [(&[&str], Kind); 43] = [
     ),
     (&["PDORemovePeriod"], Kind::Timers),
     (&["MaxRequestHoldTime"], Kind::Timers),
+    (&["ReplicationStatus", "IsPrimary"], Kind::ReplicationGroup),
+    (&["SourceRGName"], Kind::Partnership),
     (&["RuleType"], Kind::AffinityRule),
     (&["MemoryCapacity"], Kind::Host),
     (&["MemoryCapacity(M)"], Kind::Host),

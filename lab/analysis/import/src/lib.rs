@@ -20,6 +20,7 @@ mod odd_roles;
 mod parts;
 mod read;
 mod record;
+mod replication;
 mod snapshot;
 mod spelling;
 mod timers;
@@ -52,6 +53,7 @@ pub struct Listed {
     pub notes: Notes,
     coverage: coverage::Coverage,
     timers: StorageTimers,
+    replication: Vec<replication::ReplicationGroup>,
     rules: Vec<snapshot::affinity::AffinityRule>,
 }
 
@@ -81,6 +83,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
             notes,
             coverage,
             rules: Vec::new(),
+            replication: Vec::new(),
             timers: StorageTimers::default(),
         });
     }
@@ -95,6 +98,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
     let (snapshot, rules) = snapshot::build(&inventory, &mut notes)?;
     Ok(Listed {
+        replication: replication::groups(&inventory)?,
         timers: StorageTimers::of(&inventory, &mut notes),
         snapshot,
         notes,

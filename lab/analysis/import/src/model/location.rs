@@ -74,7 +74,11 @@ impl Model {
                 .iter()
                 .any(|it| it.virtual_disks.iter().any(|it| it.disk == disk))
         };
-        if disks.any(|it| !is_pooled(it)) {
+        let is_replicated = |disk: &str| {
+            let array = disk.split_once('/').unwrap_or_default().0;
+            self.replicated.contains_key(array)
+        };
+        if disks.any(|it| !is_pooled(it) && !is_replicated(it)) {
             let on_node = self.unknowns.add(Fact::ArrayServer, false, "");
             self.array = worst(on_node, self.unknowns.add(Fact::ArraySite, true, ""));
         }

@@ -11,6 +11,7 @@ mod names;
 mod probes;
 pub(crate) mod properties;
 mod replicas;
+mod replication;
 mod resources;
 mod storage;
 mod system;
@@ -74,6 +75,8 @@ pub struct Model {
     pub(crate) guest_storage: BTreeMap<String, BTreeSet<String>>,
     /// The arrays that some members do not reach, by those members.
     pub lost_paths: BTreeMap<Vec<String>, String>,
+    /// The arrays that Storage Replica replicates, by name.
+    pub(crate) replicated: BTreeMap<String, replication::Partnership>,
     /// The timers for which the nodes hold I/O.
     pub timers: StorageTimers,
     pub(crate) rules: Vec<AffinityRule>,
@@ -135,6 +138,7 @@ impl Model {
             memory_in_use: BTreeMap::new(),
             guest_storage: BTreeMap::new(),
             lost_paths: BTreeMap::new(),
+            replicated: BTreeMap::new(),
             timers: listed.timers.clone(),
             rules: listed.rules.clone(),
             hidden: system::hidden_groups(&snapshot),
@@ -146,6 +150,7 @@ impl Model {
             notes,
             generation,
         };
+        model.adapt_replication(&listed.replication);
         model.adapt();
         model
     }

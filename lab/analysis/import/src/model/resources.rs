@@ -9,12 +9,10 @@ use base::Generation;
 use base::restype::{ResourceKind, Runner};
 
 use super::names::{Names, object, plain, short};
+use super::replication::STORAGE_REPLICA;
 use super::topology::role;
 use super::{Model, Subnet, is_address, kind_of};
 use crate::notes::NoteKind;
-
-/// A resource type that affects failovers in a way that labs do not model.
-const UNJUDGED: &str = "Storage Replica";
 
 impl Model {
     pub(super) fn adapt_resources(&mut self) {
@@ -153,8 +151,8 @@ impl Model {
             return;
         }
         match resource.resource_type.as_str() {
-            UNJUDGED => self.notes.doubt(
-                "Storage Replica decides where a disk can come online",
+            STORAGE_REPLICA => self.notes.doubt(
+                "it is not known which disks Storage Replica copies, or to which nodes (Get-SRGroup)",
                 &resource.group,
             ),
             name => self.notes.omit(

@@ -303,9 +303,9 @@ impl Model {
             for (name, seconds) in self.timers.keys.iter().filter(|_| mirror.is_none()) {
                 arrays.put(&format!("{array}.{name}"), raw(seconds));
             }
-            let size = mirror.map_or(raw("1GiB"), |it| {
-                map([("size", raw("1GiB")), ("copies", raw(it.copies))])
-            });
+            let copies = mirror.map(|it| ("copies", raw(it.copies)));
+            let more = copies.or_else(|| Some(("replication", self.replication(array)?)));
+            let size = more.map_or(raw("1GiB"), |it| map([("size", raw("1GiB")), it]));
             arrays.put(&format!("{array}.luns.{lun}"), size);
             // Four copies occur only in a cluster of several racks, so spread the copies over
             // racks.
@@ -314,6 +314,26 @@ impl Model {
             }
         }
         arrays
+    }
+
+    fn replication(&self, array: &str) -> Option<Yaml> {
+        let it = self.replicated.get(array)?;
+        let nodes = |real: &[String]| {
+            let all = self.snapshot.nodes.iter().map(|it| &it.name);
+            list(all.filter(|it| real.iter().any(|real| real == self.real_name(it))))
+        };
+        let either =
+            |is_first, [first, second]: [&str; 2]| raw(if is_first { first } else { second });
+        Some(map([
+            ("source", nodes(&it.source)),
+            ("destination", nodes(&it.destination)),
+            (
+                "mode",
+                either(it.is_synchronous, ["synchronous", "asynchronous"]),
+            ),
+            ("failover", either(it.is_automatic, ["automatic", "manual"])),
+            ("state", either(it.is_behind, ["behind", "in-sync"])),
+        ]))
     }
 
     fn endpoint_keys(&self) -> Yaml {

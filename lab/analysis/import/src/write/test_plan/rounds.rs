@@ -159,11 +159,13 @@ impl<'a> Planner<'a> {
         self.steps.extend(turn);
     }
 
-    /// Returns the step that waits for the repair of virtual disks. Only the simulator needs it:
-    /// the test of a real cluster waits for its storage before every step.
+    /// Returns the step that waits for the repair of virtual disks and of replicated disks. Only
+    /// the simulator needs it: the test of a real cluster waits for its storage before every step.
     fn repair(&self) -> Option<Yaml> {
         let healthy = |disk| within(REPAIR_MAX, is("virtual-disk", text(disk), "healthy"));
-        let claims = Vec::from_iter(self.model.virtual_disks().map(healthy));
+        let in_sync = |disk| within(REPAIR_MAX, is("replicated-disk", text(disk), "in-sync"));
+        let copies = self.model.copies_in_sync().map(in_sync);
+        let claims = Vec::from_iter(self.model.virtual_disks().map(healthy).chain(copies));
         (!claims.is_empty()).then(|| expecting(map([("backends", list(["sim"]))]), claims))
     }
 
