@@ -16,6 +16,7 @@ use play::workload::CachedName;
 use sim::{Options, Session, World};
 
 use crate::Error;
+use crate::copies::Copies;
 use crate::failure::Failure;
 use crate::pauses::{StoragePause, longest_hold};
 use crate::remedy::{Effect, Remedy};
@@ -44,6 +45,7 @@ pub(crate) struct Role {
     /// Whether the role or its failover cluster instance has a disk, or is a virtual machine on a
     /// shared volume.
     pub(crate) has_storage: bool,
+    pub(crate) copies: Copies,
     /// The role's resources that are online before the failure.
     needs: BTreeSet<ResourceId>,
     /// The role's names as a client has resolved them before the failure.
@@ -224,12 +226,14 @@ impl Baseline {
         })
     }
 
-    /// Returns the names of the arrays that are not Storage Spaces Direct pools.
+    /// Returns the names of the arrays that are at one place: no Storage Spaces Direct pools, and
+    /// none whose disks are all replicated.
     pub(crate) fn arrays(&self) -> impl Iterator<Item = &String> {
         self.lab
             .storage
             .iter()
             .filter(|it| it.pool.is_none())
+            .filter(|it| it.luns.is_empty() || it.luns.iter().any(|it| it.replication.is_none()))
             .map(|it| &it.name)
     }
 
@@ -345,6 +349,7 @@ fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
+            copies: Copies::of(*id, session.world()),
             names: online()
                 .filter_map(|it| CachedName::of(session.world(), it.1))
                 .collect(),

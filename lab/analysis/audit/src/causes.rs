@@ -6,7 +6,9 @@ use base::GroupId;
 use file::model::NetworkRole;
 
 use crate::baseline::Baseline;
-use crate::failure::FailureKind::{Adapter, Array, Drain, Network, Node, Resource, Site, Witness};
+use crate::failure::FailureKind::{
+    Adapter, Array, Drain, Network, Node, Resource, Site, Split, Witness,
+};
 use crate::failure::{Failure, Part};
 use crate::trial::Outcome;
 
@@ -80,6 +82,15 @@ const ARRAY_LOST: Cause<'_> = Cause {
     text: "the array is lost too",
     change: "Move the array off that node or site, or replicate its disks.",
 };
+const COPY_BEHIND: Cause<'_> = Cause {
+    text: "the copy at the other site is not in sync",
+    change: "Let it catch up (Get-SRGroup, Sync-SRGroup), and audit again.",
+};
+const COPY_MANUAL: Cause<'_> = Cause {
+    text: "the copy at the other site does not take over by itself",
+    change: "Replicate synchronously, or plan a failover by hand (Set-SRPartnership) that accepts \
+             the loss of the last writes.",
+};
 const POOL_LOST: Cause<'_> = Cause {
     text: "too little of the pool remains",
     change: "Repair the pool, or give the virtual disks one more copy on one more node.",
@@ -147,6 +158,13 @@ impl Harm<'_> {
             .any(|it| self.baseline.array.is_among(&it.nodes, it.kind == Site));
         let networks = self.networks_of(role);
         let can_serve = |node: &String| networks.iter().any(|it| self.reaches(node, it));
+        let copies = &self.baseline.roles[&role].copies;
+        let stays = |node: &&String| !self.losses().any(|it| it.nodes.contains(node));
+        let needs_copy = self.failure.has(&[Network, Split])
+            || !self
+                .members()
+                .filter(stays)
+                .any(|it| copies.is_at_source(it));
         match () {
             () if self.outcome.undrained.contains(&role) => self
                 .outcome
@@ -156,6 +174,8 @@ impl Harm<'_> {
             () if self.baseline.roles[&role].is_in_instance && self.failure.has(&[Resource]) => {
                 REPLICA_IN_INSTANCE
             }
+            () if needs_copy && copies.is_behind() => COPY_BEHIND,
+            () if needs_copy && copies.is_manual() => COPY_MANUAL,
             () if has_storage && takes_array => ARRAY_LOST,
             () if has_storage && self.outcome.has_lost_pool => POOL_LOST,
             () if !networks.is_empty() && !self.members().any(can_serve) => NO_ADDRESS,

@@ -41,6 +41,7 @@ impl Report {
         let closing = self.closing_lines();
         body.extend(closing.iter().map(|it| format!("<p>{}</p>\n", Text(it))));
         body.extend((!self.failures.is_empty()).then(|| self.matrix(&link)));
+        body += &list(&self.site_losses());
         body += &list(&self.overlaps());
         body.extend(self.remarks().iter().map(list));
         body.extend(replayed.first().map(|_| "<h2>Replays</h2>"));

@@ -11,6 +11,7 @@
 mod accepted;
 mod baseline;
 mod causes;
+mod copies;
 mod failure;
 mod findings;
 mod headline;
@@ -33,6 +34,7 @@ use findings::Diagnosis;
 use symmetry::Symmetry;
 
 pub use accepted::Accepted;
+pub use copies::DataAtRisk;
 pub use failure::FailureKind;
 pub use pauses::StoragePause;
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};

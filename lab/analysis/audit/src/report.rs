@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use crate::accepted::Accepted;
 use crate::baseline::Baseline;
+use crate::copies::DataAtRisk;
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
 use crate::pauses::StoragePause;
@@ -136,6 +137,10 @@ pub struct Played {
     pub stops_cluster: bool,
     /// The roles that are down at any time.
     pub outages: BTreeMap<String, Outage>,
+    /// The roles whose replicated disks lose all nodes of their source, with the writes that only
+    /// those had.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub data_at_risk: BTreeMap<String, DataAtRisk>,
     /// The roles that a drain leaves on its node.
     pub undrained: Vec<String>,
     /// The condition under which this outcome occurs, if the failure can also end better.
@@ -311,7 +316,15 @@ impl Report {
                 .find(|it| it.id == u32::from(id.number()));
             member.map_or_else(|| id.to_string(), |it| subject.name(&it.name).to_owned())
         };
+        let parts = case.failure.parts.iter();
+        let lost = parts.filter(|it| matches!(it.kind, FailureKind::Node | FailureKind::Site));
+        let lost = Vec::from_iter(lost.flat_map(|it| it.nodes.clone()));
+        let at_risk = baseline.roles.values().filter_map(|it| {
+            let risk = it.copies.at_risk(&lost)?;
+            Some((subject.name(&it.name).to_owned(), risk))
+        });
         self.failures.push(Played {
+            data_at_risk: at_risk.collect(),
             like: case.like,
             timeline: if case.is_played {
                 case.outcome.timeline.rows(name, node)

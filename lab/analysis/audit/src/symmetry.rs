@@ -127,7 +127,8 @@ impl Symmetry {
     }
 }
 
-/// Returns a key that is equal for nodes with the same state, votes, machine settings and adapters.
+/// Returns a key that is equal for nodes with the same state, votes, machine settings, adapters and
+/// copies of replicated disks.
 fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> String {
     let adapters = snapshot
         .interfaces
@@ -147,9 +148,20 @@ fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> Strin
         )
     });
     let votes = ["NodeWeight", "DynamicWeight"].map(|it| node.properties.get(it));
+    let units = baseline.lab.storage.iter().flat_map(|it| &it.luns);
+    let sides = units
+        .filter_map(|it| it.replication.as_ref())
+        .map(|it| [&it.source, &it.destination].map(|it| it.contains(&node.name)));
+    let sides = Vec::from_iter(sides);
     format!(
         "{:?}",
-        (node.state, votes, machine, adapters.collect::<Vec<_>>())
+        (
+            node.state,
+            votes,
+            machine,
+            adapters.collect::<Vec<_>>(),
+            sides
+        )
     )
 }
 

@@ -268,7 +268,7 @@ impl fmt::Display for Report {
                 .first()
                 .map(|_| format!("\n{}\n", closing.join("\n"))),
         );
-        [self.overlaps(), self.survived()]
+        [self.site_losses(), self.overlaps(), self.survived()]
             .iter()
             .chain(&self.remarks())
             .try_for_each(|it| section(it, &mut text))?;

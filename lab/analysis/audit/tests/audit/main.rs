@@ -11,6 +11,7 @@ mod pauses;
 mod plans;
 mod present;
 mod probes;
+mod replicated;
 mod sql;
 mod windows;
 

@@ -199,6 +199,31 @@ impl Cluster {
         self
     }
 
+    /// Storage Replica for the role that was added last, which N1 owns. N2 owns the destination.
+    pub(crate) fn replicated(mut self) -> Self {
+        self.resource("Log 1", "Physical Disk", "");
+        self.resource("Replication 1", "Storage Replica", "([Log 1])");
+        self.parameter("Replication 1", "ReplicationGroupName", "RG1");
+        self.group("769ed871-af03-5f7f-9766-5bc4fa35ff25", 2);
+        self.resource("Data 2", "Physical Disk", "");
+        self.resource("Log 2", "Physical Disk", "");
+        self.resource("Replication 2", "Storage Replica", "([Log 2])");
+        self.parameter("Replication 2", "ReplicationGroupName", "RG2");
+        self
+    }
+
+    /// One more disk in the group that was added last.
+    pub(crate) fn disk(mut self, name: &str) -> Self {
+        self.resource(name, "Physical Disk", "");
+        self
+    }
+
+    /// The group with the log of a shared volume, which N1 owns.
+    pub(crate) fn log_group(mut self) -> Self {
+        self.group("0c5d2a9e-3b1f-4c57-9d0a-6f1e8b7a4c21", 1);
+        self
+    }
+
     /// N1 is its primary and N2 the automatic partner; the other replicas are asynchronous.
     pub(crate) fn availability_group(mut self, name: &str) -> Self {
         let listener = format!("{name}_listener");

@@ -1,0 +1,136 @@
+//! Says which writes only one site has, for the roles on replicated disks.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use base::GroupId;
+use file::model::{CopyState, Replication};
+use import::some_of;
+use serde::Serialize;
+use sim::World;
+
+use crate::report::{Outage, Played, Report};
+use crate::text::{Line, Section};
+
+/// The acknowledged writes of a role that the loss of a site takes with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DataAtRisk {
+    /// The copy at another site has every write.
+    None,
+    /// The copy is asynchronous, and lacks the last writes.
+    LastWrites,
+    /// The copy lacks all writes since it fell behind.
+    SinceBehind,
+}
+
+impl fmt::Display for DataAtRisk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::None => "no write is lost",
+            Self::LastWrites => "the last writes are lost, as the copy is asynchronous",
+            Self::SinceBehind => "all writes since the copy fell behind are lost",
+        })
+    }
+}
+
+/// The replicated disks that a role writes to.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Copies {
+    disks: Vec<Disk>,
+}
+
+#[derive(Clone, Debug)]
+struct Disk {
+    /// The nodes of the source.
+    source: Vec<String>,
+    risk: DataAtRisk,
+    is_automatic: bool,
+}
+
+impl Copies {
+    pub(crate) fn of(role: GroupId, world: &World) -> Self {
+        let plan = &world.plan;
+        if plan.products.replicated.is_empty() {
+            return Self::default();
+        }
+        let written = plan.model.of_group(role);
+        let written = written.flat_map(|(id, _)| plan.written_disks(id));
+        let disk = |id| {
+            let Replication {
+                is_synchronous,
+                is_automatic,
+                ..
+            } = *plan.products.replicated.get(&id)?;
+            let now = world.outside.products().replicated_disk(id)?;
+            Some(Disk {
+                source: now
+                    .source()
+                    .iter()
+                    .map(|it| plan.names.of_node(it))
+                    .collect(),
+                risk: match now.state() {
+                    CopyState::InSync if is_synchronous => DataAtRisk::None,
+                    CopyState::InSync => DataAtRisk::LastWrites,
+                    CopyState::CatchingUp | CopyState::Behind => DataAtRisk::SinceBehind,
+                },
+                is_automatic,
+            })
+        };
+        Self {
+            disks: written.filter_map(disk).collect(),
+        }
+    }
+
+    /// Returns the most that is lost with these nodes; `None` unless they are all of a source.
+    pub(crate) fn at_risk(&self, lost: &[String]) -> Option<DataAtRisk> {
+        let all = self.disks.iter();
+        let hit = all.filter(|it| it.source.iter().all(|it| lost.contains(it)));
+        hit.map(|it| it.risk).max()
+    }
+
+    pub(crate) fn is_behind(&self) -> bool {
+        self.disks
+            .iter()
+            .any(|it| it.risk == DataAtRisk::SinceBehind)
+    }
+
+    pub(crate) fn is_manual(&self) -> bool {
+        self.disks.iter().any(|it| !it.is_automatic)
+    }
+
+    /// Returns whether a node reaches the writable copy of each disk.
+    pub(crate) fn is_at_source(&self, node: &String) -> bool {
+        self.disks.iter().all(|it| it.source.contains(node))
+    }
+}
+
+impl Report {
+    /// Describes the outage and the data at risk, for each failure that takes a whole source.
+    pub(crate) fn site_losses(&self) -> Section {
+        let lines = self.failures.iter().flat_map(site_loss).map(Line::from);
+        ("Replicated disks", lines.collect())
+    }
+}
+
+fn site_loss(played: &Played) -> Vec<String> {
+    let mut alike = BTreeMap::<_, Vec<String>>::new();
+    for (role, risk) in &played.data_at_risk {
+        let key = (*risk, played.stops_cluster || played.harms(role));
+        alike.entry(key).or_default().push(role.clone());
+    }
+    let line = |((risk, stays_down), roles): ((DataAtRisk, bool), Vec<String>)| {
+        let outages = roles.iter().filter_map(|it| played.outages.get(it));
+        let outage = match (stays_down, Outage::longest(outages)) {
+            (true, _) => "down until somebody acts".to_owned(),
+            (false, Some(time)) => format!("down for {time}"),
+            (false, None) => "no outage".to_owned(),
+        };
+        format!(
+            "when {}: {}: {outage}; {risk}",
+            played.failure,
+            some_of(&roles)
+        )
+    };
+    alike.into_iter().map(line).collect()
+}

@@ -1,0 +1,143 @@
+//! Stretch clusters with Storage Replica.
+
+use audit::{DataAtRisk, Options, Played, Report, Verdict};
+use serde_json::json;
+
+use super::windows::{Cluster, Witness};
+
+const ROLE: &str = "File Server (FS1)";
+
+fn two_sites() -> Cluster {
+    Cluster::new("2022", 4, 2, Witness::Cloud)
+}
+
+fn file_server() -> Cluster {
+    two_sites().server("File Server", "FS1", 1)
+}
+
+/// Adds what Get-SRGroup and Get-SRPartnership list.
+fn listed(mut cluster: Cluster, mode: &str, status: &str, volume: &str) -> Cluster {
+    let groups = [("RG1", true), ("RG2", false)].map(|(name, is_source)| {
+        json!({
+            "Name": name, "IsPrimary": is_source, "IsAutoFailover": mode == "Synchronous",
+            "ReplicationMode": mode, "ReplicationStatus": status,
+            "DataVolumes": if is_source { volume } else { "" },
+        })
+    });
+    cluster.file["SRGroup"] = json!(groups);
+    cluster.file["SRPartnership"] = json!([{ "SourceRGName": "RG1", "DestinationRGName": "RG2" }]);
+    cluster
+}
+
+fn audit(mode: &str, status: &str) -> Report {
+    listed(file_server().replicated(), mode, status, "E:").audit(&Options::default())
+}
+
+fn loss_of_source(report: &Report) -> &Played {
+    let mut hits = report
+        .failures
+        .iter()
+        .filter(|it| !it.data_at_risk.is_empty());
+    let hit = hits.next().unwrap_or_else(|| panic!("{report}"));
+    assert!(hits.next().is_none(), "{report}");
+    hit
+}
+
+#[test]
+fn a_synchronous_copy_in_sync_survives_the_loss_of_its_source() {
+    let report = audit("Synchronous", "ContinuouslyReplicating");
+    assert_eq!(report.verdict, Verdict::Passed, "{report}");
+    assert!(
+        report.findings.is_empty() && report.caveats.is_empty(),
+        "{report}"
+    );
+    assert!(report.failures.iter().all(|it| !it.does_harm()), "{report}");
+    let loss = loss_of_source(&report);
+    assert_eq!(loss.data_at_risk[ROLE], DataAtRisk::None);
+    assert!(loss.outages[ROLE].seconds > 20.0);
+    assert!(
+        report.to_string().contains("; no write is lost"),
+        "{report}"
+    );
+}
+
+#[test]
+fn other_copies_leave_the_role_down_and_data_at_risk() {
+    for (mode, status, risk, cause) in [
+        (
+            "Asynchronous",
+            "ContinuouslyReplicating_InRPO",
+            DataAtRisk::LastWrites,
+            "by itself",
+        ),
+        (
+            "Synchronous",
+            "WaitingForDestination",
+            DataAtRisk::SinceBehind,
+            "not in sync",
+        ),
+        (
+            "Synchronous",
+            "InitialBlockCopy",
+            DataAtRisk::SinceBehind,
+            "not in sync",
+        ),
+    ] {
+        let report = audit(mode, status);
+        let loss = loss_of_source(&report);
+        assert_eq!(loss.data_at_risk[ROLE], risk);
+        assert!(loss.outages[ROLE].stays_down, "{report}");
+        assert!(!report.findings.is_empty(), "{report}");
+        assert!(
+            report.findings.iter().all(|it| it.cause.contains(cause)),
+            "{report}"
+        );
+        let is_named = report.summary().contains("not in sync");
+        assert_eq!(is_named, risk == DataAtRisk::SinceBehind, "{report}");
+    }
+}
+
+#[test]
+fn a_state_that_was_not_collected_is_assumed_in_the_headline() {
+    let summary = file_server()
+        .replicated()
+        .audit(&Options::default())
+        .summary();
+    assert!(summary.starts_with("passed"), "{summary}");
+    assert!(
+        summary.contains("assumed to be synchronous and in sync"),
+        "{summary}"
+    );
+}
+
+#[test]
+fn a_disk_without_a_copy_prevents_a_pass() {
+    let cluster = file_server().disk("Archive").replicated();
+    let report =
+        listed(cluster, "Synchronous", "ContinuouslyReplicating", "E:").audit(&Options::default());
+    assert_eq!(report.verdict, Verdict::Inconclusive, "{report}");
+    assert!(
+        report
+            .summary()
+            .contains("which disks Storage Replica copies"),
+        "{report}"
+    );
+}
+
+#[test]
+fn guests_on_a_replicated_shared_volume_share_its_risk() {
+    let cluster = two_sites().hyper_v().log_group().replicated();
+    let volume = r"C:\ClusterStorage\guests\";
+    let report = listed(
+        cluster,
+        "Asynchronous",
+        "ContinuouslyReplicating_InRPO",
+        volume,
+    );
+    let report = report.audit(&Options::default());
+    assert_eq!(report.verdict, Verdict::Passed, "{report}");
+    let loss = loss_of_source(&report);
+    for guest in ["vm1", "vm2", "vm3", "vm4"] {
+        assert_eq!(loss.data_at_risk[guest], DataAtRisk::LastWrites, "{report}");
+    }
+}
