@@ -56,16 +56,19 @@ pub(crate) fn status(
     status["events"] = after
         .map_or(Vec::new(), |[after, _]| events(world, node, after))
         .into();
-    if with_storage && !world.plan.products.pools.is_empty() {
-        let disks = world
-            .plan
-            .products
-            .pools
-            .iter()
-            .flat_map(|it| it.disks.keys());
-        let spaces = world.outside.products().spaces();
+    let (planned, products) = (&world.plan.products, world.outside.products());
+    if with_storage && !(planned.pools.is_empty() && planned.replicated.is_empty()) {
+        let disks = planned.pools.iter().flat_map(|it| it.disks.keys());
+        let spaces = products.spaces();
         let degraded = disks.filter(|it| spaces.disk(**it) != admin::VirtualDiskState::Healthy);
-        status["degraded"] = degraded.map(|it| names.of_disk(*it)).collect();
+        let behind = planned.replicated.keys().filter(|it| {
+            let disk = products.replicated_disk(**it);
+            disk.is_some_and(|it| it.state() != file::model::CopyState::InSync)
+        });
+        status["degraded"] = degraded
+            .chain(behind)
+            .map(|it| names.of_disk(*it))
+            .collect();
     }
     status
 }

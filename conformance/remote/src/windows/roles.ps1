@@ -41,12 +41,21 @@ function Get-RoleState {
     }
 }
 
-# Windows refuses a drain while a virtual disk of Storage Spaces Direct lacks a copy.
+# Windows refuses a drain while a virtual disk of Storage Spaces Direct lacks a copy, and a move
+# to the other site while Storage Replica is not in sync.
 function Get-StorageState {
-    if (-not (Get-Cluster).S2DEnabled) { return @{} }
-    @{ degraded = @(foreach ($it in Get-VirtualDisk) {
-        if ("$($it.HealthStatus)" -in 'Warning', 'Unhealthy') { "$($it.FriendlyName)" }
-    }) }
+    if ($null -eq $Known.IsReplicated) {
+        $Known.IsReplicated = [bool]@(Get-ClusterResource | Where-Object { $_.ResourceType.Name -eq 'Storage Replica' })
+    }
+    $isPooled = (Get-Cluster).S2DEnabled
+    if (-not $isPooled -and -not $Known.IsReplicated) { return @{} }
+    $disks = @(if ($isPooled) { Get-VirtualDisk })
+    $copies = @(if ($Known.IsReplicated) { Get-SRGroup })
+    $inSync = 'ContinuouslyReplicating', 'ContinuouslyReplicating_InRPO'
+    @{ degraded = @(
+        foreach ($it in $disks) { if ("$($it.HealthStatus)" -in 'Warning', 'Unhealthy') { "$($it.FriendlyName)" } }
+        foreach ($it in $copies) { if ("$($it.ReplicationStatus)" -notin $inSync) { "$($it.Name) (Storage Replica)" } }
+    ) }
 }
 
 # Microsoft documents that this cmdlet needs CredSSP in a remote session, but not the error without
