@@ -161,11 +161,8 @@ pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<(u16, Str
             to,
             cause,
         } if from != to => {
-            return moved(
-                &names.of_group(group),
-                [from, to].map(|it| names.of_node(it)),
-                cause,
-            );
+            let nodes = [from, to].map(|it| names.of_node(it));
+            return moved(&names.of_group(group), nodes, cause);
         }
         _ => return Vec::new(),
     };
