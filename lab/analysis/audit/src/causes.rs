@@ -73,6 +73,10 @@ const NO_TAKER: Cause<'_> = Cause {
     text: "no other node takes the role",
     change: "Make one more node a possible owner of the role.",
 };
+const NO_OWNER: Cause<'_> = Cause {
+    text: "no remaining node is a possible owner",
+    change: "Make a node outside what fails a possible owner of the role.",
+};
 const REPLICA_IN_INSTANCE: Cause<'_> = Cause {
     text: "a replica in a failover cluster instance has no automatic failover",
     change: "If the group fails while its instance runs, move the instance to another node by \
@@ -84,7 +88,8 @@ const ARRAY_LOST: Cause<'_> = Cause {
 };
 const COPY_BEHIND: Cause<'_> = Cause {
     text: "the copy at the other site is not in sync",
-    change: "Let it catch up (Get-SRGroup, Sync-SRGroup), and audit again.",
+    change: "Bring its nodes and link back, let it catch up (Get-SRGroup, Sync-SRGroup), and audit \
+             again.",
 };
 const COPY_MANUAL: Cause<'_> = Cause {
     text: "the copy at the other site does not take over by itself",
@@ -174,6 +179,7 @@ impl Harm<'_> {
             () if self.baseline.roles[&role].is_in_instance && self.failure.has(&[Resource]) => {
                 REPLICA_IN_INSTANCE
             }
+            () if !self.members().any(|it| self.remains_as_owner(it, role)) => NO_OWNER,
             () if needs_copy && copies.is_behind() => COPY_BEHIND,
             () if needs_copy && copies.is_manual() => COPY_MANUAL,
             () if has_storage && takes_array => ARRAY_LOST,
@@ -202,6 +208,15 @@ impl Harm<'_> {
             text: self.baseline.defects.get(&kind)?,
             change: "Repair that, and audit again.",
         })
+    }
+
+    /// Returns whether a node may own a role, and still reaches a network after the failure.
+    fn remains_as_owner(&self, node: &String, role: GroupId) -> bool {
+        let resources = self.baseline.snapshot.iter().flat_map(|it| &it.resources);
+        let mut own = resources.filter(|it| it.group == self.baseline.roles[&role].name);
+        let mut networks = self.baseline.lab.networks.iter();
+        own.all(|it| it.possible_owners.contains(node))
+            && (self.failure.has(&[Resource]) || networks.any(|it| self.reaches(node, &it.name)))
     }
 
     fn leaves_only_nonvoters(&self) -> bool {

@@ -123,6 +123,7 @@ fn site_loss(played: &Played) -> Vec<String> {
         let outages = roles.iter().filter_map(|it| played.outages.get(it));
         let outage = match (stays_down, Outage::longest(outages)) {
             (true, _) => "down until somebody acts".to_owned(),
+            (false, Some(time)) if roles.len() > 1 => format!("down for up to {time}"),
             (false, Some(time)) => format!("down for {time}"),
             (false, None) => "no outage".to_owned(),
         };

@@ -316,7 +316,10 @@ fn of_zones(zones: &Zones) -> Vec<Part> {
     } else {
         usize::MAX
     };
+    let last = zones.last_site.iter();
+    let last = last.map(|(name, nodes)| Part::new(FailureKind::Site, nodes, name));
     of(FailureKind::Site)
+        .chain(last)
         .chain(of(FailureKind::Split).take(splits))
         .collect()
 }

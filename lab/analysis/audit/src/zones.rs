@@ -18,6 +18,8 @@ const OUTSIDE: &str = "outside";
 pub(crate) struct Zones {
     pub(crate) members: BTreeMap<String, Vec<String>>,
     pub(crate) are_racks: bool,
+    /// The only site with members, if all nodes of the other sites are down.
+    pub(crate) last_site: Option<(String, Vec<String>)>,
 }
 
 impl Zones {
@@ -61,7 +63,16 @@ impl Zones {
         let rack = |node: &String| domain_of(snapshot, node, FaultDomainKind::Rack);
         let network = |node: &String| clients().find(|it| !is_common && is_on(node, it)).cloned();
         let found = by(&site, false).or_else(|| by(&rack, true));
-        found.or_else(|| by(&network, false)).unwrap_or_default()
+        let zones = found.or_else(|| by(&network, false)).unwrap_or_default();
+        let is_last = |own: &String| {
+            let mut sites = snapshot.nodes.iter().filter_map(|it| site(&it.name));
+            sites.any(|it| it != *own) && members().all(|it| site(it).as_ref() == Some(own))
+        };
+        let last = members().find_map(site).filter(is_last);
+        Self {
+            last_site: last.map(|it| (it, members().cloned().collect())),
+            ..zones
+        }
     }
 
     /// Returns the members of each site; none if the zones are racks.

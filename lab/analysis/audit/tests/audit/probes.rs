@@ -26,7 +26,8 @@ fn an_address_that_moves_within_a_subnet_needs_a_probe_port() {
         summary.starts_with("inconclusive: clients do not reach"),
         "{report}"
     );
-    assert!(summary.ends_with(": SQL Server (PAY)"), "{summary}");
+    let rest = ": SQL Server (PAY); outages lack the 10 to 15 s";
+    assert!(summary.contains(rest), "{summary}");
     assert_eq!(
         audit(2, &[("HR", "0"), ("PAY", "0")]).verdict,
         Verdict::Passed

@@ -141,3 +141,53 @@ fn guests_on_a_replicated_shared_volume_share_its_risk() {
         assert_eq!(loss.data_at_risk[guest], DataAtRisk::LastWrites, "{report}");
     }
 }
+
+/// The fixture is a whole file of the collector, with sites and possible owners.
+fn collected(change: impl FnOnce(Cluster) -> Cluster) -> Report {
+    let mut cluster = two_sites();
+    let text = include_str!("../../../../../fixtures/audit/storage-replica-5.json");
+    cluster.file = serde_json::from_str(text).unwrap();
+    let fail_on = vec![audit::FailureKind::Site];
+    change(cluster).audit(&Options {
+        fail_on,
+        ..Options::default()
+    })
+}
+
+#[test]
+fn the_last_site_is_judged_while_the_other_is_down() {
+    let report = collected(|mut cluster| {
+        for node in ["ash", "fir"] {
+            cluster = cluster.with("ClusterNode", node, "State", "Down");
+            cluster = cluster.with("ClusterNode", node, "DynamicWeight", "0");
+        }
+        let cluster = cluster.with(
+            "ClusterNetwork",
+            "Cluster Network 2",
+            "State",
+            "Unavailable",
+        );
+        let destination = "769ed871-af03-5f7f-9766-5bc4fa35ff25";
+        let cluster = cluster.with("ClusterGroup", destination, "OwnerNode", "oak");
+        cluster.with(
+            "SRGroup",
+            "Replication 1",
+            "ReplicationStatus",
+            "WaitingForDestination",
+        )
+    });
+    assert_eq!(report.verdict, Verdict::Failed, "{report}");
+    assert_eq!(
+        loss_of_source(&report).data_at_risk["FS1"],
+        DataAtRisk::SinceBehind
+    );
+}
+
+#[test]
+fn a_role_that_is_tied_to_one_site_is_not_blamed_on_its_addresses() {
+    let server = r"File Server (\\FS1)";
+    let report = collected(|it| it.with("PossibleOwners", server, "OwnerNodes", ["oak", "elm"]));
+    assert_eq!(report.verdict, Verdict::Failed, "{report}");
+    let mut causes = report.findings.iter().map(|it| &it.cause);
+    assert!(causes.all(|it| it.contains("possible owner")), "{report}");
+}

@@ -176,6 +176,7 @@ impl Model {
         self.omit_unusable_addresses();
         self.omit_loose_addresses();
         self.check_probe_ports();
+        self.check_mixed_networks();
         self.adapt_properties();
         for (Unknown { fact, .. }, about) in &self.unknowns.found {
             let text = format!("{} ({})", fact.usual(), fact.command());

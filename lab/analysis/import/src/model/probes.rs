@@ -5,6 +5,7 @@ use admin::{GroupState, Value};
 use base::restype::ResourceKind;
 
 use super::{Model, kind_of};
+use crate::notes::NoteKind;
 
 /// The private property with the port on which an address answers a load balancer.
 pub const PROBE_PORT: &str = "ProbePort";
@@ -45,6 +46,20 @@ impl Model {
                     &role,
                 ),
             }
+        }
+    }
+
+    /// Adds a note on the networks in which only some addresses have a probe port. They get no load
+    /// balancer, with which the other roles would be down before any failure.
+    pub(super) fn check_mixed_networks(&mut self) {
+        let probed = self.addresses_of_roles().filter(|it| port(it) > Some(0));
+        let mixed = probed
+            .filter_map(network)
+            .filter(|it| !self.is_balanced(it));
+        for name in Vec::from_iter(mixed) {
+            let text = "outages lack the 10 to 15 s of a load balancer, as not every address here \
+                        has a ProbePort";
+            self.notes.add_caveat(NoteKind::NotModelled, text, &name);
         }
     }
 

@@ -39,6 +39,10 @@ struct End<'a> {
 }
 
 impl End<'_> {
+    fn is_behind(&self) -> bool {
+        !self.is_online || self.listed.and_then(|it| it.is_in_sync) == Some(false)
+    }
+
     fn is_source(&self) -> bool {
         let listed = self.listed.and_then(|it| it.is_source);
         self.serves && listed.unwrap_or(true)
@@ -58,16 +62,23 @@ impl Model {
             && destinations.windows(2).all(|it| it[0].nodes == it[1].nodes);
         for source in sources {
             let partner = source.listed.and_then(|it| it.partner.as_ref());
+            let is_apart = |it: &End<'_>| it.nodes.iter().all(|it| !source.nodes.contains(it));
             let fits = |it: &End<'_>| {
                 let is_named = |name: &String| it.listed.is_some_and(|it| it.name == *name);
                 partner.map_or(are_alike, is_named)
                     && !it.serves
                     // The role may have a disk that is not replicated.
                     && it.disks.len() == source.disks.len()
-                    && it.nodes.iter().all(|it| !source.nodes.contains(it))
+                    && (is_apart(it) || it.is_behind() || source.is_behind())
             };
             if let Some(at) = destinations.iter().position(fits) {
-                self.replicate(&source, &destinations.remove(at));
+                let mut destination = destinations.remove(at);
+                // While its site is down, a node of the source may own the destination's group.
+                if !is_apart(&destination) {
+                    let all = self.snapshot.nodes.iter().map(|it| it.name.clone());
+                    destination.nodes = all.filter(|it| !source.nodes.contains(it)).collect();
+                }
+                self.replicate(&source, &destination);
             }
         }
     }
@@ -167,7 +178,7 @@ impl Model {
             listed.into_iter().flatten().filter_map(value).min()
         };
         let (is_synchronous, is_in_sync) = (all(|it| it.is_synchronous), all(|it| it.is_in_sync));
-        let is_behind = is_in_sync == Some(false) || !source.is_online || !destination.is_online;
+        let is_behind = source.is_behind() || destination.is_behind();
         let caveat = match (is_behind, is_synchronous.and(is_in_sync)) {
             (true, _) => {
                 Some("the copy of Storage Replica is not in sync, and is taken to stay so")
