@@ -179,9 +179,9 @@ impl Harm<'_> {
             () if self.baseline.roles[&role].is_in_instance && self.failure.has(&[Resource]) => {
                 REPLICA_IN_INSTANCE
             }
-            () if !self.members().any(|it| self.remains_as_owner(it, role)) => NO_OWNER,
             () if needs_copy && copies.is_behind() => COPY_BEHIND,
             () if needs_copy && copies.is_manual() => COPY_MANUAL,
+            () if !self.members().any(|it| self.remains_as_owner(it, role)) => NO_OWNER,
             () if has_storage && takes_array => ARRAY_LOST,
             () if has_storage && self.outcome.has_lost_pool => POOL_LOST,
             () if !networks.is_empty() && !self.members().any(can_serve) => NO_ADDRESS,
