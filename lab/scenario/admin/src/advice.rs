@@ -4,6 +4,8 @@
 mod found;
 mod sql;
 
+use std::collections::BTreeMap;
+
 use crate::snapshot::{NetworkInfo, ResourceInfo};
 use crate::{
     FaultDomainKind, GroupState, Kind, NetworkState, NodeState, Properties, ResourceState,
@@ -59,7 +61,7 @@ type Check = (
     fn(&Snapshot) -> Found,
 );
 
-const CHECKS: [Check; 23] = [
+const CHECKS: [Check; 24] = [
     (
         "no-witness",
         true,
@@ -168,6 +170,13 @@ const CHECKS: [Check; 23] = [
          HostRecordTTL 300 are advised for them",
         HADR,
         slow_listeners,
+    ),
+    (
+        "shared-probe-port",
+        true,
+        "addresses of one network share a ProbePort, so they cannot be online on one node",
+        HADR,
+        shared_probe_ports,
     ),
     (
         "name-unwell",
@@ -417,6 +426,17 @@ fn slow_listeners(snapshot: &Snapshot) -> Found {
             .iter()
             .filter(|it| !it.core && has_choice(it) && is_slow(&it.private)),
     )
+}
+
+fn shared_probe_ports(snapshot: &Snapshot) -> Found {
+    let mut by_port = BTreeMap::<_, Vec<&ResourceInfo>>::new();
+    for it in &snapshot.resources {
+        if let Some(port) = number(&it.private, "ProbePort").filter(|it| *it > 0) {
+            let network = it.private.get("Network").map(Value::to_string);
+            by_port.entry((network, port)).or_default().push(it);
+        }
+    }
+    names(by_port.into_values().filter(|it| it.len() > 1).flatten())
 }
 
 fn unwell_names(snapshot: &Snapshot) -> Found {

@@ -64,3 +64,24 @@ fn probe_ports_of_their_own_pass() {
     assert!(report.findings.is_empty() && !failure(&report, "node N1 fails").does_harm());
     assert!(!report.to_string().contains("ProbePort"), "{report}");
 }
+
+#[test]
+fn a_shared_probe_port_is_named_even_if_other_nodes_take_the_role() {
+    for (subnets, is_named) in [(1, true), (2, false)] {
+        let mut cluster = Cluster::new("2022", 4, subnets, Witness::Cloud)
+            .server("SQL Server", "HR", 1)
+            .server("SQL Server", "PAY", 2);
+        for (name, subnet) in [("HR", 1), ("PAY", subnets)] {
+            let address = format!("IP Address {subnet} ({name})");
+            cluster.parameter(&address, "ProbePort", "59999");
+            cluster.parameter(&address, "Network", &format!("Cluster Network {subnet}"));
+        }
+        let report = cluster.audit(&Options::default());
+        let mut checks = report.advice.iter().map(|it| &it.check);
+        assert_eq!(
+            checks.any(|it| it == "shared-probe-port"),
+            is_named,
+            "{report}"
+        );
+    }
+}
