@@ -349,7 +349,7 @@ fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
-            copies: Copies::of(*id, session.world()),
+            copies: Copies::of(*id, session.world(), observer.quorate()),
             names: online()
                 .filter_map(|it| CachedName::of(session.world(), it.1))
                 .collect(),

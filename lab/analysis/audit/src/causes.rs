@@ -88,8 +88,7 @@ const ARRAY_LOST: Cause<'_> = Cause {
 };
 const COPY_BEHIND: Cause<'_> = Cause {
     text: "the copy at the other site is not in sync",
-    change: "Bring its nodes and link back, let it catch up (Get-SRGroup, Sync-SRGroup), and audit \
-             again.",
+    change: "Find out why (Get-SRGroup), let it catch up (Sync-SRGroup), and audit again.",
 };
 const COPY_MANUAL: Cause<'_> = Cause {
     text: "the copy at the other site does not take over by itself",

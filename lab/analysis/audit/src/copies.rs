@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use base::GroupId;
+use base::{GroupId, NodeSet};
 use file::model::{CopyState, Replication};
 use import::some_of;
 use serde::Serialize;
@@ -42,14 +42,14 @@ pub(crate) struct Copies {
 
 #[derive(Clone, Debug)]
 struct Disk {
-    /// The nodes of the source.
+    /// The nodes of the source that are up.
     source: Vec<String>,
     risk: DataAtRisk,
     is_automatic: bool,
 }
 
 impl Copies {
-    pub(crate) fn of(role: GroupId, world: &World) -> Self {
+    pub(crate) fn of(role: GroupId, world: &World, members: NodeSet) -> Self {
         let plan = &world.plan;
         if plan.products.replicated.is_empty() {
             return Self::default();
@@ -66,6 +66,7 @@ impl Copies {
             Some(Disk {
                 source: now
                     .source()
+                    .intersection(members)
                     .iter()
                     .map(|it| plan.names.of_node(it))
                     .collect(),

@@ -180,6 +180,18 @@ impl Part {
 }
 
 impl Failure {
+    /// Returns the same failure of a changed cluster, whose sites may have more members.
+    pub(crate) fn within(&self, zones: &Zones) -> Self {
+        let mut failure = self.clone();
+        let is_of_zone = |it: &&mut Part| matches!(it.kind, FailureKind::Site | FailureKind::Split);
+        for part in failure.parts.iter_mut().filter(is_of_zone) {
+            if let Some(nodes) = zones.members.get(&part.object) {
+                part.nodes.clone_from(nodes);
+            }
+        }
+        failure
+    }
+
     pub(crate) fn kind(&self) -> FailureKind {
         match self.parts.as_slice() {
             [only] => only.kind,

@@ -128,7 +128,7 @@ impl Diagnosis {
             false => changed,
         };
         let outcomes = in_parallel(&jobs, ("trying fixes", progress), |at| {
-            trial::worst(&changed, failures[*at])
+            trial::worst(&changed, &failures[*at].within(&changed.zones))
         })?;
         jobs.into_iter()
             .zip(outcomes)

@@ -161,10 +161,15 @@ impl Report {
     pub fn when(&self, finding: &Finding) -> String {
         let words = |at: &usize| {
             let played = &self.failures[*at];
-            played.only_if.as_ref().map_or_else(
-                || played.failure.clone(),
-                |it| format!("{} (if {it})", played.failure),
-            )
+            let mut words = played.failure.clone();
+            words.extend(played.only_if.as_ref().map(|it| format!(" (if {it})")));
+            let is_milder = finding.stops_cluster && !played.stops_cluster;
+            words
+                + if is_milder {
+                    " (the cluster goes on)"
+                } else {
+                    ""
+                }
         };
         let all = finding.failures.iter().map(words);
         first_and_rest(all, 3, |more| format!("and {more} more")).join("; ")

@@ -191,3 +191,32 @@ fn a_role_that_is_tied_to_one_site_is_not_blamed_on_its_addresses() {
     let mut causes = report.findings.iter().map(|it| &it.cause);
     assert!(causes.all(|it| it.contains("possible owner")), "{report}");
 }
+
+#[test]
+fn a_source_with_a_node_down_still_has_its_data_at_risk() {
+    let report = collected(|mut cluster| {
+        for group in ["Replication 1", "Replication 2"] {
+            cluster = cluster.with("SRGroup", group, "ReplicationMode", "Asynchronous");
+            cluster = cluster.with("SRGroup", group, "IsAutoFailover", false);
+        }
+        let cluster = cluster.with("ClusterNode", "elm", "State", "Down");
+        let cluster = cluster.with("Cluster", "CLU1", "WitnessDynamicWeight", "0");
+        cluster.with("ClusterNode", "elm", "DynamicWeight", "0")
+    });
+    let mut failures = report.failures.iter();
+    let at = failures.position(|it| it.failure == "site North fails");
+    let at = at.unwrap_or_else(|| panic!("{report}"));
+    assert_eq!(
+        report.failures[at].data_at_risk["FS1"],
+        DataAtRisk::LastWrites
+    );
+    // Starting the node does not help: it fails with its site.
+    let mut findings = report
+        .findings
+        .iter()
+        .filter(|it| it.failures.contains(&at));
+    assert!(
+        findings.all(|it| it.cause.contains("by itself")),
+        "{report}"
+    );
+}
