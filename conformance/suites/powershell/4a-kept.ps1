@@ -17,6 +17,7 @@ it 'shows the present state of a kept role and resource, whoever has changed it'
     $stopped -and (same "$($role.State) $($resource.State)" 'Online Online')
 }
 it 'shows the present owner of a kept role, and logs its move as event 1641' {
+    Set-ClusterOwnerNode -Resource prog -Owners n1, n2, n3
     $role = Get-ClusterGroup app
     $from = "$($role.OwnerNode)"
     $to = $from -eq 'n2' ? 'n1' : 'n2'
