@@ -3,13 +3,17 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use admin::{Defect, DefectKind};
 use base::{GroupId, NodeSet};
 use file::model::{CopyState, Replication};
 use import::some_of;
 use serde::Serialize;
 use sim::World;
 
+use crate::baseline::Baseline;
+use crate::failure::{Failure, FailureKind};
 use crate::report::{Outage, Played, Report};
+use crate::subject::Subject;
 use crate::text::{Line, Section};
 
 /// The acknowledged writes of a role that the loss of a site takes with it.
@@ -84,7 +88,7 @@ impl Copies {
     }
 
     /// Returns the most that is lost with these nodes; `None` unless they are all of a source.
-    pub(crate) fn at_risk(&self, lost: &[String]) -> Option<DataAtRisk> {
+    fn at_risk(&self, lost: &[String]) -> Option<DataAtRisk> {
         let all = self.disks.iter();
         let hit = all.filter(|it| it.source.iter().all(|it| lost.contains(it)));
         hit.map(|it| it.risk).max()
@@ -104,6 +108,35 @@ impl Copies {
     pub(crate) fn is_at_source(&self, node: &String) -> bool {
         self.disks.iter().all(|it| it.source.contains(node))
     }
+}
+
+/// Returns the roles whose replicated disks lose their whole source in a failure.
+pub(crate) fn at_risk(
+    subject: &Subject,
+    baseline: &Baseline,
+    failure: &Failure,
+) -> BTreeMap<String, DataAtRisk> {
+    let parts = failure.parts.iter();
+    let lost = parts.filter(|it| matches!(it.kind, FailureKind::Node | FailureKind::Site));
+    let lost = Vec::from_iter(lost.flat_map(|it| it.nodes.clone()));
+    let hit = baseline.roles.values().filter_map(|it| {
+        let risk = it.copies.at_risk(&lost)?;
+        Some((subject.name(&it.name).to_owned(), risk))
+    });
+    hit.collect()
+}
+
+/// Returns a defect if the copies of any roles are behind.
+pub(crate) fn defects(subject: &Subject, baseline: &Baseline) -> Vec<Defect> {
+    let behind = baseline.roles.values().filter(|it| it.copies.is_behind());
+    let roles = Vec::from_iter(behind.map(|it| subject.name(&it.name).to_owned()));
+    Vec::from_iter((!roles.is_empty()).then(|| Defect {
+        kind: DefectKind::Replica,
+        text: format!(
+            "the replicated disks of {} are not in sync",
+            some_of(&roles)
+        ),
+    }))
 }
 
 impl Report {

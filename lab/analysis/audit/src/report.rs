@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::accepted::Accepted;
 use crate::baseline::Baseline;
-use crate::copies::DataAtRisk;
+use crate::copies::{self, DataAtRisk};
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
 use crate::pauses::StoragePause;
@@ -180,6 +180,15 @@ pub struct Outage {
 }
 
 impl Outage {
+    fn of(downtime: &Downtime) -> Self {
+        Self {
+            seconds: (downtime.total.as_secs_f64() * 10.0).round() / 10.0,
+            assumed_seconds: (downtime.assumed.as_secs_f64() * 10.0).round() / 10.0,
+            dns_seconds: downtime.cached.as_secs(),
+            stays_down: downtime.stays_down,
+        }
+    }
+
     /// Describes the longest of some outages with its parts, such as `42 s (20 s assumed)`.
     pub(crate) fn longest<'a>(all: impl Iterator<Item = &'a Self> + Clone) -> Option<String> {
         let dns = all.clone().map(|it| it.dns_seconds).max()?;
@@ -244,7 +253,7 @@ impl Report {
             generation: baseline.lab.cluster.generation.to_string(),
             verdict: Verdict::Inconclusive,
             fail_on: Vec::new(),
-            broken: subject.defects().to_vec(),
+            broken: [subject.defects(), &copies::defects(subject, baseline)].concat(),
             roles: baseline
                 .roles
                 .values()
@@ -279,12 +288,6 @@ impl Report {
                 .name(&baseline.roles[case.counterpart.get(id).unwrap_or(id)].name)
                 .to_owned()
         };
-        let outage = |it: &Downtime| Outage {
-            seconds: (it.total.as_secs_f64() * 10.0).round() / 10.0,
-            assumed_seconds: (it.assumed.as_secs_f64() * 10.0).round() / 10.0,
-            dns_seconds: it.cached.as_secs(),
-            stays_down: it.stays_down,
-        };
         for (at, damage) in damages.iter().enumerate() {
             let mut stops = case.outcome.stops && at == 0;
             let mut roles: BTreeSet<String> = damage.roles.iter().map(name).collect();
@@ -316,15 +319,8 @@ impl Report {
                 .find(|it| it.id == u32::from(id.number()));
             member.map_or_else(|| id.to_string(), |it| subject.name(&it.name).to_owned())
         };
-        let parts = case.failure.parts.iter();
-        let lost = parts.filter(|it| matches!(it.kind, FailureKind::Node | FailureKind::Site));
-        let lost = Vec::from_iter(lost.flat_map(|it| it.nodes.clone()));
-        let at_risk = baseline.roles.values().filter_map(|it| {
-            let risk = it.copies.at_risk(&lost)?;
-            Some((subject.name(&it.name).to_owned(), risk))
-        });
         self.failures.push(Played {
-            data_at_risk: at_risk.collect(),
+            data_at_risk: copies::at_risk(subject, baseline, case.failure),
             like: case.like,
             timeline: if case.is_played {
                 case.outcome.timeline.rows(name, node)
@@ -340,7 +336,7 @@ impl Report {
                 .outcome
                 .roles
                 .iter()
-                .map(|(id, it)| (name(id), outage(it)))
+                .map(|(id, it)| (name(id), Outage::of(it)))
                 .collect(),
             undrained: case.outcome.undrained.iter().map(name).collect(),
             only_if: case.outcome.condition.map(str::to_owned),

@@ -92,7 +92,9 @@ fn other_copies_leave_the_role_down_and_data_at_risk() {
             report.findings.iter().all(|it| it.cause.contains(cause)),
             "{report}"
         );
-        let is_named = report.summary().contains("not in sync");
+        let is_named = report
+            .summary()
+            .contains("broken now: the replicated disks of");
         assert_eq!(is_named, risk == DataAtRisk::SinceBehind, "{report}");
     }
 }
@@ -155,7 +157,7 @@ fn collected(change: impl FnOnce(Cluster) -> Cluster) -> Report {
 }
 
 #[test]
-fn the_last_site_is_judged_while_the_other_is_down() {
+fn the_last_site_is_checked_while_the_other_is_down() {
     let report = collected(|mut cluster| {
         for node in ["ash", "fir"] {
             cluster = cluster.with("ClusterNode", node, "State", "Down");

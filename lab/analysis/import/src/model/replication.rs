@@ -179,17 +179,12 @@ impl Model {
         };
         let (is_synchronous, is_in_sync) = (all(|it| it.is_synchronous), all(|it| it.is_in_sync));
         let is_behind = source.is_behind() || destination.is_behind();
-        let caveat = match (is_behind, is_synchronous.and(is_in_sync)) {
-            (true, _) => {
-                Some("the copy of Storage Replica is not in sync, and is taken to stay so")
-            }
-            (_, None) => {
-                Some("Storage Replica is assumed to be synchronous and in sync (Get-SRGroup)")
-            }
-            _ => None,
-        };
-        if let Some(text) = caveat {
-            for disk in &source.disks {
+        for disk in &source.disks {
+            if is_behind {
+                let text = "a copy of Storage Replica that is not in sync stays behind";
+                self.notes.assume(text, disk);
+            } else if is_synchronous.and(is_in_sync).is_none() {
+                let text = "Storage Replica is assumed to be synchronous and in sync (Get-SRGroup)";
                 self.notes.add_caveat(NoteKind::Assumed, text, disk);
             }
         }
