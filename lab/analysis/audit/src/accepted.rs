@@ -72,7 +72,8 @@ impl Accepted {
             _ if self.applies && roles.is_empty() => None,
             None => Some(format!("the cluster has no role {roles}")),
             Some(cause) if roles.is_empty() => Some(format!(
-                "no finding with this cause stops the cluster (for others, name their `roles`): {cause}"
+                "no finding with this cause stops the cluster (for others, name their `roles`): \
+                 {cause}"
             )),
             Some(cause) => Some(format!("not found for {roles}: {cause}")),
         }

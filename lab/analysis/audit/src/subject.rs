@@ -63,8 +63,8 @@ impl Subject {
         self
     }
 
-    /// Returns the cluster without these roles, each with the reason why it cannot be judged; `None`
-    /// if there are none, or the rest cannot be simulated.
+    /// Returns the cluster without these roles, each with the reason why it cannot be judged;
+    /// `None` if there are none, or the rest cannot be simulated.
     pub(crate) fn without(&self, roles: &BTreeMap<String, String>) -> Option<Self> {
         let real = self.real.as_ref().filter(|_| !roles.is_empty())?;
         let mut listed = real.listed.clone();

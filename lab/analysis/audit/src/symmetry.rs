@@ -235,7 +235,7 @@ fn groups_by_owner(
             .as_ref()
             .and_then(|it| it.lab.group(&settings.name));
         let in_use = grown.map(|it| Vec::from_iter(it.resources.iter().map(|it| it.memory_bytes)));
-        let is_judged = baseline.roles.contains_key(id);
+        let is_role = baseline.roles.contains_key(id);
         let shape = format!(
             "{} {:?}",
             shape(&plan.model, *id, settings),
@@ -244,7 +244,7 @@ fn groups_by_owner(
                 steering,
                 sizes.collect::<Vec<_>>(),
                 in_use,
-                is_judged
+                is_role
             )
         );
         seen.owner().into_iter().for_each(|it| {

@@ -107,8 +107,8 @@ pub(crate) fn assess(
         .collect())
 }
 
-/// Returns whether a failure of the kinds in `options.fail_on` does more harm than in the report, if
-/// these unknowns have their worst values.
+/// Returns whether a failure of the kinds in `options.fail_on` does more harm than in the report,
+/// if these unknowns have their worst values.
 /// Also true if the cluster cannot reach its listed state with those values.
 fn does_harm(
     (subject, original, report): (&Subject, &Baseline, &Report),

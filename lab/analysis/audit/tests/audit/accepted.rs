@@ -90,7 +90,7 @@ fn a_stop_of_the_cluster_is_accepted_only_by_its_whole_cause_without_roles() {
 }
 
 #[test]
-fn a_role_that_is_left_out_is_not_judged_but_still_takes_its_memory() {
+fn a_role_that_is_left_out_is_not_checked_but_still_takes_its_memory() {
     let left_out = |role: &str| format!("leave-out: [{{ role: '{role}', reason: old }}]");
     let failed = instance(2, SHARE).with("ClusterGroup", SALES, "State", "Failed");
     assert_eq!(audit(&failed, "").verdict, Verdict::Inconclusive);

@@ -29,7 +29,7 @@ fn change(cluster: &mut Cluster, rng: &mut Rng) -> (String, String) {
     let role = rng.pick(&roles).unwrap().clone();
     let own = names(cluster, "ClusterResource", |it| it["OwnerGroup"] == *role);
     let (at, nodes) = (
-        rng.below(own.len() as u64) as usize,
+        usize::try_from(rng.below(own.len() as u64)).unwrap(),
         names(cluster, "ClusterNode", |_| true),
     );
     let name = own[at].as_str();
@@ -93,7 +93,7 @@ fn change(cluster: &mut Cluster, rng: &mut Rng) -> (String, String) {
 }
 
 #[test]
-fn every_legal_change_gets_an_answer_that_judges_the_other_roles() {
+fn every_legal_change_gets_an_answer_that_covers_the_other_roles() {
     let (designs, mut wrong) = (sound(), Vec::new());
     for seed in seeds(60) {
         let mut rng = Rng::new(seed, 0);

@@ -42,7 +42,7 @@ impl Model {
                 ),
                 Some(_) => {}
                 None => self.notes.assume(
-                    "each address has a ProbePort of its own (Get-ClusterResource | Get-ClusterParameter)",
+                    "each address has a ProbePort of its own (Get-ClusterParameter)",
                     &role,
                 ),
             }

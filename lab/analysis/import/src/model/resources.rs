@@ -152,7 +152,7 @@ impl Model {
         }
         match resource.resource_type.as_str() {
             STORAGE_REPLICA => self.notes.doubt(
-                "it is not known which disks Storage Replica copies, or to which nodes (Get-SRGroup)",
+                "it is not known which disks Storage Replica copies, or where (Get-SRGroup)",
                 &resource.group,
             ),
             name => self.notes.omit(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value, VirtualDiskState};
+use admin::{FaultDomainKind, ResourceState, Snapshot, UNREACHABLE_FROM, Value, VirtualDiskState};
 use base::{DiskFence, Generation};
 use file::model::HoldTimer;
 
@@ -73,16 +73,7 @@ impl Model {
                 );
             }
         }
-        let usual = if snapshot.nodes.len() > 2 { 3 } else { 2 };
-        let racks = snapshot
-            .fault_domains
-            .iter()
-            .filter(|it| it.kind == FaultDomainKind::Rack);
-        let most = if racks.count() > 1 && snapshot.nodes.len() > 3 {
-            4
-        } else {
-            usual
-        };
+        let (usual, most) = copies_of(snapshot);
         for disk in snapshot
             .pools
             .iter_mut()
@@ -205,4 +196,13 @@ impl Model {
             });
         }
     }
+}
+
+/// Returns the usual and the highest number of copies that a virtual disk has in a cluster.
+fn copies_of(snapshot: &Snapshot) -> (u32, u32) {
+    let usual = if snapshot.nodes.len() > 2 { 3 } else { 2 };
+    let domains = snapshot.fault_domains.iter();
+    let racks = domains.filter(|it| it.kind == FaultDomainKind::Rack);
+    let spans_racks = racks.count() > 1 && snapshot.nodes.len() > 3;
+    (usual, if spans_racks { 4 } else { usual })
 }

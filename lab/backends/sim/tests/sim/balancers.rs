@@ -17,7 +17,8 @@ cluster:
   witness: {{ cloud: account }}
   roles:
     app:
-      resources: {{ ip: {{ type: IP Address, address: 10.0.0.101, properties: {{ {properties} }} }} }}
+      resources:
+        ip: {{ type: IP Address, address: 10.0.0.101, properties: {{ {properties} }} }}
 scenario:
 {steps}"
     );
