@@ -9,7 +9,9 @@
   const counts = (kind, ...words) => all(`.countdown.${kind}`).some((it) => words.every((one) => it.textContent.includes(one)));
   const hasWitness = (node) => text(`.side[data-nodes~="${node}"] .coin.here:last-child`).includes("witness");
   const chip = (role, node) => document.querySelector(`[data-node="${node}"] [data-key="group ${role}"]`);
-  const holder = (disk) => document.querySelector(`.thing[data-key$=" ${disk}"]`)?.dataset.holder;
+  const holder = (disk) => all(`.thing[data-key$=" ${disk}"]`).map((it) => it.dataset.holder).find(Boolean);
+  const hasCopy = (words) => all(".thing.disk title").some((it) => it.textContent.endsWith(words));
+  const siteOf = (node) => state.run.topology.machines.find((it) => it.name === node).site;
   const witness = () => document.querySelector(".thing.witness")?.dataset.holder;
   const tally = (node) => text(`.side[data-nodes~="${node}"] .tally`);
   const tallies = () => all(".tally").map((it) => it.textContent);
@@ -52,6 +54,12 @@
     [/^No (?:other )?node that is up may own (.+)\./, (role) => !all(`.chip.online[data-key="group ${role}"]`).length],
     [/^The replica of .+ on (\S+) is (PRIMARY|suspended)/, (node, is) => text(`[data-node="${node}"] .replica`).includes(is.toUpperCase())],
     [/^The (?:replica|lease) of .+ on (\S+) (?:is not failover ready|has expired)/, (node) => !text(`[data-node="${node}"] .replica`).includes("PRIMARY")],
+    [/^The load balancer sends the clients of (.+) to ([^\s.]+)/, (role, node) => chip(role, node)?.matches(".online")],
+    [/^The probe port of (.+) is in use on ([^\s.]+)/, (role, node) => !chip(role, node)?.matches(".online")],
+    [/^The copy of .+ at (\S+) becomes the source/, (node) => hasCopy(`${siteOf(node)}: source`)],
+    [/^The copy of .+ at (\S+) does not take over/, (node) => hasCopy(": source") && !hasCopy(`${siteOf(node)}: source`)],
+    [/^The other copy of .+ is (behind|in sync)/, (is) => hasCopy(`: ${is}`)],
+    [/^The destination of .+ is forced to be the source/, () => hasCopy(": source") && hasCopy(": behind")],
     [/^The guest of (.+) boots on ([^\s.]+)/, (role, node) => chip(role, node)],
     [/^The guest of (.+) is Paused-Critical/, (role) => text(`[data-key="group ${role}"]`).includes("Paused-Critical")],
     [/^(?:A live|The) migration of (.+) (?:starts|has failed)/, (role) => all(`.card [data-key="group ${role}"]`).length === 1],

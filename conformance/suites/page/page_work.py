@@ -163,6 +163,7 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
 
 
 CASES = [
-    back_and_reload_work, a_second_tab_follows_the_first, a_solved_ticket_stays_solved_with_its_help,
-    progress_of_the_last_release_opens, work_is_saved_to_a_file_where_the_browser_stores_nothing,
+    back_and_reload_work, a_second_tab_follows_the_first,
+    a_solved_ticket_stays_solved_with_its_help, progress_of_the_last_release_opens,
+    work_is_saved_to_a_file_where_the_browser_stores_nothing,
 ]
