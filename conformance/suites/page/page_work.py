@@ -153,6 +153,9 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
             other.run("localStorage.clear()")
             other.reload()
             for _ in range(2):
+                # The note of the first drop would end the wait for the second too early.
+                other.call("store", "it.update({ note: '' })")
+                other.until("!document.querySelector('#note')?.textContent.includes('clusters')")
                 drop(other, path)
                 other.sees("#note", "clusters: 1")
             other.sees("[data-lab=ticket-3]", "Solved")
