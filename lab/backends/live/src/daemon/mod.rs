@@ -19,8 +19,8 @@ use play::{Backend, Session};
 use crate::Live;
 use crate::capacity::Capacity;
 
-use startup::Roles;
 pub use startup::{NotStarted, Startup};
+use startup::{Readiness, Roles};
 
 /// How often a starting lab is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -53,6 +53,7 @@ pub fn serve(
         recorder,
         processes: processes::ProcessLister::default(),
         server: Server::default(),
+        readiness: Readiness::new(Roles::Stored),
         is_down: false,
     };
     let started = daemon.start(startup);
@@ -77,6 +78,7 @@ struct Daemon {
     session: Session<Live>,
     recorder: Box<dyn Recorder>,
     processes: processes::ProcessLister,
+    readiness: Readiness,
     /// Whether a client has asked to take the lab down.
     is_down: bool,
 }
@@ -104,8 +106,10 @@ impl Daemon {
             true => Roles::Stored,
             false => Roles::OfLabFile,
         };
-        let mut is_ready = startup::readiness(roles);
-        if !self.wait(until, &capacity, |it| has_failed(it) || is_ready(it)) {
+        let mut readiness = Readiness::new(roles);
+        if !self.wait(until, &capacity, |it| {
+            has_failed(it) || readiness.is_ready(it)
+        }) {
             let mut lines = startup::not_ready(&self.session, roles);
             lines.extend(capacity.lacks());
             return Err(NotStarted::NotReady(lines));
@@ -145,7 +149,7 @@ impl Daemon {
                     processes: self.processes.list(live.folder()),
                 }),
                 Request::Readiness => call.respond(Response::Readiness {
-                    pending: startup::not_ready(session, Roles::Stored),
+                    pending: self.readiness.pending(session),
                 }),
                 Request::Recording { since } => call.respond(Response::Recording {
                     recording: self.recorder.recording(session, since),

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState};
+use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState, Timestamp};
 use file::model::{ColdStart, Priority};
 use play::observation::Observation;
 use play::{Backend, Session};
@@ -15,6 +15,8 @@ use crate::Live;
 
 /// How long a lab must stay ready, in real time.
 const STEADY: Duration = Duration::from_secs(1);
+/// After so long without a question, in real time, it is not known whether a lab has stayed ready.
+const UNWATCHED_MAX: Duration = Duration::from_secs(3);
 
 /// The timeouts and options of a lab's start.
 #[derive(Clone, Copy, Debug)]
@@ -53,30 +55,58 @@ pub(super) enum Roles {
     Stored,
 }
 
-/// Returns a predicate for whether all members are up, and the groups that start with the cluster
-/// are online.
+/// Watches whether all members are up, and the groups that start with the cluster are online.
 ///
 /// A program counts as online from its start until a health check fails, even if it exits at once.
-/// So the predicate requires the lab to stay ready for a moment. If an online program has no
-/// process, the lab must also stay ready for one LooksAlive interval, so that a check can fail.
-pub(super) fn readiness(roles: Roles) -> impl FnMut(&Session<Live>) -> bool {
-    let mut ready_since = None;
-    move |session| {
+/// So the lab must stay ready for a moment. If no process of an online program is visible, the lab
+/// must also stay ready for one LooksAlive interval, so that a check can fail. A user other than
+/// root does not see the processes in containers.
+pub(super) struct Readiness {
+    roles: Roles,
+    ready_since: Option<Timestamp>,
+    asked_at: Timestamp,
+}
+
+impl Readiness {
+    pub(super) fn new(roles: Roles) -> Self {
+        Self {
+            roles,
+            ready_since: None,
+            asked_at: Timestamp::default(),
+        }
+    }
+
+    pub(super) fn is_ready(&mut self, session: &Session<Live>) -> bool {
         let (lab, seen) = (session.world(), session.observe());
         if !lab.unhealthy_machines().is_empty()
             || !late_nodes(session, &seen).is_empty()
-            || !late_groups(session, &seen, roles).is_empty()
+            || !late_groups(session, &seen, self.roles).is_empty()
         {
-            ready_since = None;
+            self.ready_since = None;
             return false;
         }
-        let ready_for = lab.now().since(*ready_since.get_or_insert(lab.now()));
+        let ready_for = lab.now().since(*self.ready_since.get_or_insert(lab.now()));
         let steady = STEADY * lab.clock_speed();
         let is_checked = |it: &&ResourceSettings| {
             let intervals = lab.plan.model.intervals(it, &lab.plan.defaults);
             ready_for >= intervals.looks_alive_interval.saturating_add(steady)
         };
         ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
+    }
+
+    /// Answers a client that keeps asking what is not ready.
+    pub(super) fn pending(&mut self, session: &Session<Live>) -> Vec<String> {
+        let lab = session.world();
+        let unwatched = lab
+            .now()
+            .since(std::mem::replace(&mut self.asked_at, lab.now()));
+        if unwatched > UNWATCHED_MAX * lab.clock_speed() {
+            self.ready_since = None;
+        }
+        match self.is_ready(session) {
+            true => Vec::new(),
+            false => not_ready(session, self.roles),
+        }
     }
 }
 
