@@ -161,9 +161,11 @@ impl Configuration {
 fn pathless(world: &dyn Backend) -> BTreeMap<String, Vec<String>> {
     let plan = &world.plan;
     // The locked copy of a replicated disk is no missing path.
-    let paths = &world.disk_paths;
-    let has_path =
-        |node, disk| paths.has_path(node, disk, &world.networks) && paths.is_healthy(disk);
+    let has_path = |node, disk| {
+        world
+            .disk_paths
+            .has_working_path(node, disk, &world.networks)
+    };
     let of_array = |(place, array): (usize, &plan::Array)| {
         let disks = || plan.disks.iter().filter(|it| it.array == place);
         let nodes = plan.settings.nodes.keys();

@@ -58,9 +58,10 @@ impl Zones {
             Some(zones).filter(|it| it.members.len() > 1)
         };
         let site = |node: &String| {
-            domain_of(snapshot, node, FaultDomainKind::Site).or_else(|| machine(node)?.site.clone())
+            let listed = snapshot.domain_of(node, FaultDomainKind::Site);
+            listed.or_else(|| machine(node)?.site.as_ref()).cloned()
         };
-        let rack = |node: &String| domain_of(snapshot, node, FaultDomainKind::Rack);
+        let rack = |node: &String| snapshot.domain_of(node, FaultDomainKind::Rack).cloned();
         let network = |node: &String| clients().find(|it| !is_common && is_on(node, it)).cloned();
         let found = by(&site, false).or_else(|| by(&rack, true));
         let zones = found.or_else(|| by(&network, false)).unwrap_or_default();
@@ -119,17 +120,6 @@ impl Zones {
             ))
         })
     }
-}
-
-/// Returns the name of the site or rack that contains a node.
-fn domain_of(snapshot: &Snapshot, node: &str, kind: FaultDomainKind) -> Option<String> {
-    let named = |name: &str| snapshot.fault_domains.iter().find(|it| it.name == name);
-    let above = std::iter::successors(named(node), |it| named(it.parent.as_ref()?));
-    // The hierarchy has at most four levels: node, chassis, rack and site.
-    above
-        .take(4)
-        .find(|it| it.kind == kind)
-        .map(|it| it.name.clone())
 }
 
 /// Returns the location of a lab file's witness share.

@@ -32,7 +32,7 @@ use admin::Snapshot;
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, logs_script};
-pub use model::{Location, Model, PROBE_PORT, kind_of};
+pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::{INPUT_BYTES_MAX, Input, is_listing};

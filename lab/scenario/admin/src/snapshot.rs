@@ -1,6 +1,7 @@
 //! The cluster as its members report it, in the form that `looksalive cluster snapshot` prints.
 
 mod names;
+mod placement;
 
 use std::collections::BTreeMap;
 

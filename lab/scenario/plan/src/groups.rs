@@ -20,7 +20,7 @@ use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
 use crate::{Names, Plan, PlanError, products};
 
 /// The property that gives an address a NetBT device.
-const STORED_APART: [&str; 2] = ["EnableNetBIOS", crate::probes::PROBE_PORT];
+const STORED_APART: [&str; 2] = ["EnableNetBIOS", base::restype::PROBE_PORT];
 
 /// The result of planning the groups.
 pub(crate) struct Grouped {

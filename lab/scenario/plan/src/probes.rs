@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use base::restype::PROBE_PORT;
 use base::{NetworkId, ResourceId};
 use file::model::Lab;
 use middle::database::Hive;
 use top::api::private;
 use top::rcm::ResourceParameters;
 use top::rcm::model::{CORE_GROUP, Model, ResourceSettings};
-
-pub(crate) const PROBE_PORT: &str = "ProbePort";
 
 /// The addresses of a cluster that have a probe port, or need one.
 #[derive(Clone, Debug, Default)]

@@ -63,8 +63,9 @@ fn effects_of_update(world: &dyn Backend, now: Timestamp, products: &mut Product
         named,
         is_broken: &|node, id| named.contains(&id) && world.is_broken(node, id),
         has_path: &|node, disk| {
-            let paths = &world.disk_paths;
-            paths.has_path(node, disk, &world.networks) && paths.is_healthy(disk)
+            world
+                .disk_paths
+                .has_working_path(node, disk, &world.networks)
         },
         is_full: &|disk| world.disk_paths.has(Rule::Full(disk)),
         is_stuck: &|node, disk| world.is_stuck(node, disk),

@@ -190,6 +190,12 @@ impl DiskPaths {
         !self.is_locked(node, disk) && self.has_path(node, disk, networks)
     }
 
+    /// Returns whether a node has a path to a healthy disk, even if that is a locked copy.
+    #[must_use]
+    pub fn has_working_path(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
+        self.has_path(node, disk, networks) && self.is_healthy(disk)
+    }
+
     /// Returns whether a node has a path to a disk, even if that is a locked copy.
     #[must_use]
     pub fn has_path(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {

@@ -9,7 +9,7 @@ mod table;
 
 pub use dll::Dll;
 pub use hosted::Hosted;
-pub use table::{HOST_RECORD_TTL_SECONDS, ResourceKind};
+pub use table::{HOST_RECORD_TTL_SECONDS, PROBE_PORT, ResourceKind};
 
 use crate::Generation;
 use crate::property::{InLab, Property};

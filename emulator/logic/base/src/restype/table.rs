@@ -11,6 +11,8 @@ use ResourceKind::{IpAddress, Ipv6Address, NetworkName, PhysicalDisk};
 
 /// The default of HostRecordTTL.
 pub const HOST_RECORD_TTL_SECONDS: u32 = 1200;
+/// The private property with the port on which an address answers a load balancer.
+pub const PROBE_PORT: &str = "ProbePort";
 
 const PLAIN: Descriptor = Descriptor {
     name: "",
@@ -157,7 +159,7 @@ types! {
             P::text("DhcpServer").since(V2008).read_only(),
             P::text("DhcpSubnetMask").since(V2008).read_only(),
             P::dword("OverrideAddressMatch", 0, 1, 0).since(V2008).ignored(),
-            P::dword("ProbePort", 0, 65_535, 0).since(V2012).applied(),
+            P::dword(PROBE_PORT, 0, 65_535, 0).since(V2012).applied(),
             P::dword("ProbeFailureThreshold", 0, NONE, 0).since(V2012).ignored(),
         ],
     }

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use admin::snapshot::ResourceInfo;
+use base::restype::PROBE_PORT;
 use base::restype::ResourceKind;
 use file::edit::quote;
-use import::{PROBE_PORT, kind_of, some_of};
+use import::{kind_of, some_of};
 
 use super::{Change, Command, Remedy, Search, for_roles, string};
 

@@ -152,10 +152,7 @@ impl<'a> Search<'a> {
         let mut files = Vec::new();
         let change = |(role, file): (&'a String, &String)| {
             let own = listed.get(role)?;
-            let may_own = |node: &&String| {
-                own.iter()
-                    .all(|it| it.possible_owners.is_empty() || it.possible_owners.contains(node))
-            };
+            let may_own = |node: &&String| own.iter().all(|it| it.allows(node));
             let nodes: Vec<&String> = self.capable(&[]).into_iter().filter(may_own).collect();
             let machine = own.iter().find(|it| kind_of(it).is_machine())?;
             let name = machine_name(self.subject.resource_name(machine));

@@ -276,7 +276,7 @@ impl Model {
             .filter(|it| {
                 resources
                     .iter()
-                    .all(|one| allows(one, it) || self.has_alternative(one, &resources, it))
+                    .all(|one| one.allows(it) || self.has_alternative(one, &resources, it))
             })
             .collect();
         if possible.is_empty() {
@@ -308,7 +308,7 @@ impl Model {
         let works = |it: &ResourceInfo| {
             let network = it.private.get("Network");
             is_address(it)
-                && allows(it, node)
+                && it.allows(node)
                 && network.is_some_and(|it| self.is_attached(node, &it.to_string()))
         };
         let mut clauses = siblings
@@ -382,10 +382,6 @@ fn have_only_helpers_failed<'a>(resources: impl Iterator<Item = &'a ResourceInfo
         && runners(ResourceState::Online).any(is_main)
         && !runners(ResourceState::Failed)
             .any(|it| is_main(it) || matches!(it, Runner::Disk | Runner::Network))
-}
-
-fn allows(resource: &ResourceInfo, node: &String) -> bool {
-    resource.possible_owners.is_empty() || resource.possible_owners.contains(node)
 }
 
 fn made_up(resource_type: &str, group: &str) -> ResourceInfo {

@@ -74,11 +74,7 @@ impl Model {
                 .iter()
                 .any(|it| it.virtual_disks.iter().any(|it| it.disk == disk))
         };
-        let is_replicated = |disk: &str| {
-            let array = disk.split_once('/').unwrap_or_default().0;
-            self.replicated.contains_key(array)
-        };
-        if disks.any(|it| !is_pooled(it) && !is_replicated(it)) {
+        if disks.any(|it| !is_pooled(it) && self.partnership(it).is_none()) {
             let on_node = self.unknowns.add(Fact::ArrayServer, false, "");
             self.array = worst(on_node, self.unknowns.add(Fact::ArraySite, true, ""));
         }

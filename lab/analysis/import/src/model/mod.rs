@@ -31,7 +31,6 @@ use crate::{Listed, StorageTimers};
 
 pub(crate) use addresses::Subnet;
 pub use location::Location;
-pub use probes::PROBE_PORT;
 
 /// A real cluster, reduced to what a lab can reproduce.
 #[derive(Clone, Debug)]

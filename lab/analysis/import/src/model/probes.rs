@@ -2,13 +2,10 @@
 
 use admin::snapshot::ResourceInfo;
 use admin::{GroupState, Value};
-use base::restype::ResourceKind;
+use base::restype::{PROBE_PORT, ResourceKind};
 
 use super::{Model, kind_of};
 use crate::notes::NoteKind;
-
-/// The private property with the port on which an address answers a load balancer.
-pub const PROBE_PORT: &str = "ProbePort";
 
 fn port(address: &ResourceInfo) -> Option<u64> {
     address.private.get(PROBE_PORT)?.number()

@@ -75,9 +75,7 @@ impl Model {
         for role in replicas().filter_map(|it| it.instance.as_ref()) {
             let own = || self.listed.resources.iter().filter(|it| it.group == *role);
             let is_listed = own().any(|it| !it.possible_owners.is_empty());
-            let may_own = |node: &String| {
-                own().all(|it| it.possible_owners.is_empty() || it.possible_owners.contains(node))
-            };
+            let may_own = |node: &String| own().all(|it| it.allows(node));
             if replicas().any(|it| it.instance.as_ref() != Some(role) && may_own(&it.node)) {
                 let text = match is_listed {
                     true => {

@@ -114,11 +114,9 @@ impl Model {
     /// Returns the nodes that reach some disks: those of the owner's site, else their possible
     /// owners, else those of the owner's subnets. `None` if each of these gives all nodes.
     fn nodes_with(&self, disks: &[&ResourceInfo], owner: &String) -> Option<Vec<String>> {
-        let may_own = |node: &String| {
-            let mut lists = disks.iter().map(|it| &it.possible_owners);
-            lists.all(|it| it.is_empty() || it.contains(node))
-        };
-        let is_at_site = |node: &String| self.site_of(node) == self.site_of(owner);
+        let may_own = |node: &String| disks.iter().all(|it| it.allows(node));
+        let site = |node: &String| self.snapshot.domain_of(node, FaultDomainKind::Site);
+        let is_at_site = |node: &String| site(node) == site(owner);
         let is_neighbour = |node: &String| {
             let mut networks = self.snapshot.networks.iter();
             networks.all(|it| self.is_attached(node, &it.name) == self.is_attached(owner, &it.name))
@@ -131,13 +129,9 @@ impl Model {
         sets.find(|it| it.contains(owner) && it.len() < self.snapshot.nodes.len())
     }
 
-    fn site_of(&self, node: &String) -> Option<&String> {
-        let all = &self.snapshot.fault_domains;
-        let named = |name: &String| all.iter().find(|it| it.name == *name);
-        let parents = std::iter::successors(named(node), |it| named(it.parent.as_ref()?));
-        let mut parents = parents.take(all.len());
-        let site = parents.find(|it| it.kind == FaultDomainKind::Site);
-        site.map(|it| &it.name)
+    /// Returns the partnership that replicates a disk, which is given as `array/lun`.
+    pub(crate) fn partnership(&self, disk: &str) -> Option<&Partnership> {
+        self.replicated.get(disk.split_once('/')?.0)
     }
 
     fn replicate(&mut self, source: &End<'_>, destination: &End<'_>) {
@@ -156,10 +150,7 @@ impl Model {
         let removed = Vec::from_iter(removed);
         let is_removed = |name: &String| removed.iter().any(|it| it.name == *name);
         let of_destination = removed.iter().filter(|it| it.group == destination.group);
-        let may_own = |node: &&String| {
-            let mut lists = of_destination.clone().map(|it| &it.possible_owners);
-            lists.all(|it| it.is_empty() || it.contains(node))
-        };
+        let may_own = |node: &&String| of_destination.clone().all(|it| it.allows(node));
         let takers = Vec::from_iter(destination.nodes.iter().filter(may_own).cloned());
         for resource in resources {
             resource.depends.retain(|any| !any.iter().any(is_removed));

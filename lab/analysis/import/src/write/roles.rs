@@ -12,7 +12,7 @@ use super::keys::Setter;
 use super::scenario::act;
 use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{GROUP, RESOURCE, default_of};
-use crate::model::{Model, PROBE_PORT, kind_of};
+use crate::model::{Model, kind_of};
 
 impl Model {
     pub(super) fn resource_types(&self) -> Yaml {
@@ -141,7 +141,7 @@ fn set_core_resource(resource: &ResourceInfo, setter: &mut Setter) {
         let Some(value) = value else { continue };
         setter.set(Some(("resource", &path)), property.name, value);
         // An address listens on a new probe port only after a restart.
-        if property.name == PROBE_PORT && resource.state == ResourceState::Online {
+        if property.name == base::restype::PROBE_PORT && resource.state == ResourceState::Online {
             setter.steps.push(act("offline", [("resource", &path)]));
             setter
                 .steps

@@ -85,7 +85,7 @@ pub(super) fn check_made_later(resource: &Resource, span: Span, decoder: &mut De
              use `do: set` with `property: EnableNetBIOS` on its addresses afterwards",
         );
     }
-    if resource.property("ProbePort").is_some() {
+    if resource.property(base::restype::PROBE_PORT).is_some() {
         let message = "ProbePort has no effect on an address that a step creates";
         let warning = crate::Diagnostic::warning(Rule::NoEffect, span, message);
         decoder

@@ -107,10 +107,9 @@ impl Model {
     /// Returns the replicated disks whose copy is in sync.
     fn copies_in_sync(&self) -> impl Iterator<Item = &str> {
         let disks = self.snapshot.resources.iter();
-        disks.filter_map(|it| it.disk.as_deref()).filter(|disk| {
-            let array = disk.split_once('/').unwrap_or_default().0;
-            self.replicated.get(array).is_some_and(|it| !it.is_behind)
-        })
+        disks
+            .filter_map(|it| it.disk.as_deref())
+            .filter(|disk| self.partnership(disk).is_some_and(|it| !it.is_behind))
     }
 
     /// Returns the virtual disks of Storage Spaces Direct that the cluster uses.

@@ -168,9 +168,7 @@ impl<'a> Layout<'a> {
         let may_own = |node: &String| match role.is_replicated() {
             true => role.has_partner_on(node),
             // The model has given all resources the possible owners of their group.
-            false => own
-                .iter()
-                .all(|it| it.possible_owners.is_empty() || it.possible_owners.contains(node)),
+            false => own.iter().all(|it| it.allows(node)),
         };
         let obstacle = |node| {
             let (why, drain) = match self.refusal(role, node) {
