@@ -288,7 +288,7 @@ impl Model {
     }
 
     /// Returns whether a node is in a subnet of each address that a group's resources need.
-    pub(crate) fn has_addresses(&self, own: &[&ResourceInfo], node: &String) -> bool {
+    pub(crate) fn has_addresses(&self, own: &[&ResourceInfo], node: &str) -> bool {
         let fits = |it: &&ResourceInfo| {
             let network = it.private.get("Network").filter(|_| is_address(it));
             it.state != ResourceState::Online
@@ -303,7 +303,7 @@ impl Model {
         &self,
         address: &ResourceInfo,
         siblings: &[&ResourceInfo],
-        node: &String,
+        node: &str,
     ) -> bool {
         let works = |it: &ResourceInfo| {
             let network = it.private.get("Network");
