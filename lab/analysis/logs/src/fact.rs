@@ -103,6 +103,13 @@ pub struct File {
     pub errors_not_understood: u64,
     /// The rows not understood that are in no log format at all.
     pub other_text: u64,
+    /// The rows not understood that do not call themselves information, and so may report a
+    /// failure.
+    #[serde(skip)]
+    pub doubtful: u64,
+    /// The line and the text of the last of those that speak of trouble, or else of the last ones.
+    #[serde(skip)]
+    pub worst: Vec<(u32, String)>,
     /// The time of the file's last row in the format of a cluster log.
     #[serde(skip)]
     pub last_row: Option<Time>,
@@ -130,6 +137,9 @@ pub struct Logs {
     /// The contents of files that are not logs, such as listings, each with its index in `files`.
     /// At most 32 MiB in total.
     pub others: Vec<(usize, Vec<u8>)>,
+    /// Whether the files were gathered from the cluster together, so that a listing among them is
+    /// no older than the logs.
+    pub is_gathered: bool,
 }
 
 impl Logs {

@@ -88,6 +88,7 @@ kinds! {
     WindowsServiceCrashed: context, "the service {s} has ended unexpectedly";
     ResourceState: context, "resource {s} goes from {o} to {d}";
     ResourceOnline: context, "resource {s} is online";
+    StepSucceeded: context, "a step of resource {s} succeeds";
     ResourceTerminated: context, "resource {s} is terminated";
     HealthCheckFailed: trouble, "a resource fails its health check[: {s}][; {o}]";
     ResourceFailed: trouble, "a resource has failed[: {s}][ ({d})]";
@@ -116,11 +117,17 @@ kinds! {
     HealthReportMissing: trouble, "SQL Server has sent no health report in time[: {s}]";
     SqlNotRunning: trouble, "the SQL Server service is not running[: {s}]";
     SqlComponentError: trouble, "SQL Server reports an error[ in its component {d}]";
+    SqlStarting: context, "SQL Server starts";
+    SqlReady: context, "SQL Server has started";
+    SqlCrashed: trouble, "SQL Server crashes[: {o}]";
     SqlStopping: context, "SQL Server is told to stop";
     SqlEnded: context, "SQL Server shuts down";
     SqlSeesQuorum: context, "SQL Server finds its node in the cluster again";
     ReplicaState: context, "the replica of {r} goes from {o} to {d}";
     ReplicaTimeout: context node, "the connection to the replica on {s} times out";
+    ReplicaConnected: context node, "the connection to the replica on {s} is established";
+    DataMovement: context, "the data movement of database {s} is {d}";
+    DatabaseReady: context, "database {s} has recovered";
     DeviceError: trouble, "SQL Server's I/O fails with error {d}";
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \
         {r}]";

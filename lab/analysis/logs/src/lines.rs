@@ -1,10 +1,13 @@
 //! Decodes a stream of bytes into lines, in constant memory.
 
 use std::io::{self, Read};
+use std::ops::Range;
 use std::sync::mpsc::sync_channel;
 use std::thread;
 
 use encoding::Transcoder;
+
+use crate::code_page::CodePage;
 
 /// Bytes that are read at once.
 const CHUNK: usize = 64 << 10;
@@ -14,34 +17,39 @@ const QUEUED_MAX: usize = 64;
 /// XML as a single line.
 const LINE_MAX: usize = 64 << 10;
 
-/// Calls `each` with the number and the text of every line. LF, CRLF and CR end a line.
+/// Calls `each` with the number and the text of every line. LF, CRLF and CR end a line. Returns the
+/// name of the code page, if the text is not Unicode.
 ///
 /// # Errors
 /// Reading fails.
-pub fn for_each(input: &mut dyn Read, each: &mut dyn FnMut(u32, &str)) -> io::Result<()> {
+pub fn for_each(
+    input: &mut dyn Read,
+    each: &mut dyn FnMut(u32, &str),
+) -> io::Result<Option<&'static str>> {
     let mut lines = Splitter::default();
     decode(input, |text| lines.push(&text, each))?;
-    lines.pass(&lines.rest, each);
-    Ok(())
+    Ok(lines.finish(each))
 }
 
 /// Like [`for_each`], but calls `each` on a second thread, while this one reads and decodes.
 pub(crate) fn for_each_in_parallel(
     input: &mut dyn Read,
     each: &mut (dyn FnMut(u32, &str) + Send),
-) -> io::Result<()> {
+) -> io::Result<Option<&'static str>> {
     let (sender, receiver) = sync_channel::<Vec<u8>>(QUEUED_MAX);
+    let mut code_page = None;
     thread::scope(|scope| {
         thread::Builder::new().spawn_scoped(scope, || {
             let mut lines = Splitter::default();
             receiver
                 .into_iter()
                 .for_each(|text| lines.push(&text, each));
-            lines.pass(&lines.rest, each);
+            code_page = lines.finish(each);
         })?;
         // Sending fails only after a panic, which the scope passes on.
         decode(input, move |text| drop(sender.send(text)))
-    })
+    })?;
+    Ok(code_page)
 }
 
 /// Calls `each` with every chunk of the input, converted from UTF-16 if it is that.
@@ -65,33 +73,58 @@ struct Splitter {
     /// The number of lines that have ended.
     count: u32,
     follows_cr: bool,
+    code_page: CodePage,
+    /// The length of the start of `rest` from which `code_page` has learned.
+    learned: usize,
+}
+
+fn is_line_end(byte: &u8) -> bool {
+    matches!(byte, b'\n' | b'\r')
 }
 
 impl Splitter {
     fn push(&mut self, chunk: &[u8], each: &mut dyn FnMut(u32, &str)) {
-        self.rest.extend_from_slice(chunk);
-        let (text, mut start) = (&self.rest, 0);
-        for end in memchr::memchr2_iter(b'\n', b'\r', text) {
+        let (mut text, mut start) = (std::mem::take(&mut self.rest), 0);
+        text.extend_from_slice(chunk);
+        for end in memchr::memchr2_iter(b'\n', b'\r', &text) {
             if !(self.follows_cr && end == start && text[end] == b'\n') {
-                self.pass(&text[start..end], each);
+                self.pass(&text, start..end, each);
                 self.count = self.count.saturating_add(1);
             }
             (start, self.follows_cr) = (end + 1, text[end] == b'\r');
         }
-        self.rest.drain(..start);
-        if self.rest.len() > LINE_MAX {
-            let end = self.rest.iter().rposition(u8::is_ascii);
-            let end = end.map_or(self.rest.len(), |at| at + 1);
-            self.pass(&self.rest[..end], each);
-            self.rest.drain(..end);
-            self.follows_cr = false;
+        if text.len() - start > LINE_MAX {
+            let length = text[start..].iter().rposition(u8::is_ascii);
+            let end = length.map_or(text.len(), |it| start + it + 1);
+            self.pass(&text, start..end, each);
+            (start, self.follows_cr) = (end, false);
         }
+        text.drain(..start);
+        (self.rest, self.learned) = (text, 0);
     }
 
-    fn pass(&self, line: &[u8], each: &mut dyn FnMut(u32, &str)) {
-        each(
-            self.count.saturating_add(1),
-            &encoding::utf8_or_ansi(line).0,
-        );
+    /// Passes the last line on; returns the name of the code page.
+    fn finish(mut self, each: &mut dyn FnMut(u32, &str)) -> Option<&'static str> {
+        let text = std::mem::take(&mut self.rest);
+        self.pass(&text, 0..text.len(), each);
+        self.code_page.name()
+    }
+
+    fn pass(&mut self, text: &[u8], line: Range<usize>, each: &mut dyn FnMut(u32, &str)) {
+        let number = self.count.saturating_add(1);
+        if let Ok(line) = str::from_utf8(&text[line.clone()]) {
+            return each(number, line);
+        }
+        // One line says too little about its code page, so all whole lines at hand are sampled.
+        if line.end > self.learned {
+            self.learned = text
+                .iter()
+                .rposition(is_line_end)
+                .unwrap_or(0)
+                .max(line.end);
+            let sample = &text[line.start..self.learned];
+            self.code_page.learn(sample.split(is_line_end));
+        }
+        each(number, &self.code_page.decode(&text[line]));
     }
 }

@@ -25,6 +25,10 @@ pub(crate) struct Names {
     /// Each node's name as it was first spelt, keyed by the name in lower case.
     nodes: BTreeMap<String, Name>,
     roles: BTreeMap<Name, Name>,
+    /// The name of each shared volume, by that of its disk resource.
+    volumes: BTreeMap<Name, Name>,
+    /// The resource of each group that is named by a GUID.
+    hidden: BTreeMap<Name, Name>,
     pub(crate) types: BTreeMap<Name, Name>,
 }
 
@@ -70,6 +74,12 @@ fn references(value: &str) -> Vec<&str> {
     }
 }
 
+fn is_guid(name: &str) -> bool {
+    name.len() == 36
+        && name.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+        && name.bytes().all(|it| it.is_ascii_hexdigit() || it == b'-')
+}
+
 fn insert<K: Ord, V>(map: &mut BTreeMap<K, V>, key: Option<K>, value: Option<V>) {
     if let (Some(key), Some(value), true) = (key, value, map.len() < ENTRIES_MAX) {
         map.entry(key).or_insert(value);
@@ -89,6 +99,8 @@ impl Names {
     }
 
     pub(crate) fn learn_role(&mut self, resource: Option<Name>, role: Option<Name>) {
+        let hidden = role.clone().filter(|it| is_guid(it));
+        insert(&mut self.hidden, hidden, resource.clone());
         insert(&mut self.roles, resource, role);
     }
 
@@ -131,6 +143,9 @@ impl Names {
                     self.learn_node(node, number.unwrap_or(node));
                 }
             }
+            (Kind::VolumePaused | Kind::VolumeInaccessible, Some(disk), _) => {
+                insert(&mut self.volumes, Some(disk.clone()), fact.subject.clone());
+            }
             (Kind::ResourceFailed, ..) => {
                 self.learn_type(fact.subject.clone(), fact.detail.clone())
             }
@@ -139,6 +154,13 @@ impl Names {
         if matches!(fact.kind, Kind::ResourceFailed | Kind::ResourceState) {
             self.learn_role(fact.subject.clone(), fact.role.clone());
         }
+    }
+
+    /// Returns a readable name for the group of a shared volume or pool, which Windows names by a
+    /// GUID: that of the volume, or else of the resource.
+    fn hidden_role(&self, role: &Name) -> Name {
+        let resource = self.hidden.get(role).unwrap_or(role);
+        self.volumes.get(resource).unwrap_or(resource).clone()
     }
 
     /// Links the addresses, the number and the name in one file's rows about one lost node.
@@ -250,6 +272,9 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
         } else if fact.role.is_none() {
             let role = fact.subject.as_ref().and_then(|it| names.roles.get(it));
             fact.role = role.cloned();
+        }
+        if let Some(role) = fact.role.as_mut().filter(|it| is_guid(it)) {
+            *role = names.hidden_role(role);
         }
     }
     for file in inputs.iter_mut().map(|input| &mut input.file) {

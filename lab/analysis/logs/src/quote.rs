@@ -17,6 +17,10 @@ pub struct Quote {
     pub provider: Provider,
     /// Its entry in the catalogue.
     pub event: Option<&'static Event>,
+    /// Whether the row has no number, and `event` was inferred from its wording.
+    pub is_event_guessed: bool,
+    /// Whether the same error occurs in a start of its resource that succeeds.
+    pub is_in_good_start: bool,
     /// The first error code in it.
     pub code: Option<Code>,
     /// Equal for errors that differ only in their numbers.
@@ -39,6 +43,19 @@ impl Quote {
         })
     }
 
+    /// Returns whether the text has a name as a whole word, or as several.
+    #[must_use]
+    pub fn has_words(&self, name: &str) -> bool {
+        let is_in_word = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+        self.text.match_indices(name).any(|(at, _)| {
+            let after = &self.text[at + name.len()..];
+            let goes_on = after
+                .strip_prefix(' ')
+                .is_some_and(|it| it.starts_with(char::is_numeric));
+            !self.text[..at].ends_with(is_in_word) && !after.starts_with(is_in_word) && !goes_on
+        })
+    }
+
     /// Returns the row's message or the event's meaning, with the decoded code.
     #[must_use]
     pub fn reason(&self) -> String {
@@ -56,7 +73,9 @@ impl Quote {
                     .first()
                     .is_some_and(|name| self.text.starts_with(name))
         };
-        let words = match self.event.filter(|it| !has_own_text || is_only_values(it)) {
+        // Another event may have the same words, so a guessed one is quoted and not paraphrased.
+        let event = self.event.filter(|_| !self.is_event_guessed);
+        let words = match event.filter(|it| !has_own_text || is_only_values(it)) {
             Some(event) => {
                 let stated = self.stated_reason().map(|it| format!(": {it}"));
                 format!(

@@ -4,7 +4,7 @@ use std::io::{self, Read, Seek};
 
 use crate::store::{FACTS_MAX, Store};
 use crate::text::TextReader;
-use crate::{File, Logs, Options, align, lines, names};
+use crate::{File, Logs, Options, align, lines, names, starts};
 
 const XEL: &str = "it has Extended Events of SQL Server (.xel); open it in Management Studio, and \
     give ERRORLOG from the same folder to `why`";
@@ -22,6 +22,7 @@ const START: usize = 256 << 10;
 pub struct Reader {
     pub(crate) store: Store,
     others: Vec<(usize, Vec<u8>)>,
+    is_gathered: bool,
 }
 
 impl Reader {
@@ -96,12 +97,20 @@ impl Reader {
         let mut whole = start.as_slice().chain(input);
         let mut each = |number, line: &str| text.read(number, line);
         // A browser has no threads.
-        if start.len() > room.min(PARALLEL_BYTES_MIN) && !cfg!(target_family = "wasm") {
-            lines::for_each_in_parallel(&mut whole, &mut each)?;
+        let is_large = start.len() > room.min(PARALLEL_BYTES_MIN);
+        let code_page = if is_large && !cfg!(target_family = "wasm") {
+            lines::for_each_in_parallel(&mut whole, &mut each)?
         } else {
-            lines::for_each(&mut whole, &mut each)?;
-        }
+            lines::for_each(&mut whole, &mut each)?
+        };
         text.flush();
+        if let Some(code_page) = code_page.filter(|it| *it != "windows-1252") {
+            let name = self.store.input().file.name.clone();
+            self.store.notes.push(format!(
+                "{name} is not Unicode, and was read as {code_page}. If names look wrong, save it \
+                 as UTF-8."
+            ));
+        }
         let index = self.store.inputs.len() - 1;
         let file = &self.store.input().file;
         if file.rows == file.not_understood
@@ -111,6 +120,11 @@ impl Reader {
             self.others.push((index, start));
         }
         Ok(())
+    }
+
+    /// Sets [`Logs::is_gathered`].
+    pub fn mark_as_gathered(&mut self) {
+        self.is_gathered = true;
     }
 
     /// Notes that a file was not read, and why.
@@ -127,6 +141,7 @@ impl Reader {
         let mut store = self.store;
         let (mut facts, is_utc) = align::align(&mut store, options);
         let nodes = names::resolve(&mut facts, &mut store);
+        starts::mark(&mut facts);
         if store.dropped > 0 {
             store.notes.push(format!(
                 "{} recognised rows were dropped, routine and old ones first: at most {FACTS_MAX} \
@@ -149,6 +164,7 @@ impl Reader {
             nodes,
             types: store.names.types,
             others: self.others,
+            is_gathered: self.is_gathered,
         }
     }
 }

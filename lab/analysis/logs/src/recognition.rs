@@ -1,13 +1,11 @@
 //! Recognises the fact that a record states: by a key phrase, by its event number, or as an error
 //! of the object that it names.
 
-use base::restype::ResourceKind;
-
 use crate::pattern::{Values, slot};
 use crate::record::{Form, Record};
 use crate::table::{self, Rule};
 use crate::wording::{self, DllRow};
-use crate::{Code, Event, Kind, Level, Provider, Source};
+use crate::{Code, Event, Kind, Level, Provider, Source, quoted};
 
 /// Names of operations that event 1207 prints in English, whatever the language of Windows.
 const OPERATIONS: [&str; 2] = ["Password change", "Resource post online"];
@@ -27,6 +25,8 @@ const CLUSTER_SERVICE: [&str; 7] = [
 pub(crate) struct Statement<'r> {
     pub(crate) kind: Kind,
     pub(crate) source: Source,
+    /// The program that has logged it, by the record or else by its wording.
+    pub(crate) provider: Provider,
     pub(crate) entry: Option<&'static Event>,
     pub(crate) values: Values<'r>,
     pub(crate) code: Option<Code>,
@@ -35,57 +35,64 @@ pub(crate) struct Statement<'r> {
 impl Record {
     /// Returns what the record states; `None` if it is unknown and no error.
     pub(crate) fn recognise(&self, uses_phrases: bool) -> Option<Statement<'_>> {
-        let by_phrase = uses_phrases.then(|| self.by_phrase()).flatten();
-        let (kind, source, entry, values) =
-            match (by_phrase.or_else(|| self.by_number()), self.entry()) {
-                (Some((rule, values)), entry) => (
-                    rule.kind,
-                    rule.source,
-                    entry.or_else(|| {
-                        rule.event
-                            .and_then(|(provider, id)| Event::find(provider, id))
-                    }),
-                    std::array::from_fn(|it| values[it].or(rule.fixed[it])),
-                ),
-                (None, Some(entry)) => (
-                    entry.kind,
-                    Source::EventList,
-                    Some(entry),
-                    Values::default(),
-                ),
-                (None, None) if self.is_error() => (
-                    Kind::OtherError,
-                    Source::Unverified,
-                    None,
-                    Values::default(),
-                ),
-                (None, None) => return None,
-            };
-        let mut found = Statement {
-            kind,
-            source,
-            entry,
-            values,
-            code: None,
+        let mut found = match uses_phrases.then(|| self.by_phrase()).flatten() {
+            Some(found) => self.of_rule(found),
+            None => self.without_phrase()?,
         };
-        if kind.is_problem() {
-            self.find_objects(&mut found);
-            found.kind = self.refined_kind(&found);
-            // Event 7024 has a number that only its service knows.
-            let has_own_numbers = self.provider == Provider::SqlServer
-                || self.event == Some(7024) && found.kind != Kind::ServiceCrashed;
-            let status = found.values[3].filter(|_| {
-                matches!(
-                    kind,
-                    Kind::OnlineFailed
-                        | Kind::WitnessFailed
-                        | Kind::JoinRefused
-                        | Kind::ReservationRefused
-                )
-            });
-            found.code = Code::find(&self.text, has_own_numbers)
-                .or_else(|| self.code_in_values())
-                .or_else(|| Code::parse(status?));
+        if !found.kind.is_problem() {
+            return Some(found);
+        }
+        let has_status = matches!(
+            found.kind,
+            Kind::OnlineFailed | Kind::WitnessFailed | Kind::JoinRefused | Kind::ReservationRefused
+        );
+        let status = found.values[3].filter(|_| has_status);
+        self.find_objects(&mut found);
+        found.kind = self.refined_kind(&found);
+        // Event 7024 has a number that only its service knows.
+        let has_own_numbers = found.provider == Provider::SqlServer
+            || self.event == Some(7024) && found.kind != Kind::ServiceCrashed;
+        let is_message = !has_own_numbers && self.form != Form::ClusterLog;
+        found.code = Code::find(&self.text, has_own_numbers)
+            .or_else(|| self.code_in_values())
+            .or_else(|| is_message.then(|| quoted::code(&self.text, found.entry))?)
+            .or_else(|| Code::parse(status?));
+        Some(found)
+    }
+
+    fn of_rule<'r>(&self, (rule, values): (&'static Rule, Values<'r>)) -> Statement<'r> {
+        let by_rule = || rule.event.and_then(|(of, id)| Event::find(of, id));
+        let entry = self.entry().or_else(by_rule);
+        let named = Some(self.provider).filter(|it| *it != Provider::Unnamed);
+        let provider = entry.map(|it| it.provider).or(named).or(rule.provider);
+        Statement {
+            kind: rule.kind,
+            source: rule.source,
+            provider: provider.unwrap_or_default(),
+            entry,
+            values: std::array::from_fn(|it| values[it].or(rule.fixed[it])),
+            code: None,
+        }
+    }
+
+    /// Recognises the record by its number, or else as an error.
+    fn without_phrase(&self) -> Option<Statement<'_>> {
+        let entry = self.entry();
+        let mut found = match (self.by_number(), entry) {
+            (Some(found), _) => self.of_rule(found),
+            (None, None) if !self.is_error() => return None,
+            (None, _) => Statement {
+                kind: entry.map_or(Kind::OtherError, |it| it.kind),
+                source: entry.map_or(Source::Unverified, |_| Source::EventList),
+                provider: self.provider,
+                entry,
+                values: Values::default(),
+                code: None,
+            },
+        };
+        // Another provider may have the same number, and the words do not confirm this one.
+        if self.is_provider_guessed && !self.text.contains("luster") {
+            found.source = Source::Unverified;
         }
         Some(found)
     }
@@ -112,31 +119,32 @@ impl Record {
         }
         let names = found.entry.map_or(&[][..], |it| &it.values);
         let place = |wanted: &[&str]| names.iter().position(|it| wanted.contains(it));
-        let value = |place: Option<usize>| {
-            self.values
-                .get(place?)
-                .map(String::as_str)
-                .filter(|it| !it.is_empty())
-        };
+        let given = self.given_values();
+        let value = |place: Option<usize>| given.get(place?).copied().filter(|it| !it.is_empty());
         let (own, role) = (
             place(&["resource", "volume", "service", "program"]),
             place(&["role"]),
         );
-        let by_words = || match self.provider {
+        let by_words = || match found.provider {
             Provider::Other => None,
             Provider::ServiceControl => wording::service(&self.text),
             Provider::HyperV => wording::quoted_after(&self.text, &[""])
                 .filter(|it| Some(*it) != wording::quoted_after(&self.text, &["host", "node"]))
                 .or(value(Some(0))),
             _ if let Some(row) = DllRow::parse(&self.text) => row.name,
-            _ if own.is_some() => wording::resource(&self.text).or_else(|| {
-                wording::quoted_after(&self.text, &[""]).filter(|_| self.text.is_ascii())
-            }),
-            _ if found.kind == Kind::OtherError => wording::resource(&self.text),
+            Provider::SqlServer if own.is_none() => {
+                wording::quoted_after(&self.text, &["database"])
+            }
+            _ if own.is_some() || found.kind == Kind::OtherError => wording::resource(&self.text),
             _ => None,
         };
-        let [subject, _, named_role, _] = &mut found.values;
-        *subject = subject.or(value(own)).or_else(by_words);
+        // A noun before a name says more than its position, but less than a value of the event.
+        let subject = match self.values.is_empty() {
+            true => found.values[0].or_else(by_words).or(value(own)),
+            false => found.values[0].or(value(own)).or_else(by_words),
+        };
+        found.values[0] = subject;
+        let named_role = &mut found.values[2];
         if role.is_some() || self.text.contains("[hadrag]") {
             *named_role = named_role
                 .or(value(role))
@@ -152,7 +160,10 @@ impl Record {
                 .iter()
                 .any(|it| it.eq_ignore_ascii_case(name))
         });
-        match found.entry.map_or(self.provider, |it| it.provider) {
+        match found.provider {
+            _ if found.kind == Kind::OtherError && wording::is_harmless(&self.text) => {
+                Kind::Harmless
+            }
             Provider::ServiceControl | Provider::ApplicationError if is_cluster_service => {
                 Kind::ServiceCrashed
             }
@@ -171,7 +182,7 @@ impl Record {
     }
 
     /// Returns the type and the name in a row of a resource DLL.
-    pub(crate) fn resource(&self) -> Option<(&str, &str)> {
+    pub(crate) fn dll_row(&self) -> Option<(&str, &str)> {
         let row = DllRow::parse(&self.text).filter(|_| self.form == Form::ClusterLog)?;
         Some((row.resource_type, row.name?))
     }
@@ -202,40 +213,26 @@ impl Record {
         rules.filter(move |rule| rule.event == own)
     }
 
+    /// Returns the values of an event: those that its form has, or else its quoted names.
+    fn given_values(&self) -> Vec<&str> {
+        match self.entry().filter(|_| self.values.is_empty()) {
+            Some(entry) => quoted::values(&self.text, entry),
+            None => Vec::from_iter(self.values.iter().map(String::as_str)),
+        }
+    }
+
     /// Recognises an event whose message is missing, cut or translated.
     fn by_number(&self) -> Option<(&'static Rule, Values<'_>)> {
         let mut rules = self.rules_of_number();
         let (rule, letters) = rules.find_map(|rule| Some((rule, rule.values?)))?;
         let mut values = Values::default();
-        let quoted = Vec::from_iter(
-            self.text
-                .trim_start_matches('"')
-                .split(['\'', '"'])
-                .skip(1)
-                .step_by(2)
-                .map(str::trim),
-        );
-        let mut given = Vec::from_iter(self.values.iter().map(String::as_str));
-        // Translations change the order of the quoted values, so a value is used only if the
-        // message has exactly one.
-        let is_closed = self.text.matches('\'').count() == 2;
-        if given.is_empty()
-            && is_closed
-            && letters.starts_with(['s', 'r'])
-            && !self.text.contains('"')
-        {
-            given.clone_from(&quoted);
-        }
-        for (letter, value) in letters.chars().zip(given) {
+        for (letter, value) in letters.chars().zip(self.given_values()) {
             if let Some(slot) = slot(letter) {
                 values[slot] = Some(value).filter(|value| !value.is_empty());
             }
         }
-        // Even a translated message has the name of a resource type in English.
-        let mut types = ResourceKind::ALL.iter().map(|kind| kind.label());
-        let kind = types.find(|kind| quoted.contains(kind));
         let operation = OPERATIONS.into_iter().find(|it| self.text.contains(it));
-        values[3] = values[3].or(kind).or(operation);
+        values[3] = values[3].or(operation);
         Some((rule, values))
     }
 }

@@ -1,6 +1,9 @@
 //! A log row or event in any input format.
 
 use std::ops::RangeInclusive;
+use std::sync::LazyLock;
+
+use aho_corasick::AhoCorasick;
 
 use crate::stamp::Stamp;
 use crate::{Code, Event, Level, Provider, wording};
@@ -9,16 +12,16 @@ use crate::{Code, Event, Level, Provider, wording};
 /// said to use low numbers, which the cluster's other channels do not have.
 const DIAGNOSTIC: [RangeInclusive<u16>; 2] = [0..=999, 2049..=2052];
 /// Parts of the rows with which ERRORLOG reports trouble without an error number.
-const SQL_TROUBLE: [&str; 8] = [
-    "non-yielding",
-    "taking longer than",
-    "paged out",
-    "Stack Dump",
-    "STACK DUMP",
-    "Could not",
-    "Cannot ",
-    "system error",
+#[rustfmt::skip]
+const SQL_TROUBLE: [&str; 15] = [
+    "non-yielding", "taking longer than", "paged out", "Stack Dump", "STACK DUMP", "Could not",
+    "Cannot ", "system error", "Stack Signature", "xception", "EXCEPTION", "fatal", "Assertion",
+    "Unable to", "corrupt",
 ];
+static SQL_TROUBLE_WORDS: LazyLock<AhoCorasick> =
+    LazyLock::new(|| AhoCorasick::new(SQL_TROUBLE).expect("the list is small"));
+/// The end of the rows of ERRORLOG that report nothing wrong.
+const SQL_INFORMATION: &str = "action is required.";
 
 /// The longest text of a record. Key phrases are near the start of a message.
 pub(crate) const TEXT_MAX: usize = 4_096;
@@ -48,6 +51,8 @@ pub(crate) struct Record {
     pub(crate) process: Option<u32>,
     pub(crate) event: Option<u16>,
     pub(crate) provider: Provider,
+    /// Whether the provider was only inferred from the event's number.
+    pub(crate) is_provider_guessed: bool,
     pub(crate) computer: Option<String>,
     pub(crate) text: String,
     /// The values of an event in their order, where the form has them.
@@ -78,22 +83,30 @@ impl Record {
     pub(crate) fn is_error(&self) -> bool {
         match self.level {
             Some(level) => level > Level::Information,
+            // Nearly all that the cluster writes into the System log is an error or a warning.
+            None if self.event.is_some() && self.provider == Provider::Cluster => true,
             // Listings and lab files speak of failures too.
             None if self.form == Form::Text => {
+                let has_code = || Code::find(&self.text, false).is_some_and(|it| it.value > 0xffff);
+                let names_failure = || {
+                    wording::reports_failure(&self.text) && wording::resource(&self.text).is_some()
+                };
                 self.text
                     .starts_with(|it: char| it.is_uppercase() || it == '\'')
-                    && wording::reports_failure(&self.text)
-                    && wording::resource(&self.text).is_some()
+                    && (names_failure() || self.text.contains("0x") && has_code())
             }
             // ERRORLOG marks its errors, and its routine rows have the word too.
-            None if self.provider == Provider::SqlServer => {
-                SQL_TROUBLE.iter().any(|it| self.text.contains(it))
-            }
+            None if self.provider == Provider::SqlServer => SQL_TROUBLE_WORDS.is_match(&self.text),
             None => {
                 wording::reports_failure(&self.text)
                     || self.form == Form::ClusterLog && Code::find(&self.text, false).is_some()
             }
         }
+    }
+
+    /// Returns whether the row itself says that it reports nothing wrong.
+    pub(crate) fn is_information(&self) -> bool {
+        self.level == Some(Level::Information) || self.text.ends_with(SQL_INFORMATION)
     }
 
     /// Fills in the provider and the text of an event whose form lacks them.
@@ -118,6 +131,7 @@ impl Record {
             it @ (Provider::Unnamed | Provider::Cut)
                 if id >= 7_000 || it == Provider::Unnamed && id >= 1_000 =>
             {
+                self.is_provider_guessed = !self.text.is_empty();
                 Event::numbered(id).next().map_or(it, |it| it.provider)
             }
             named => named,

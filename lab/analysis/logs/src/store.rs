@@ -9,7 +9,7 @@ use crate::recognition::Statement;
 use crate::record::{Form, Record};
 use crate::stamp::DateForm;
 use crate::table::KeyCache;
-use crate::{Fact, File, Kind, Name, Quote, Recurrence, Source, Time};
+use crate::{Fact, File, Kind, Name, Quote, Recurrence, Source, Time, wording};
 
 /// The maximum number of facts. Beyond it, routine facts are dropped first, oldest first.
 pub const FACTS_MAX: usize = 500_000;
@@ -26,6 +26,13 @@ const QUOTE_BYTES_MAX: usize = 48 << 20;
 const SERVICE_TAGS: [&str; 7] = [
     "[CORE]", "[RGP]", "[NODE]", "[GUM]", "[RCM]", "[DM]", "[NM]",
 ];
+
+/// The number of rows in [`File::worst`], and the number of a file's doubtful rows that are
+/// examined for it.
+const WORST_MAX: usize = 3;
+const EXAMINED_MAX: u64 = 100_000;
+/// The maximum number of resources whose next successful step is awaited.
+const ERRING_MAX: usize = 64;
 
 /// A fact whose time is not aligned yet, with the format of its row and its date.
 #[derive(Debug)]
@@ -53,6 +60,35 @@ pub(crate) struct Input {
     service: Option<(u32, Time)>,
     /// The last time without a date, including the days added for each midnight that has passed.
     undated: Time,
+    /// Whether the rows in [`File::worst`] speak of trouble.
+    has_alarming_rows: bool,
+}
+
+impl Input {
+    /// Counts a record of `rows` rows that is not understood.
+    fn count_unknown(&mut self, record: &Record, rows: u64, is_error: bool) {
+        let file = &mut self.file;
+        file.rows += rows;
+        file.not_understood += rows;
+        file.other_text += if record.form == Form::Text { rows } else { 0 };
+        file.errors_not_understood += u64::from(is_error);
+        if record.is_information() || record.text.is_empty() {
+            return;
+        }
+        file.doubtful += rows;
+        if file.doubtful > EXAMINED_MAX + rows {
+            return;
+        }
+        let is_alarming = is_error || wording::reports_failure(&record.text);
+        if is_alarming && !std::mem::replace(&mut self.has_alarming_rows, true) {
+            file.worst.clear();
+        }
+        if is_alarming == self.has_alarming_rows {
+            file.worst.push((record.line, record.text.clone()));
+            file.worst
+                .drain(..file.worst.len().saturating_sub(WORST_MAX));
+        }
+    }
 }
 
 /// The facts and files that have been read so far.
@@ -69,6 +105,8 @@ pub(crate) struct Store {
     value_bytes: usize,
     quote_bytes: usize,
     keys: KeyCache,
+    /// The resources that have logged an error, and no successful step since.
+    erring: Vec<Name>,
     pub(crate) shapes: Shapes,
     pub(crate) ignores_phrases: bool,
 }
@@ -110,7 +148,8 @@ impl Store {
         if record.form == Form::ClusterLog {
             self.follow_writer(&record);
         }
-        if let Some((kind, resource)) = record.resource()
+        let dll_row = record.dll_row();
+        if let Some((kind, resource)) = dll_row
             && !self.names.types.contains_key(resource)
         {
             let (resource, kind) = (self.intern(resource), self.intern(kind));
@@ -118,20 +157,52 @@ impl Store {
         }
         let found =
             record.recognise(!self.ignores_phrases && self.keys.may_have_phrase(&record.text));
-        let file = &mut self.input().file;
         if found
             .as_ref()
             .is_some_and(|it| it.kind != Kind::OtherError || it.entry.is_some())
         {
-            file.rows += 1;
+            self.input().file.rows += 1;
         } else {
-            file.rows += rows;
-            file.not_understood += rows;
-            file.other_text += if record.form == Form::Text { rows } else { 0 };
-            file.errors_not_understood += u64::from(found.is_some());
+            self.input().count_unknown(&record, rows, found.is_some());
         }
-        if let Some(found) = found.filter(|it| it.kind != Kind::Routine) {
+        let Some(found) = found else {
+            if let Some((_, resource)) = dll_row {
+                self.note_success(&record, resource);
+            }
+            return;
+        };
+        if found.source == Source::Lab {
+            self.learn_from_lab(&found);
+        }
+        if found.kind != Kind::Routine {
             self.add_statement(&record, &found);
+        }
+    }
+
+    /// Keeps the first row in which a resource's DLL reports a success after an error that was
+    /// kept.
+    fn note_success(&mut self, record: &Record, resource: &str) {
+        if let Some(at) = self.erring.iter().position(|it| **it == *resource)
+            && wording::reports_success(&record.text)
+        {
+            let values = [Some(self.erring.remove(at)), None, None, None];
+            let what = (Kind::StepSucceeded, Source::Unverified, None);
+            self.keep(record, what, values, None);
+        }
+    }
+
+    /// The log in a lab's report has no head and no tables. Its file is `cluster-NODE.log`, and its
+    /// rows name the role of each resource.
+    fn learn_from_lab(&mut self, found: &Statement<'_>) {
+        let [resource, _, role, _] = found.values.map(|value| self.intern(value?));
+        self.names.learn_role(resource, role);
+        let file = &mut self.input().file;
+        let name = file.name.rsplit(['/', '\\']).next().unwrap_or_default();
+        let node = name
+            .strip_prefix("cluster-")
+            .and_then(|it| it.strip_suffix(".log"));
+        if let Some(node) = node.filter(|_| file.node.is_none()) {
+            (file.node, file.is_whole) = (Some(node.to_owned()), true);
         }
     }
 
@@ -149,11 +220,20 @@ impl Store {
         if kept.iter().flatten().count() < found.values.iter().flatten().count() {
             return self.dropped += 1;
         }
+        if let (Kind::OtherError, Some(resource)) = (found.kind, &kept[0])
+            && !self.erring.contains(resource)
+        {
+            self.erring.push(Name::clone(resource));
+            self.erring
+                .drain(..self.erring.len().saturating_sub(ERRING_MAX));
+        }
         let quote = (is_error || self.quote_bytes < QUOTE_BYTES_MAX / 4).then(|| Quote {
             text: record.text.as_str().into(),
             level: record.level.or(found.entry.map(|it| it.level)),
-            provider: found.entry.map_or(record.provider, |it| it.provider),
+            provider: found.provider,
             event: found.entry,
+            is_event_guessed: found.entry.is_some() && record.event.is_none(),
+            is_in_good_start: false,
             code: found.code,
             shape,
         });

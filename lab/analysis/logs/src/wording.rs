@@ -2,12 +2,14 @@
 
 use base::restype::ResourceKind;
 
+use crate::quoted;
+
 /// The nouns that stand before the quoted name of a resource, in several languages.
 #[rustfmt::skip]
 pub(crate) const RESOURCE: &[&str] = &[
     "resource", "ressource", "recurso", "risorsa", "de cluster", "de clúster", "リソース", "资源",
     "volume", "disk", "service", "application", "machine", "migration of", "name:", "share",
-    "availability group",
+    "availability group", "database",
 ];
 /// The same for a role.
 pub(crate) const ROLE: &[&str] = &["role", "group", "rolle", "rôle", "役割", "角色"];
@@ -15,8 +17,17 @@ pub(crate) const ROLE: &[&str] = &["role", "group", "rolle", "rôle", "役割", 
 const FAILURES: &[&str] = &[
     "failed", "failure", "failing", "error", "unable to", "cannot ", "could not", "couldn't",
     "denied", "timed out", " is lost", "has expired", "corrupt", "no longer", "refused",
+    "quarantin", "crash", "exception", "fatal", "unexpected",
 ];
-const QUOTES: [char; 5] = ['\'', '"', '„', '«', '»'];
+/// Words by which a row says that its error does no harm.
+#[rustfmt::skip]
+const HARMLESS: &[&str] = &[
+    "non-critical", "noncritical", "not critical", "non-fatal", "nonfatal", "not fatal",
+    "can be ignored", "can be safely ignored", "ignoring error", "ignoring the error",
+    "ignoring failure", "continuing anyway",
+];
+/// Words of a row that shows a step to have worked.
+const SUCCESSES: [&str; 3] = ["succeeded", "successful", "completed with status 0"];
 
 /// Returns whether a text has a word of failure.
 pub(crate) fn reports_failure(text: &str) -> bool {
@@ -24,19 +35,28 @@ pub(crate) fn reports_failure(text: &str) -> bool {
     FAILURES.iter().any(|it| lower.contains(it))
 }
 
+/// Returns whether a row calls its own error harmless.
+pub(crate) fn is_harmless(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    HARMLESS.iter().any(|it| lower.contains(it))
+}
+
+/// Returns whether a row says that a step has worked.
+pub(crate) fn reports_success(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    SUCCESSES.iter().any(|it| lower.contains(it)) && !lower.contains("unsuccessful")
+}
+
 /// Returns the first quoted name that follows one of these nouns.
 pub(crate) fn quoted_after<'t>(text: &'t str, nouns: &[&str]) -> Option<&'t str> {
-    // People put a whole message in quotes.
-    let text = text.trim_start_matches('"');
-    let lower = text.to_ascii_lowercase();
-    text.match_indices(QUOTES)
-        .step_by(2)
-        .take(16)
-        .find_map(|(at, mark)| {
-            let before = lower[..at].trim_end();
-            let name = text[at + mark.len()..].split_once(QUOTES)?.0.trim();
-            (nouns.iter().any(|it| before.ends_with(it)) && !name.is_empty()).then_some(name)
-        })
+    let follows = |before: &str, noun: &str| {
+        let start = before.len().checked_sub(noun.len());
+        start.is_some_and(|at| before.as_bytes()[at..].eq_ignore_ascii_case(noun.as_bytes()))
+    };
+    quoted::parts(text)
+        .filter(|it| !it.text.is_empty())
+        .find(|it| nouns.iter().any(|noun| follows(it.before.trim_end(), noun)))
+        .map(|it| it.text)
 }
 
 /// Returns the text from `start` to the first of `ends`, which are in lower case.

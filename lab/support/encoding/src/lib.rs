@@ -34,9 +34,7 @@ pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, bool) {
 }
 
 /// Decodes UTF-8, or else Windows-1252, and returns whether it was the latter.
-#[must_use]
-#[inline]
-pub fn utf8_or_ansi(bytes: &[u8]) -> (Cow<'_, str>, bool) {
+fn utf8_or_ansi(bytes: &[u8]) -> (Cow<'_, str>, bool) {
     match str::from_utf8(bytes) {
         Ok(text) => (text.into(), false),
         Err(_) => (WINDOWS_1252.decode_without_bom_handling(bytes).0, true),
@@ -65,8 +63,8 @@ pub fn decode_unicode(bytes: &[u8]) -> (String, Option<Malformed>) {
     (text, Some(malformed))
 }
 
-/// Converts a stream of UTF-16 to UTF-8. Any other stream is passed on as it is, so that
-/// [`utf8_or_ansi`] can decide for each line.
+/// Converts a stream of UTF-16 to UTF-8. Any other stream is passed on as it is, so that its
+/// reader can decide for each line.
 #[expect(missing_debug_implementations, reason = "the decoder has none")]
 pub struct Transcoder(Option<Decoder>);
 

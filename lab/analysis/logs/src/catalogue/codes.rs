@@ -12,6 +12,8 @@ const LABELS: &[&str] = &[
 ];
 /// Words between such a label and its number.
 const FILLERS: [&str; 6] = ["was", "is", "of", "with", "war", "lautet"];
+/// Parts of a text whose error numbers are those of SQL Server.
+const SQL_SERVER: [&str; 3] = ["ODBC", "native error", ", Severity: "];
 /// ERROR_IO_PENDING, with which every slow call answers.
 const PENDING: u32 = 997;
 
@@ -115,7 +117,7 @@ impl Code {
     /// Returns the first error code in a row. In a text `of_sql_server`, plain error numbers are
     /// SQL Server's own, and are not decoded.
     pub(crate) fn find(text: &str, of_sql_server: bool) -> Option<Self> {
-        let is_foreign = of_sql_server || text.contains("ODBC") || text.contains("native error");
+        let is_foreign = of_sql_server || SQL_SERVER.iter().any(|it| text.contains(it));
         let (mut label, mut before) = ("", "");
         let is = |word: &str, all: &[&str]| all.iter().any(|it| it.eq_ignore_ascii_case(word));
         for word in words(text).filter(|it| !is(it, &FILLERS)) {

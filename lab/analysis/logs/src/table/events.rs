@@ -3,7 +3,7 @@
 //! The phrase is needed because the sections System and Operational of cluster.log have no event
 //! numbers.
 
-use super::Source::{self, EventList, OldRelease, SqlGuide, SystemLog, Unverified};
+use super::Source::{self, EventList, OldRelease, PublishedLog, SqlGuide, SystemLog, Unverified};
 use super::{Rule, row};
 use crate::Kind as K;
 use crate::Provider::{
@@ -41,6 +41,8 @@ const NO_UPDATE: &str = "cannot update its computer account";
 const NO_OBJECT: &str = "has no computer account";
 const DISABLED: &str = "has a disabled computer account";
 const NO_CONTROLLER: &str = "finds no domain controller";
+const UNAUTHENTICATED: &str = "authentication has failed";
+const UNAUTHORIZED: &str = "authorization has failed";
 const HUNG: &str = "it has stopped responding";
 
 #[rustfmt::skip]
@@ -77,10 +79,14 @@ pub(crate) const EVENTS: &[Rule] = &[
     wording(1070, K::JoinRefused, "failed to join failover cluster {*}error code '{d}'"),
     event(1070, K::JoinRefused, "-d", "failed to join failover cluster"),
     event(1547, K::JoinRefused, "", "failed due to incompatibility").because("its version differs"),
-    event(1570, K::JoinRefused, "", "joining the cluster{*}authentication failure")
-        .because("authentication has failed"),
-    event(1571, K::JoinRefused, "", "joining the cluster{*}authorization failure")
-        .because("authorization has failed"),
+    wording(1570, K::JoinRefused, "node '{s}' failed to establish {*}authentication failure")
+        .because(UNAUTHENTICATED),
+    event(1570, K::JoinRefused, "s", "joining the cluster{*}authentication failure")
+        .because(UNAUTHENTICATED),
+    wording(1571, K::JoinRefused, "node '{s}' failed to establish {*}authorization failure")
+        .because(UNAUTHORIZED),
+    event(1571, K::JoinRefused, "s", "joining the cluster{*}authorization failure")
+        .because(UNAUTHORIZED),
     event(1572, K::JoinFailed, "", "failure detection network messages")
         .because("heartbeats do not pass"),
     event(1652, K::JoinFailed, "", "could not be established to node")
@@ -165,14 +171,18 @@ pub(crate) const EVENTS: &[Rule] = &[
     event(1688, K::NameAccount, "s", "Active Directory was disabled").because(DISABLED),
     event(1228, K::OnlineFailed, "s-d", "resource '{s}' encountered an error enabling")
         .because("its name cannot be enabled"),
-    wording(1223, K::OnlineFailed, "resource '{s}' cannot be brought online"),
+    wording(1207, K::NameAccount, "resource '{s}' cannot be {*}could not be updated in domain")
+        .because(NO_UPDATE),
+    wording(1223, K::OnlineFailed, "resource '{s}' cannot be brought {*}allow client access"),
+    wording(5120, K::VolumePaused, "Volume '{s}' ('{o}') {*}paused state because of '{d}'"),
     wording(5120, K::VolumePaused, "Volume '{s}' {*}paused state because of '{d}'"),
-    event(5120, K::VolumePaused, "s-d", "Volume '{s}' {*}has entered a paused state"),
+    event(5120, K::VolumePaused, "sod", "Volume '{s}' {*}has entered a paused state"),
     wording(5120, K::VolumePaused, "Volume '{s}' {*}no longer available {*}because of '{d}'")
         .of(Cluster, Unverified),
     event(5122, K::ResourceOnline, "s", "Volume '{s}' {*}resumed normal operation"),
     event(5157, K::VolumePaused, "s-d", ""),
-    event(5142, K::VolumeInaccessible, "s-d", "Volume '{s}' {*}is no longer accessible"),
+    wording(5142, K::VolumeInaccessible, "Volume '{s}' ('{o}') is no longer accessible"),
+    event(5142, K::VolumeInaccessible, "sod", "Volume '{s}' {*}is no longer accessible"),
     wording(1153, K::FailoverStarted, "fail over the clustered role '{r}' from node '{o}'"),
     event(1153, K::FailoverStarted, "ro", "attempting to fail over the clustered role '{r}'"),
     wording(1641, K::RoleMoved, "role '{r}' is moving from cluster node '{o}' to {*}node '{s}'"),
@@ -210,4 +220,13 @@ pub(crate) const EVENTS: &[Rule] = &[
         .of(SqlServer, SqlGuide),
     event(19406, K::ReplicaState, "rod", "group '{r}' has changed from '{o}' to '{d}'")
         .of(SqlServer, SqlGuide),
+];
+
+/// Messages that several events have, so that their wording gives no number.
+#[rustfmt::skip]
+pub(super) const MESSAGES: &[Rule] = &[
+    row(K::OnlineFailed, EventList, "resource '{s}' cannot be brought online").by(Cluster),
+    row(K::ResourceFailed, EventList, "Cluster resource '{s}' failed.").by(Cluster),
+    row(K::MoveFailed, PublishedLog, "migration operation for '{s}' failed").by(HyperV),
+    row(K::OnlineFailed, PublishedLog, "'{s}' failed to start").by(HyperV),
 ];

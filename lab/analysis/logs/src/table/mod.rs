@@ -3,6 +3,7 @@
 
 mod cluster_log;
 mod events;
+mod lab;
 mod sql;
 
 use std::collections::HashMap;
@@ -36,6 +37,8 @@ pub enum Source {
     PublishedLog,
     /// The process ids of the log, which change when the service starts again.
     ProcessId,
+    /// The wording of this project's labs, which Windows does not have.
+    Lab,
     /// No publication of the phrase was found, so a row that matches it is not accepted as proof of
     /// a cause.
     Unverified,
@@ -49,6 +52,8 @@ pub(crate) struct Rule {
     /// The key phrase, in the syntax of [`Pattern`]; empty if only the number is known.
     phrase: &'static str,
     pub(crate) event: Option<(Provider, u16)>,
+    /// The program that writes the phrase, for text that does not name one.
+    pub(crate) provider: Option<Provider>,
     /// The letters of the placeholders for the event's values, in their order; `-` skips one.
     /// `None` if the number alone does not decide the kind.
     pub(crate) values: Option<&'static str>,
@@ -62,6 +67,7 @@ const fn row(kind: Kind, source: Source, phrase: &'static str) -> Rule {
         source,
         phrase,
         event: None,
+        provider: None,
         values: None,
         fixed: [None; 4],
     }
@@ -71,6 +77,11 @@ impl Rule {
     /// Sets the fact's object to a fixed reason, worded by this project.
     const fn because(mut self, reason: &'static str) -> Self {
         self.fixed[1] = Some(reason);
+        self
+    }
+
+    const fn by(mut self, provider: Provider) -> Self {
+        self.provider = Some(provider);
         self
     }
 
@@ -88,7 +99,14 @@ struct Phrases {
 }
 
 static PHRASES: LazyLock<Phrases> = LazyLock::new(|| {
-    let all = [cluster_log::ROWS, sql::ROWS, EVENTS].into_iter().flatten();
+    let all = [
+        cluster_log::ROWS,
+        sql::ROWS,
+        EVENTS,
+        events::MESSAGES,
+        lab::ROWS,
+    ];
+    let all = all.into_iter().flatten();
     let all = all.filter(|rule| !rule.phrase.is_empty());
     let rules = Vec::from_iter(all.map(|rule| (rule, Pattern::new(rule.phrase))));
     let keys = AhoCorasick::builder()

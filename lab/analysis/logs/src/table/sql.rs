@@ -1,10 +1,14 @@
 //! Key phrases of SQL Server: those of its resource DLLs in cluster.log, and those of ERRORLOG.
 
-use super::Source::{AgDiag, PublishedLog, SqlGuide, Unverified};
+use super::Source::{self, AgDiag, PublishedLog, SqlGuide, Unverified};
 use super::{Rule, row};
-use crate::Kind as K;
+use crate::{Kind as K, Provider};
 
 const NO_RIGHTS: &str = "the login NT AUTHORITY\\SYSTEM lacks permissions or is disabled";
+
+const fn errorlog(kind: K, source: Source, phrase: &'static str) -> Rule {
+    row(kind, source, phrase).by(Provider::SqlServer)
+}
 
 #[rustfmt::skip]
 pub(super) const ROWS: &[Rule] = &[
@@ -34,26 +38,38 @@ pub(super) const ROWS: &[Rule] = &[
     // cause.
     row(K::Routine, SqlGuide, "Lease Thread terminated"),
     row(K::Routine, SqlGuide, "is not healthy with given"),
-    // ERRORLOG.
-    row(K::MoveRequested, Unverified, "group '{r}' has changed {*}because of a user initiated"),
-    row(K::ReplicaState, SqlGuide, "availability group '{r}' has changed from '{o}' to '{d}'"),
-    row(K::LeaseExpired, SqlGuide, "lease between availability group '{s}' {*}has expired"),
-    row(K::LeaseExpired, SqlGuide, "Error: 19407,"),
-    row(K::LeaseExpired, PublishedLog, "Error: 19419,"),
-    row(K::LeaseExpired, Unverified, "Error: 19421,"),
-    row(K::QuorumLost, PublishedLog, "node has lost quorum"),
-    row(K::SqlSeesQuorum, PublishedLog, "Failover Clustering node is online"),
-    row(K::ReplicaTimeout, PublishedLog, "connection timeout has occurred {*}replica '{s}'"),
-    row(K::MoveRequested, Unverified, "is being manually failed over"),
-    row(K::SqlStopping, Unverified, "terminating in response to a 'stop' request"),
-    row(K::SqlStopping, PublishedLog, "terminating because of a system shutdown"),
-    row(K::SqlEnded, PublishedLog, "stopped due to server shutdown"),
-    row(K::SqlEnded, Unverified, "SQL Server shutdown has been initiated"),
-    row(K::OnlineFailed, Unverified, "Could not create tempdb").because("it has no tempdb"),
-    row(K::DeviceError, SqlGuide, "Operating system error {d}("),
-    row(K::DeviceError, Unverified, "operating system returned error {d}("),
-    row(K::DatabaseUnavailable, SqlGuide, "Database '{s}' {*}failure of {*}group '{r}'"),
-    row(K::DatabaseUnavailable, SqlGuide, "log for database '{s}' is not available"),
-    row(K::DatabaseUnavailable, SqlGuide, "Error: 9001,"),
-    row(K::DatabaseUnavailable, SqlGuide, "Error: 41653,"),
+    errorlog(K::MoveRequested, Unverified, "group '{r}' has changed {*}because of a user \
+     initiated"),
+    errorlog(K::ReplicaState, SqlGuide, "availability group '{r}' has changed from '{o}' to '{d}'"),
+    errorlog(K::LeaseExpired, SqlGuide, "lease between availability group '{s}' {*}has expired"),
+    errorlog(K::LeaseExpired, SqlGuide, "Error: 19407,"),
+    errorlog(K::LeaseExpired, PublishedLog, "Error: 19419,"),
+    errorlog(K::LeaseExpired, Unverified, "Error: 19421,"),
+    errorlog(K::QuorumLost, PublishedLog, "node has lost quorum"),
+    errorlog(K::SqlSeesQuorum, PublishedLog, "Failover Clustering node is online"),
+    errorlog(K::ReplicaTimeout, PublishedLog, "connection timeout has occurred {*}replica '{s}'"),
+    errorlog(K::MoveRequested, Unverified, "is being manually failed over"),
+    errorlog(K::ReplicaConnected, Unverified, "to '{s}' with id {*}successfully established"),
+    errorlog(K::DataMovement, Unverified, "data movement for database '{s}' has been {d}"),
+    errorlog(K::DatabaseReady, Unverified, "Recovery completed for database {s} ("),
+    errorlog(K::SqlStarting, PublishedLog, "Starting up database 'master'"),
+    errorlog(K::SqlReady, Unverified, "Recovery is complete."),
+    errorlog(K::SqlCrashed, PublishedLog, "Stack Overflow Dump not possible")
+        .because("its stack has overflowed"),
+    errorlog(K::SqlCrashed, PublishedLog, "Last chance exception handling")
+        .because("an exception was not handled"),
+    errorlog(K::SqlCrashed, Unverified, "is terminating because of fatal exception")
+        .because("a fatal exception"),
+    errorlog(K::SqlStopping, Unverified, "terminating in response to a 'stop' request"),
+    errorlog(K::SqlStopping, PublishedLog, "terminating because of a system shutdown"),
+    errorlog(K::SqlEnded, PublishedLog, "stopped due to server shutdown"),
+    errorlog(K::SqlEnded, Unverified, "SQL Server shutdown has been initiated"),
+    errorlog(K::OnlineFailed, Unverified, "Could not create tempdb").because("it has no tempdb"),
+    errorlog(K::DeviceError, SqlGuide, "Operating system error {d}("),
+    errorlog(K::DeviceError, Unverified, "operating system returned error {d}("),
+    errorlog(K::DatabaseUnavailable, SqlGuide, "Database '{s}' {*}failure of {*}group '{r}'"),
+    errorlog(K::DatabaseUnavailable, SqlGuide, "log for database '{s}' is not available"),
+    errorlog(K::DatabaseUnavailable, SqlGuide, "was shutdown due to error"),
+    errorlog(K::DatabaseUnavailable, SqlGuide, "Error: 9001,"),
+    errorlog(K::DatabaseUnavailable, SqlGuide, "Error: 41653,"),
 ];

@@ -114,8 +114,9 @@ fn is_host(word: &str) -> bool {
     word.contains('.') && !word.ends_with('.') && Provider::of(word) == Provider::Other
 }
 
-/// Returns the number and the level in `Error: N, Severity: S, State: T.`, if no text follows.
-pub(super) fn sql_error(text: &str) -> Option<(u16, Level)> {
+/// Returns the number and the level in `Error: N, Severity: S, State: T.`, and whether the error's
+/// text follows.
+pub(super) fn sql_error(text: &str) -> Option<(u16, Level, bool)> {
     let (number, rest) = text.strip_prefix("Error: ")?.split_once(", Severity: ")?;
     let (severity, state) = rest.split_once(", State: ")?;
     // Lower severities are mistakes of a client.
@@ -124,5 +125,19 @@ pub(super) fn sql_error(text: &str) -> Option<(u16, Level)> {
     } else {
         Level::Error
     };
-    (!state.contains(' ')).then_some((number.parse().ok()?, level))
+    Some((number.parse().ok()?, level, state.contains(' ')))
+}
+
+/// Parses a row of ERRORLOG that was pasted without its time. Only an error's number or the process
+/// shows that it is one.
+pub(super) fn undated_errorlog(line: &str) -> Option<Record> {
+    let process = line.split_once(' ').filter(|it| it.0.starts_with("spid"));
+    let text = process.map(|it| it.1).or(sql_error(line).map(|_| line))?;
+    let mut record = Record {
+        form: Form::Printed,
+        provider: Provider::SqlServer,
+        ..Record::default()
+    };
+    record.extend(text);
+    Some(record)
 }

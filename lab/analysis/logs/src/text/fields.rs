@@ -54,9 +54,18 @@ const NAMES: &[(Field, &[&str])] = &[
         "キーワード", "ユーザー"]),
 ];
 
+/// The fields of an event that is copied from Event Viewer, in their order in every language.
+#[rustfmt::skip]
+const VIEWER: [Field; 10] = [
+    Field::Log, Field::Source, Field::Date, Field::Number, Field::Other, Field::Level, Field::Other,
+    Field::Other, Field::Computer, Field::Message,
+];
+/// The longest name of a field, in bytes.
+const NAME_MAX: usize = 64;
+
 impl Field {
     pub(super) fn named(name: &str) -> Option<Self> {
-        if name.len() > 48 {
+        if name.len() > NAME_MAX {
             return None;
         }
         let name = name.to_lowercase().replace([' ', '*', '\t'], "");
@@ -99,6 +108,21 @@ impl Field {
 pub(super) fn labelled(line: &str) -> Option<(Field, &str)> {
     let (label, value) = line.split_once([':', '：'])?;
     Some((Field::named(label)?, value.trim_matches([' ', '\t', '*'])))
+}
+
+/// Splits a line whose label is not known into its field and its value, if Event Viewer has that
+/// field after the fields `before`, or begins an event with it.
+pub(super) fn by_position<'l>(line: &'l str, before: &[Field]) -> Option<(Field, &'l str)> {
+    let (label, value) = line.split_once([':', '：'])?;
+    let value = value.trim_matches([' ', '\t']);
+    if label.len() > NAME_MAX || label.contains(|it: char| it.is_ascii_digit() || it == '"') {
+        return None;
+    }
+    let is_log = matches!(value, "System" | "Application")
+        || value.starts_with("Microsoft-Windows-") && value.contains('/') && !value.contains(' ');
+    let next = VIEWER.strip_prefix(before).filter(|_| !before.is_empty());
+    let field = next.and_then(<[_]>::first).copied();
+    Some((field.or(is_log.then_some(Field::Log))?, value))
 }
 
 /// Splits a heading as people type it, such as `Error Event ID 1069: text`, into the number and the

@@ -110,6 +110,8 @@ impl<'a> TextReader<'a> {
             }
         } else if let Some((field, value)) = fields::labelled(line).filter(|_| !self.is_in_row()) {
             self.add_field(number, field, value);
+        } else if let Some((field, value)) = fields::by_position(line, self.open_fields()) {
+            self.add_field(number, field, value);
         } else if let Some(columns) = Columns::of(line) {
             self.close();
             self.columns = Some(columns);
@@ -122,6 +124,8 @@ impl<'a> TextReader<'a> {
             self.close();
         } else if let Some(record) = self.dated(line) {
             self.begin(number, record);
+        } else if let Some(record) = dated::undated_errorlog(line).filter(|_| !self.is_in_event()) {
+            self.begin(number, record);
         } else {
             self.add_text(number, line);
         }
@@ -132,6 +136,15 @@ impl<'a> TextReader<'a> {
     fn is_in_row(&self) -> bool {
         let open = self.open.as_ref().filter(|_| !self.follows_blank);
         open.is_some_and(|open| open.record.form == Form::ClusterLog) && self.head_is_whole()
+    }
+
+    fn open_fields(&self) -> &[Field] {
+        self.open.as_ref().map_or(&[], |open| &open.fields)
+    }
+
+    /// Returns whether a line may be part of the message of an event, or of a row of cluster.log.
+    fn is_in_event(&self) -> bool {
+        !self.open_fields().is_empty() && !self.follows_blank || self.is_in_row()
     }
 
     fn head_is_whole(&self) -> bool {
@@ -151,16 +164,16 @@ impl<'a> TextReader<'a> {
     }
 
     fn begin(&mut self, line: u32, mut record: Record) {
-        if let Some((number, level)) = dated::sql_error(&record.text) {
+        if let Some((number, level, _)) = dated::sql_error(&record.text) {
             (record.provider, record.event, record.level) =
                 (Provider::SqlServer, Some(number), Some(level));
         } else if let Some(open) = &mut self.open
             && record.provider == Provider::SqlServer
-            && dated::sql_error(&open.record.text).is_some()
+            && matches!(dated::sql_error(&open.record.text), Some((_, _, false)))
             && record
                 .stamp
                 .zip(open.record.stamp)
-                .is_some_and(|(own, head)| own.at.since(head.at).abs() < 0.1)
+                .is_none_or(|(own, head)| own.at.since(head.at).abs() < 0.1)
         {
             // The text of an error of SQL Server is in the row after its number.
             self.store.input().file.rows += 1;
@@ -229,7 +242,13 @@ impl<'a> TextReader<'a> {
             let is_message = open.fields.contains(&Field::Message);
             let is_row = open.fields.is_empty() && open.record.form != Form::Text;
             let has_room = open.record.text.len() < TEXT_MAX;
+            let is_undated = open.record.stamp.is_none() && open.record.form == Form::Printed;
             match (self.follows_blank, is_message, is_row) {
+                // Without times, only the end of a sentence shows where a row of ERRORLOG ends.
+                (false, _, true) if is_undated => {
+                    !open.record.text.ends_with('.')
+                        || matches!(dated::sql_error(&open.record.text), Some((_, _, false)))
+                }
                 (false, true, _) | (false, _, true) => true,
                 (true, true, _) => open.record.text.is_empty() || !has_phrase(line),
                 (true, _, true) => self.is_indented || self.head_is_whole(),
@@ -242,7 +261,15 @@ impl<'a> TextReader<'a> {
             }
         });
         if !continues {
-            self.begin(number, Record::default());
+            // Text among the rows of ERRORLOG has SQL Server's error numbers.
+            let before = self.open.as_ref().filter(|it| it.fields.is_empty());
+            let provider = before.map(|it| it.record.provider);
+            let provider = provider.filter(|it| *it == Provider::SqlServer);
+            let record = Record {
+                provider: provider.unwrap_or_default(),
+                ..Record::default()
+            };
+            self.begin(number, record);
         }
         if let Some(open) = &mut self.open {
             open.record.extend(line);

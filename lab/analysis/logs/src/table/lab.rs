@@ -1,0 +1,13 @@
+//! Key phrases that only the logs of labs have. They stand in for the tables and events that the
+//! logs in a run's report lack.
+
+use super::Source::Lab;
+use super::{Rule, row};
+use crate::Kind as K;
+
+#[rustfmt::skip]
+pub(super) const ROWS: &[Rule] = &[
+    row(K::Routine, Lab, "[CORE] cluster service starts, incarnation"),
+    row(K::Routine, Lab, "[RCM] {r}/{s} is Online Pending"),
+    row(K::RoleState, Lab, "[RCM] group {r} is Online").detail("Online"),
+];
