@@ -6,7 +6,8 @@
 //! possible fixes and reports the first that works. Before a cluster passes, facts that the listing
 //! leaves in doubt are played with their worst value.
 //!
-//! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`.
+//! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`,
+//! and a [`DamagedCopy`] tries the commands that are to bring a cluster back.
 
 mod accepted;
 mod baseline;
@@ -18,6 +19,7 @@ mod headline;
 mod html;
 mod pauses;
 mod picture;
+mod recovery;
 mod rehearsal;
 mod remedy;
 mod report;
@@ -37,7 +39,9 @@ pub use accepted::Accepted;
 pub use copies::DataAtRisk;
 pub use failure::FailureKind;
 pub use pauses::StoragePause;
+pub use recovery::{Action, Attempt, DamagedCopy, Target};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
+pub use remedy::string as powershell_string;
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
 pub use subject::Subject;
 pub use text::OTHER_FINDINGS;

@@ -2,6 +2,7 @@
 //! cluster of a lab file.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use admin::snapshot::ResourceInfo;
 use admin::{Defect, Snapshot};
@@ -32,9 +33,9 @@ struct Real {
     listed: Listed,
     generation: Option<Generation>,
     model: Model,
-    /// What is broken, and the names of all groups. Both include the roles that the model lacks.
+    /// The listed cluster and what is broken in it. Both include the roles that the model lacks.
+    whole: Arc<Snapshot>,
     defects: Vec<Defect>,
-    roles: Vec<String>,
 }
 
 impl Subject {
@@ -50,15 +51,14 @@ impl Subject {
         build(listed.clone()).or_else(|_| {
             let mut rest = listed.clone();
             rest.leave_out_invalid_roles(generation)?;
-            let roles = listed.snapshot.groups.iter().map(|it| it.name.clone());
-            Ok(build(rest)?.part_of(admin::defects(&listed.snapshot), roles.collect()))
+            Ok(build(rest)?.part_of(Arc::new(listed.snapshot)))
         })
     }
 
-    /// Keeps the defects and the groups of the cluster that this one is left of.
-    fn part_of(mut self, defects: Vec<Defect>, roles: Vec<String>) -> Self {
+    /// Keeps the listing of the cluster that this one is left of.
+    fn part_of(mut self, whole: Arc<Snapshot>) -> Self {
         if let Some(real) = &mut self.real {
-            (real.defects, real.roles) = (defects, roles);
+            (real.defects, real.whole) = (admin::defects(&whole), whole);
         }
         self
     }
@@ -74,7 +74,7 @@ impl Subject {
         let rest = Self::of_listing(listed, real.generation).ok()?;
         Some(Self {
             left_out: self.left_out.clone(),
-            ..rest.part_of(real.defects.clone(), real.roles.clone())
+            ..rest.part_of(Arc::clone(&real.whole))
         })
     }
 
@@ -91,7 +91,7 @@ impl Subject {
         let text = model.setup_file()?;
         let real = Some(Real {
             defects: admin::defects(&listed.snapshot),
-            roles: Vec::from_iter(listed.snapshot.groups.iter().map(|it| it.name.clone())),
+            whole: Arc::new(listed.snapshot.clone()),
             listed,
             generation,
             model,
@@ -155,13 +155,19 @@ impl Subject {
     pub(crate) fn has_role(&self, name: &str, lab: &Lab) -> bool {
         let is_it = |it: &String| it.to_lowercase() == name.to_lowercase();
         match &self.real {
-            Some(real) => real.roles.iter().any(is_it),
+            Some(real) => real.whole.groups.iter().any(|it| is_it(&it.name)),
             None => lab.cluster.groups.iter().any(|it| is_it(&it.name)),
         }
     }
 
     pub(crate) fn model(&self) -> Option<&Model> {
         self.real.as_ref().map(|it| &it.model)
+    }
+
+    /// Returns the cluster as it was listed, with all roles; `None` for a lab file.
+    #[must_use]
+    pub fn listing(&self) -> Option<&Snapshot> {
+        self.real.as_ref().map(|it| &*it.whole)
     }
 
     /// Returns what is broken in the listed cluster.

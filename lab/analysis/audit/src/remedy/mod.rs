@@ -166,7 +166,8 @@ impl<'a> Search<'a> {
 }
 
 /// Returns a PowerShell string on one line. PowerShell takes typographic quotes for plain ones.
-fn string(text: &str) -> String {
+#[must_use]
+pub fn string(text: &str) -> String {
     let quoted = |part: &str| {
         let is_quote = |c: char| "'\u{2018}\u{2019}\u{201a}\u{201b}".contains(c);
         let doubled = part

@@ -8,7 +8,7 @@ mod timeline;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
+use base::{GroupId, GroupState, NodeSet, Timestamp};
 use play::report::Finding as Overlap;
 use play::story::summary::longest_wait;
 use play::{Backend, Rest, Stop};
@@ -220,6 +220,33 @@ pub(crate) fn lab_of_steps(
     .text)
 }
 
+/// Plays a step; returns the cluster's reason if it refuses a command.
+pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<String>, String> {
+    let mut refusal = None;
+    match step {
+        Step::Fault(text) => {
+            let fault = session.parse_fault(text)?;
+            session.fault(&fault).map_err(|it| it.to_string())?;
+        }
+        Step::Do(text) => {
+            let action = session.parse_action(text)?;
+            // After a first failure there may be no member left to take the command.
+            let underway = session.act(&action).ok();
+            for request in underway.iter().flat_map(|it| it.requests()) {
+                session.run_until(STABLE, |it| it.answer(*request).is_some());
+                if let Some(AdminReply::Refused { reason, .. }) = session.answer(*request) {
+                    refusal = Some(reason.clone());
+                }
+            }
+        }
+        Step::Run(time) => {
+            let until = session.world().now() + *time;
+            session.run_to(until);
+        }
+    }
+    Ok(refusal)
+}
+
 /// One simulation run of a failure.
 struct Trial<'a> {
     baseline: &'a Baseline,
@@ -285,36 +312,16 @@ impl<'a> Trial<'a> {
     }
 
     fn step(&mut self, step: &Step) -> Result<(), String> {
-        match step {
-            Step::Fault(text) => {
-                let fault = self.session.parse_fault(text)?;
-                self.session.fault(&fault).map_err(|it| it.to_string())?
+        if let Step::Run(time) = step {
+            let until = self.now() + *time;
+            while self.now() < until {
+                self.advance(until);
             }
-            Step::Do(text) => {
-                let action = self.session.parse_action(text)?;
-                // After a first failure there may be no member left to take the command.
-                if let Ok(underway) = self.session.act(&action) {
-                    let requests = underway.requests().iter();
-                    requests.for_each(|it| self.await_answer(*it));
-                }
-            }
-            Step::Run(time) => {
-                let until = self.now() + *time;
-                while self.now() < until {
-                    self.advance(until);
-                }
-            }
+        } else if let Some(refusal) = perform(&mut self.session, step)? {
+            self.outcome.refusal = Some(refusal);
         }
         self.poll();
         Ok(())
-    }
-
-    fn await_answer(&mut self, request: RequestId) {
-        self.session
-            .run_until(STABLE, |it| it.answer(request).is_some());
-        if let Some(AdminReply::Refused { reason, .. }) = self.session.answer(request) {
-            self.outcome.refusal = Some(reason.clone());
-        }
     }
 
     /// Runs until the next change and slightly longer, so that one poll covers many changes.
