@@ -10,7 +10,7 @@ pub fn play(bytes: &[u8]) {
     let logs = reader.finish(logs::Options::default());
     assert!(logs.facts.is_sorted_by_key(|fact| fact.at));
     assert!(logs.files.iter().all(|it| it.not_understood <= it.rows));
-    let report = why::Report::of(&logs);
+    let report = why::Report::of(&logs, None);
     assert_eq!(report.incidents.is_empty(), logs.is_empty());
     let text = report.to_string();
     assert!(!text.contains(|it: char| it.is_control() && it != '\n'));

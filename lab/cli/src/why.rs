@@ -18,12 +18,13 @@ use crate::format::Format;
 use crate::output;
 use crate::progress::with_progress;
 
-/// Find what happened to a cluster in its logs, and what would have prevented it
+/// Find in a cluster's logs what is still down, how to get it back, and why it failed
 ///
 /// Reads cluster.log, events (copied, exported, printed or .evtx) and SQL Server's ERRORLOG, of any
-/// number of nodes. Each incident gets its cause, a timeline and a replay in the simulator; with
-/// cluster.json among the files the replay is of your cluster. Exits with 0 when it has read the
-/// input, and with 2 when it has understood nothing.
+/// number of nodes. First come what is still down and the commands that bring it back; `why` runs
+/// none of them. Each incident then gets its cause, a timeline and a replay in the simulator. With
+/// cluster.json among the files, commands and replays are played on a copy of your cluster. Exits
+/// with 0 when it has read the input, and with 2 when it has understood nothing.
 #[derive(Debug, Args)]
 pub(crate) struct Why {
     /// Files, folders or zips, or `-` for standard input. Without one, standard input; on a Windows
@@ -50,7 +51,7 @@ pub(crate) struct Why {
     #[arg(long, value_enum, value_name = "ORDER")]
     dates: Option<DateOrder>,
 
-    /// Do not replay the incidents
+    /// Play neither the incidents nor the way back in the simulator
     #[arg(long)]
     no_replay: bool,
 
@@ -99,7 +100,7 @@ impl Why {
             is_day_first: self.dates.map(|order| order == DateOrder::Dmy),
         });
         let cluster = why::listed_cluster(&mut logs);
-        let mut report = Report::of(&logs);
+        let mut report = Report::of(&logs, cluster.as_ref());
         if !self.no_replay {
             with_progress(|progress| report.replay(&logs, cluster.as_ref(), progress));
         }

@@ -21,6 +21,8 @@ pub struct Request {
 pub struct Explained {
     /// The document of `why --format json`.
     report: Report,
+    /// What is still down and the way back, as sentences.
+    overview: Option<why::Overview>,
     /// The heading of each incident, and its outages as sentences.
     headings: Vec<(String, Vec<String>)>,
     /// The text that `why` prints.
@@ -44,7 +46,7 @@ impl Request {
         if logs.is_empty() {
             return Err(why::NOTHING_UNDERSTOOD.to_owned());
         }
-        let mut report = Report::of(&logs);
+        let mut report = Report::of(&logs, cluster.as_ref());
         report.replay(&logs, cluster.as_ref(), &|_, _, _| {});
         let heading = |incident: &why::Incident| {
             let outages = incident.outages.iter().map(ToString::to_string);
@@ -52,6 +54,7 @@ impl Request {
         };
         Ok(Explained {
             headings: report.incidents.iter().map(heading).collect(),
+            overview: report.overview(),
             text: report.to_string(),
             report,
         })

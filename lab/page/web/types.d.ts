@@ -470,7 +470,11 @@ export interface Incident {
   replays: { fault: string; lab: string; remedies: { text: string }[] }[];
 }
 export interface Explained {
-  report: { incidents: Incident[]; notes: string[] };
+  report: {
+    incidents: Incident[]; notes: string[];
+    recovery: { steps: { commands: string[]; risk: string | null }[]; testing: string };
+  };
+  overview: { heading: string; down: string[]; caveat: string | null; steps: string[] } | null;
   headings: [string, string[]][];
   text: string;
 }

@@ -22,6 +22,20 @@ function IncidentItem({ incident: { summary, details, checks, replays }, heading
 }
 
 /** @param {Explained} explained */
+function StillDown({ overview, report: { recovery } }) {
+  if (!overview) return undefined;
+  return html`<section id="down" aria-label="What is still down"><h2>${overview.heading.slice(0, -1)}</h2>
+    ${overview.down.map((it) => html`<p><b>${it}</b></p>`)}
+    ${overview.caveat && html`<p class="small">${overview.caveat}</p>`}
+    ${recovery.steps.length > 0 && html`<h3>The way back, the safest step first</h3>
+      <ol>${recovery.steps.map(({ commands, risk }, at) => html`<li><p>${overview.steps[at]}</p>
+        ${risk && html`<p><b>Risk:</b> ${risk}</p>`}
+        ${commands.length > 0 && html`<pre tabindex="0">${commands.join("\n")}</pre>`}</li>`)}</ol>
+      <p class="small">${withCode(recovery.testing)}</p>`}
+  </section>`;
+}
+
+/** @param {Explained} explained */
 function Incidents({ report, headings, text }) {
   return html`<section id="incidents" aria-label="What happened"><h2>What happened</h2>
     <ol>${report.incidents.map((incident, at) =>
@@ -64,6 +78,6 @@ function LogsForm() {
   </form>`;
 }
 
-export const LogsView = () => html`${state.explained && Incidents(state.explained)}<section class="whole" aria-label="Logs to read"><${LogsForm} /></section>`;
+export const LogsView = () => html`${state.explained && [StillDown(state.explained), Incidents(state.explained)]}<section class="whole" aria-label="Logs to read"><${LogsForm} /></section>`;
 export const openLogsForm = () => update({ view: "why" });
 export const explainSample = () => explainFiles([new File([data.offers?.log ?? ""], "sample.log")]);

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::counted;
 use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
-use crate::finding::{BURST_GAP, Finding, and, limit};
-use crate::objects::{backwards, family, is_online, is_severe, place, resource};
+use crate::finding::{BURST_GAP, Facts, Finding, and, limit};
+use crate::objects::{SEARCH_MAX, backwards, family, is_online, is_severe, place, resource};
 use crate::reasons::words;
-use crate::{Cause, Certainty, Class};
+use crate::{Cause, Certainty, Class, coverage};
 
 const MORE_LOGS: &str = "If something did fail, take the logs of all nodes for that time.";
 
@@ -63,6 +63,7 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
     let mut bursts = Vec::from_iter(bursts);
     let skipped = limit(&mut bursts, |it| it[0].at);
     let mut found = Vec::from_iter(bursts.iter().map(|it| of_object(logs, it)));
+    found.extend(disconnected_replicas(logs, known));
     if known
         .iter()
         .chain(&found)
@@ -78,6 +79,51 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
         found.extend(without_failure(logs, rest, has_answer));
     }
     (found, skipped)
+}
+
+/// Returns a finding for each replica whose connection timed out, unless a `known` failure of a
+/// node or of SQL Server at that time explains it.
+fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
+    let is_explained = |row: &Fact| {
+        let mut failures = known
+            .iter()
+            .filter(|it| !it.is_notice && it.class != Class::Name);
+        failures.any(|it| (it.start.plus(-BURST_GAP)..=it.last().plus(BURST_GAP)).contains(&row.at))
+    };
+    let mut by_replica = BTreeMap::<_, Vec<_>>::new();
+    for row in logs
+        .facts
+        .iter()
+        .rev()
+        .of(&[Kind::ReplicaTimeout])
+        .take(SEARCH_MAX)
+    {
+        by_replica
+            .entry(&row.subject)
+            .or_default()
+            .extend(Some(row).filter(|it| !is_explained(it)));
+    }
+    let finding = |mut rows: Vec<&'a Fact>| {
+        rows.reverse();
+        let first = *rows.first()?;
+        let replica = first.subject.as_deref().unwrap_or("another node");
+        let summary = format!(
+            "The replica on {replica} was disconnected: its connection timed out{}. It receives no \
+             changes until it connects again.",
+            if rows.len() > 1 {
+                format!(", {} times", rows.len())
+            } else {
+                String::new()
+            }
+        );
+        let mut finding = Finding::unknown(&rows, Class::Error, summary).check(format!(
+            "Check that SQL Server and its endpoint run on {replica}, the load of its processors \
+             and worker threads, and the network to the endpoint's port."
+        ));
+        finding.reason = Some(first);
+        Some(finding)
+    };
+    by_replica.into_values().filter_map(finding).collect()
 }
 
 fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
@@ -197,8 +243,11 @@ fn without_failure<'a>(
             counted(errors.len(), "row")
         )
     });
+    // Without times, an unknown message cannot be told from the rest of the row before it.
+    let is_clear =
+        facts.iter().all(|it| it.resolution.is_some()) && !coverage::is_mostly_unread(logs);
     let finding = match done {
-        Some(done) if has_success && !is_doubtful => Finding::new(
+        Some(done) if has_success && !is_doubtful && is_clear => Finding::new(
             &facts,
             (Class::None, Cause::NoFault, Certainty::Likely),
             format!("{done}, and these rows show no fault."),
@@ -220,12 +269,13 @@ fn without_failure<'a>(
                 false => error(&errors),
             };
             let done = done.map(|it| format!("; {it}")).unwrap_or_default();
-            finding.summary = format!(
-                "No row shows a failure of a node or role{done}. {}",
-                finding.summary
-            )
-            .trim_end()
-            .to_owned();
+            let verdict = match coverage::is_mostly_unread(logs) {
+                true => coverage::admission(logs),
+                false => "No row shows a failure of a node or role".to_owned(),
+            };
+            finding.summary = format!("{verdict}{done}. {}", finding.summary)
+                .trim_end()
+                .to_owned();
             finding
         }
     };

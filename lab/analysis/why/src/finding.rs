@@ -54,6 +54,8 @@ pub(crate) struct Finding<'a> {
     pub(crate) is_notice: bool,
     /// Whether the rows show that the fault was a passing one, and not ended by a restart.
     pub(crate) is_transient: bool,
+    /// Whether the witness had failed before, and no row shows it back.
+    pub(crate) lacks_witness: bool,
     last: Time,
     /// When the problem began. For a node that fell silent, that is before the first row.
     pub(crate) start: Time,
@@ -88,6 +90,7 @@ impl<'a> Finding<'a> {
             nodes: BTreeSet::new(),
             is_notice: false,
             is_transient: false,
+            lacks_witness: false,
             last: facts.iter().map(|it| it.at).max().unwrap_or_default(),
             start: facts.first().map(|fact| fact.at).unwrap_or_default(),
             summary,

@@ -3,7 +3,7 @@
 
 use html::{Cell, Page, Text, Tone, list, sublist, table};
 
-use crate::{Cause, Certainty, Incident, Milestone, Outage, Replay, Report};
+use crate::{Cause, Certainty, Incident, Milestone, Outage, Overview, Recovery, Replay, Report};
 
 fn cells<const N: usize>(texts: [String; N]) -> Vec<Cell> {
     texts.iter().map(|text| Cell::plain(text)).collect()
@@ -35,9 +35,11 @@ impl Report {
             Some((cause, certainty)) => (format!("{cause} ({certainty})"), Tone::Bad),
         };
         let numbered = (1..).zip(&self.incidents);
-        let mut body: String = numbered
-            .map(|(number, incident)| incident.html(number))
-            .collect();
+        let mut body = self
+            .overview()
+            .map(|it| it.html(&self.recovery))
+            .unwrap_or_default();
+        body.extend(numbered.map(|(number, incident)| incident.html(number)));
         body += &list("Background: errors that recur", &self.background_lines());
         body += &list("Notes", &self.notes);
         body += "<h2>Files</h2>";
@@ -59,6 +61,30 @@ impl Report {
             body,
         };
         page.to_string()
+    }
+}
+
+impl Overview {
+    fn html(&self, recovery: &Recovery) -> String {
+        let mut html = format!("<h2>{}</h2>", self.heading.trim_end_matches([':', '.']));
+        html += &paragraphs(self.down.iter().chain(&self.caveat.map(str::to_owned)));
+        if recovery.steps.is_empty() {
+            return html;
+        }
+        html += "<h2>The way back, the safest step first</h2><ol>";
+        for (text, step) in self.steps.iter().zip(&recovery.steps) {
+            html += &format!("<li><p>{}</p>", Text(text));
+            html.extend(
+                step.risk
+                    .iter()
+                    .map(|it| format!("<p><b>Risk:</b> {}</p>", Text(it))),
+            );
+            if !step.commands.is_empty() {
+                html += &format!("<pre>{}</pre>", Text(&step.commands.join("\n")));
+            }
+            html += "</li>";
+        }
+        html + "</ol>" + &paragraphs([&recovery.testing])
     }
 }
 

@@ -4,20 +4,18 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use logs::{Fact, Kind, Logs, Time};
+use logs::{Kind, Logs, Time};
 
 use crate::attribution::{self, Candidate};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
 use crate::replay::Setting;
-use crate::{Cause, Certainty, Class, Incident, Outage, Row, outages, timeline};
+use crate::{Cause, Certainty, Class, Incident, Outage, Row, consequences, outages, timeline};
 
 /// The length in milliseconds with which an outage without an end is ranked.
 const OPEN_OUTAGE: i64 = 3_600_000;
 /// The maximum number of findings that are considered as causes at one time.
 const OPEN_MAX: usize = 64;
-/// The maximum number of consequences that an incident lists.
-const CONSEQUENCES_MAX: usize = 6;
 
 /// A finding and its consequences.
 struct Chain<'a> {
@@ -140,8 +138,11 @@ pub(crate) fn of<'a>(
             && it.certainty > Certainty::Unknown
             && it.outages.is_empty()
             && it.timeline.iter().any(|it| it.fact == Kind::NodeRemoved);
+        // Without times there is no downtime to compare, so the incident that says more leads.
+        let is_vague = it.start.is_none() && it.certainty == Certainty::Unknown && !it.has_reason;
         (
             *harm,
+            is_vague,
             Reverse(
                 outages
                     .map(length)
@@ -186,35 +187,8 @@ impl<'a> Chain<'a> {
     }
 
     fn details(&self) -> Vec<String> {
-        let root = &self.root;
-        // Findings that only state a failure are left out: the outages and the timeline show them.
-        let is_telling = |it: &&Finding<'_>| match it.reason {
-            _ if it.class == Class::Offline => false,
-            Some(reason) => !root.rows().any(|it| it.text() == reason.text()),
-            None if matches!(it.class, Class::Failure | Class::Resource) => {
-                matches!(root.class, Class::Name | Class::Threshold)
-            }
-            None => true,
-        };
-        let mut seen = BTreeSet::new();
-        let mut telling = self
-            .consequences
-            .iter()
-            .filter(is_telling)
-            .filter(|it| seen.insert(it.reason.map_or(it.summary.as_str(), Fact::text)));
-        let mut details = Vec::from_iter(root.details.iter().map(|it| sentence(it)));
-        details.extend(
-            telling
-                .by_ref()
-                .take(CONSEQUENCES_MAX)
-                .map(|it| format!("Also: {}", sentence(&it.summary))),
-        );
-        let more = telling.count();
-        details
-            .extend((more > 0).then(|| format!("Also: {more} more findings; see the timeline.")));
-        if !root.is_timed() && !self.consequences.is_empty() {
-            details.push("The rows have no times, so their order is not certain.".to_owned());
-        }
+        let mut details = Vec::from_iter(self.root.details.iter().map(|it| sentence(it)));
+        details.extend(consequences::sentences(&self.root, &self.consequences));
         details
     }
 
@@ -224,7 +198,7 @@ impl<'a> Chain<'a> {
             .fold(self.root.start, Time::min)
     }
 
-    fn candidate(&self, logs: &Logs) -> Candidate<'a> {
+    fn candidate(&self, logs: &'a Logs) -> Candidate<'a> {
         let objects = BTreeSet::from_iter(self.findings().flat_map(|it| &it.objects).copied());
         let outages = match self.harm() {
             Harm::Error | Harm::Notice => Vec::new(),
@@ -261,7 +235,10 @@ impl<'a> Chain<'a> {
                 faults: root.faults.clone(),
                 window: (first.plus(-5), end),
                 is_transient: root.is_transient,
+                lacks_witness: root.lacks_witness,
             },
+            is_mostly_unread: false,
+            nodes: root.nodes.iter().map(|it| (*it).to_owned()).collect(),
             outages,
             checks: root.checks.clone(),
             timeline,

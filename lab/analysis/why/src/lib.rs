@@ -4,8 +4,9 @@
 //! turn a burst of related rows into a finding, `reasons` adds its first error, and `errors` covers
 //! the errors that remain. `links` then decides which findings follow from an earlier finding;
 //! every other finding is an incident, and gets its `timeline` and its `outages`.
-//! [`Report::replay`] plays the incidents in the simulator, and compares the simulated logs with
-//! the real ones.
+//! `present` finds what is still down, and `recovery` the commands that bring it back.
+//! [`Report::replay`] plays those and the incidents in the simulator, and compares the simulated
+//! logs with the real ones.
 //!
 //! A cause is proven only by rows that are there, never by rows that are missing, because users
 //! often supply only extracts of logs.
@@ -13,6 +14,8 @@
 mod attribution;
 mod chart;
 mod cluster;
+mod consequences;
+mod coverage;
 mod errors;
 mod finding;
 mod html;
@@ -21,7 +24,9 @@ mod links;
 mod nodes;
 mod objects;
 mod outages;
+mod present;
 mod reasons;
+mod recovery;
 mod replay;
 mod report;
 mod resources;
@@ -31,6 +36,8 @@ mod text;
 mod timeline;
 
 pub use cluster::listed_cluster;
+pub use present::{Down, DownKind, Evidence};
+pub use recovery::{Overview, Recovery, Step, Trial};
 pub use replay::{Milestone, Replay};
 pub use report::{Cause, Certainty, Class, Incident, Outage, Period, Report, Row};
 pub use status::{STATUSES, Status};

@@ -8,7 +8,7 @@ use crate::objects::{
     Category, backwards, family, is_node_name, is_online, is_role_online, may_share_node, mentions,
     resource,
 };
-use crate::reasons::{has_lost_owner, is_below};
+use crate::reasons::{VAGUE_ERRORS, has_lost_owner, is_below};
 use crate::resources::is_witness;
 use crate::{Cause, Class};
 
@@ -21,6 +21,9 @@ const TAKEOVER: i64 = 30;
 pub(crate) const MOMENT: i64 = 5;
 /// How long a virtual machine waits for its storage, and a node for the witness, in seconds.
 const WAIT: i64 = 100;
+
+/// The errors of Windows with which a file on a lost volume is not found or not read.
+const PATH_ERRORS: [u32; 8] = [2, 3, 21, 53, 55, 64, 1117, 1167];
 
 /// The resource with the cluster's own name, in several languages.
 const CLUSTER_NAME: [&str; 4] = [
@@ -136,6 +139,7 @@ impl<'l, 'a> Link<'l, 'a> {
             (C::Deadlock, C::SqlHealth | C::Deadlock) => {
                 self.by_role() || is_local && self.by_host()
             }
+            (C::Name, C::Name) => self.has_same_error(),
             _ if !is_of_role => false,
             _ if self.by_role() => true,
             (C::Online | C::Resource | C::Failure | C::SqlHealth | C::Witness | C::Storage, _)
@@ -143,7 +147,8 @@ impl<'l, 'a> Link<'l, 'a> {
             {
                 true
             }
-            (C::Storage, _) => is_local && self.by_storage(),
+            (C::Storage, _) => is_local && self.by_storage() || self.by_lost_volume(),
+            (C::Online | C::Failure, _) if self.has_same_error() => true,
             (C::Deadlock | C::Failure, _) => is_local && self.by_host(),
             // A witness share is opened with the cluster's account.
             (C::Name, _) => {
@@ -431,6 +436,27 @@ impl<'l, 'a> Link<'l, 'a> {
             || self.is_within(WAIT)
                 && self.origin.recurrence != Recurrence::Chronic
                 && (is_guest || is_below(self.logs, self.row, self.origin))
+    }
+
+    /// Links a guest on any node that misses its files to a volume that the whole cluster has lost.
+    fn by_lost_volume(&self) -> bool {
+        let error = self.effect.reason.and_then(|it| it.code()?.win32());
+        let mut rows = self.cause.facts.iter().take(256);
+        self.category() == Category::Guest
+            && error.is_some_and(|it| PATH_ERRORS.contains(&it))
+            && self.is_within(WAIT)
+            && rows.any(|it| it.kind == Kind::VolumeInaccessible && !has_lost_owner(it))
+    }
+
+    /// Links resources of one category that fail one after the other with the same error.
+    fn has_same_error(&self) -> bool {
+        let code = |it: &Finding<'_>| it.reason.or(it.facts.first().copied())?.code();
+        code(self.cause).is_some_and(|it| !VAGUE_ERRORS.contains(&it.value))
+            && code(self.cause) == code(self.effect)
+            && self.cause.class == self.effect.class
+            && self.category() != Category::Other
+            && self.category() == Category::of(self.logs, self.origin)
+            && self.is_within(TAKEOVER)
     }
 
     /// Links by the resource host that was ended.

@@ -3,8 +3,10 @@
 
 use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
 
-use crate::finding::{Finding, span};
-use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
+use crate::finding::{Facts, Finding, span};
+use crate::objects::{
+    Category, backwards, family, forwards, is_online, may_share_node, mentions, resource,
+};
 use crate::resources::{is_device_error, is_witness};
 use crate::{Cause, Certainty, Class, Status};
 
@@ -17,7 +19,7 @@ const AFTER: i64 = 2;
 /// The maximum number of further errors that are quoted.
 const FURTHER_MAX: usize = 3;
 /// The errors with which the cluster says no more than that a resource has failed.
-const VAGUE_ERRORS: [u32; 3] = [1, 5018, 5038];
+pub(crate) const VAGUE_ERRORS: [u32; 3] = [1, 5018, 5038];
 
 /// Returns how directly a row states a reason, the lowest best; `None` if it states none.
 fn rank(fact: &Fact) -> Option<u8> {
@@ -66,6 +68,10 @@ fn is_own(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
             failure.subject.is_none() || row.role.as_deref() != Some(name)
         }
         (Some(_), Some(_)) => false,
+        (Some(name), None) if is_close && is_unknown(row) && name.len() > 2 => {
+            row.quote.as_ref().is_some_and(|it| it.has_words(name))
+                || is_of_same_kind(logs, failure, row)
+        }
         _ if matches!(
             failure.kind,
             Kind::JoinFailed
@@ -81,14 +87,47 @@ fn is_own(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
                 && !row.text().starts_with("[RHS]");
             is_close && is_of_service && rank(row) == Some(0)
         }
-        _ => {
-            let category = Category::of(logs, failure);
-            is_close
-                && row.provider() == failure.provider()
-                && category != Category::Other
-                && category == Category::of(logs, row)
-        }
+        _ => is_close && is_of_same_kind(logs, failure, row),
     }
+}
+
+/// Returns whether two rows are of one provider, and about the same category of resources.
+fn is_of_same_kind(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
+    let category = Category::of(logs, failure);
+    row.provider() == failure.provider()
+        && category != Category::Other
+        && category == Category::of(logs, row)
+}
+
+/// Returns whether a row is an event that the catalogue lacks.
+fn is_unknown(fact: &Fact) -> bool {
+    fact.kind == Kind::OtherError && fact.event.is_some() && fact.entry().is_none()
+}
+
+/// Returns why one of the `errors` before a `failure` is not its cause; `None` if it may be.
+fn acquittal(logs: &Logs, failure: &Fact, errors: &[&Fact], error: &Fact) -> Option<&'static str> {
+    let quote = error
+        .quote
+        .as_ref()
+        .filter(|_| error.kind.is_only_error())?;
+    if quote.is_in_good_start {
+        return Some("Not the cause, since it also occurs when the resource starts well");
+    }
+    let is_followed = |row: &Fact, seconds: i64| {
+        let mut later = errors
+            .iter()
+            .filter(|it| it.kind.is_only_error() && it.text() != error.text());
+        later.any(|it| std::ptr::from_ref(*it) > row && it.at >= row.at.plus(seconds))
+    };
+    // A step that succeeds right before the failure, with no error after it, is the clean-up.
+    let has_succeeded = forwards(logs, error.at, failure.at)
+        .of(&[Kind::StepSucceeded])
+        .filter(|it| it.subject == error.subject && std::ptr::from_ref(*it) > error)
+        .any(|it| is_followed(it, 0) || failure.at >= it.at.plus(1));
+    // What follows from an error follows at once.
+    let is_passed = quote.level == Some(Level::Warning) && is_followed(error, 1);
+    (error.event.is_none() && (has_succeeded || is_passed))
+        .then_some("Not the cause, since the resource went on after it")
 }
 
 /// Returns the number of the disk that an event names.
@@ -153,7 +192,7 @@ fn next_step(logs: &Logs, error: &Fact) -> String {
     };
     let check = logs::advice_for(family).map(|it| format!(" For more, check {}.", it.1));
     format!(
-        "Correct what the first error names, and start the role if it is still down.{}",
+        "Correct what that error names.{}",
         check.unwrap_or_default()
     )
 }
@@ -178,33 +217,25 @@ impl<'a> Finding<'a> {
         // order of `logs.facts`.
         let is_vague = |it: &Fact| it.provider() == Provider::HyperV && it.code().is_none();
         errors.sort_by_key(|it| (rank(it), is_vague(it), std::ptr::from_ref(*it)));
+        errors.dedup_by_key(|it| std::ptr::from_ref(*it));
+        let verdicts = errors
+            .iter()
+            .take(64)
+            .map(|it| (*it, acquittal(logs, failure, &errors, it)));
+        let acquitted = Vec::from_iter(verdicts.filter_map(|(it, why)| Some((it, why?))));
+        errors.retain(|it| {
+            acquitted
+                .iter()
+                .all(|(other, _)| !std::ptr::eq(*it, *other))
+        });
         let mut below = Vec::from_iter(
             history(logs, failure).filter(|it| is_below(logs, failure, it) && !errors.contains(it)),
         );
         below.reverse();
         let first = errors.first().or(below.first()).copied();
-        if matches!(self.cause, Cause::Unknown | Cause::OnlineFailed) || self.class == Class::Join {
-            self.state_reason(first);
-
-            if let Some(first) = first
-                .filter(|_| matches!(self.class, Class::Online | Class::Resource | Class::Failure))
-            {
-                self.checks = vec![next_step(logs, first)];
-            }
-            self.quote_further(
-                errors
-                    .iter()
-                    .skip(1)
-                    .filter(|it| it.event.is_none() || it.event != errors[0].event),
-                |_| "Further error".to_owned(),
-            );
-        } else {
-            self.quote_further(
-                errors
-                    .iter()
-                    .filter(|it| it.kind.is_only_error() && rank(it) == Some(0)),
-                |_| "Further error".to_owned(),
-            );
+        self.quote_errors(logs, first, &errors);
+        for (error, why) in acquitted.iter().take(FURTHER_MAX) {
+            self.quote_further([error].into_iter(), |_| (*why).to_owned());
         }
         self.quote_further(below.iter(), |it| match failure.at.since(it.at) {
             seconds if seconds >= 1.0 => format!("On that node, {} before", span(seconds)),
@@ -220,8 +251,35 @@ impl<'a> Finding<'a> {
         {
             self.advise(fact);
         }
-        self.evidence.extend(errors.into_iter().chain(below));
+        if let Some(driver) = below.iter().find(|it| family(it) == "storage") {
+            // The reader need not look for events that are quoted here.
+            self.checks.retain(|it| !it.contains("in the System log"));
+            self.put_advice_first(driver);
+        }
+        let acquitted = acquitted.into_iter().map(|it| it.0);
+        self.evidence
+            .extend(errors.into_iter().chain(below).chain(acquitted));
         self
+    }
+
+    /// States the `first` error as the reason unless a rule has named the cause, and quotes others.
+    fn quote_errors(&mut self, logs: &Logs, first: Option<&'a Fact>, errors: &[&'a Fact]) {
+        let label = |_: &Fact| "Further error".to_owned();
+        if !matches!(self.cause, Cause::Unknown | Cause::OnlineFailed) && self.class != Class::Join
+        {
+            let severe = errors
+                .iter()
+                .filter(|it| it.kind.is_only_error() && rank(it) == Some(0));
+            return self.quote_further(severe, label);
+        }
+        self.state_reason(first);
+        if let Some(first) = first
+            && matches!(self.class, Class::Online | Class::Resource | Class::Failure)
+        {
+            self.checks = vec![next_step(logs, first)];
+        }
+        let is_new = |it: &&&Fact| it.event.is_none() || it.event != errors[0].event;
+        self.quote_further(errors.iter().skip(1).filter(is_new), label);
     }
 
     fn state_reason(&mut self, first: Option<&'a Fact>) {
@@ -242,7 +300,12 @@ impl<'a> Finding<'a> {
                 .is_some_and(|it| self.summary.contains(it))
             && first.code().is_none();
         if !is_stated {
-            self.summary += &format!(" First error: {}.", words(first));
+            let label = if is_unknown(first) {
+                "Possible reason"
+            } else {
+                "First error"
+            };
+            self.summary += &format!(" {label}: {}.", words(first));
         }
     }
 
@@ -272,7 +335,13 @@ impl<'a> Finding<'a> {
         let is_open = matches!(self.cause, Cause::Unknown | Cause::OnlineFailed)
             && family(fact) != "resource"
             && self.class != Class::Move;
-        if let Some((_, check)) = fact.entry().and_then(|it| it.advice()).filter(|_| is_open) {
+        if is_open {
+            self.put_advice_first(fact);
+        }
+    }
+
+    fn put_advice_first(&mut self, fact: &Fact) {
+        if let Some((_, check)) = fact.entry().and_then(|it| it.advice()) {
             let check = format!("Check {check}.");
             self.checks.retain(|it| *it != check);
             self.checks.insert(0, check);

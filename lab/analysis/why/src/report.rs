@@ -5,14 +5,20 @@ use std::collections::BTreeMap;
 
 use std::fmt;
 
+use audit::Subject;
 use logs::{Background, File, Logs, Time};
 use serde::Serialize;
 
 use crate::replay::{Replay, Setting};
-use crate::{errors, incidents, nodes, resources};
+use crate::{Down, Recovery, coverage, errors, incidents, nodes, present, resources};
 
 /// The maximum number of incidents in a report. Older ones are counted in a note.
 const INCIDENTS_MAX: usize = 200;
+
+/// The note for rows without times.
+const GATHER: &str = "Some rows have no times, so their order and the downtime are unknown. To \
+    gather the whole logs, run `looksalive why` on a node, or the script of `looksalive why \
+    --commands`.";
 
 macro_rules! words {
     ($(#[$doc:meta])* $type:ident { $($(#[$each:meta])* $name:ident = $word:literal,)+ }) => {
@@ -163,6 +169,9 @@ pub struct Outage {
     /// Each time that it was down, in order; empty for rows without times.
     #[serde(serialize_with = "serialize_periods")]
     pub periods: Vec<Period>,
+    /// Whether a row shows the role back, even if that has no time.
+    #[serde(skip)]
+    pub(crate) is_over: bool,
 }
 
 /// An uninterrupted part of an [`Outage`].
@@ -210,11 +219,21 @@ pub struct Incident {
     pub assumptions: Vec<String>,
     #[serde(skip)]
     pub(crate) setting: Setting,
+    /// Whether no failure was found, in logs of which most rows were not understood.
+    #[serde(skip)]
+    pub(crate) is_mostly_unread: bool,
+    /// The nodes that were lost, stopped, cut off or without quorum.
+    #[serde(skip)]
+    pub(crate) nodes: Vec<String>,
 }
 
 /// The incidents that were found in logs.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
+    /// What is still down at the end of the logs, or in the listing.
+    pub down: Vec<Down>,
+    /// The steps that bring it back.
+    pub recovery: Recovery,
     /// The incidents, the most harmful first.
     pub incidents: Vec<Incident>,
     /// The errors that are logged all the time, the most frequent first.
@@ -228,21 +247,29 @@ pub struct Report {
 }
 
 impl Report {
-    /// Finds the incidents in logs. There is at least one unless nothing was understood.
+    /// Finds the incidents in logs; there is at least one unless nothing was understood. Also finds
+    /// what is still down, with the help of the listing of `cluster`, and the way back.
     #[must_use]
-    pub fn of(logs: &Logs) -> Self {
+    pub fn of(logs: &Logs, cluster: Option<&Subject>) -> Self {
         let (mut findings, skipped_nodes) = nodes::findings(logs);
         let (of_resources, skipped) = resources::findings(logs);
         findings.extend(of_resources);
         let (of_errors, skipped_errors) = errors::findings(logs, &findings);
         findings.extend(of_errors);
-        let (incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
+        let (mut incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
+        coverage::admit(logs, &mut incidents);
+        let listing = cluster.and_then(Subject::listing);
+        let down = present::of(logs, &incidents, listing);
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
             format!("{omitted} older incidents are left out; take the logs of a shorter time.")
         }));
+        let is_untimed = |it: &Incident| it.start.is_none() && it.class != Class::None;
+        notes.extend(incidents.iter().any(is_untimed).then(|| GATHER.to_owned()));
         Self {
+            recovery: Recovery::of(&down, &incidents, listing),
+            down,
             incidents,
             background: logs.background.clone(),
             files: logs.files.clone(),

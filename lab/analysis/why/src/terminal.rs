@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use crate::{Incident, Milestone, Outage, Replay, Report, Row};
+use crate::{Incident, Milestone, Outage, Overview, Recovery, Replay, Report, Row};
 
 /// The width in columns, unless the format has one, as in `{report:80}`.
 const WIDTH: usize = 100;
@@ -68,6 +68,37 @@ impl Terminal<'_, '_> {
         Ok(())
     }
 
+    /// Writes commands as they are: a wrapped one could not be pasted.
+    fn commands<'c>(
+        &mut self,
+        indent: usize,
+        mut lines: impl Iterator<Item = &'c str>,
+    ) -> fmt::Result {
+        lines.try_for_each(|it| writeln!(self.0, "{:indent$}{}", "", plain(it)))
+    }
+
+    fn overview(&mut self, overview: &Overview, recovery: &Recovery) -> fmt::Result {
+        self.line("", overview.heading)?;
+        let sentences = overview.down.iter().map(String::as_str);
+        sentences
+            .chain(overview.caveat)
+            .try_for_each(|it| self.line("  ", it))?;
+        if !recovery.steps.is_empty() {
+            writeln!(self.0, "\nThe way back, the safest step first:")?;
+        }
+        for (number, (text, step)) in (1..).zip(overview.steps.iter().zip(&recovery.steps)) {
+            self.line(&format!("{number:>3}. "), text)?;
+            step.risk
+                .iter()
+                .try_for_each(|it| self.line("     Risk: ", it))?;
+            self.commands(7, step.commands.iter().map(String::as_str))?;
+        }
+        if !recovery.steps.is_empty() {
+            self.line("  ", &recovery.testing)?;
+        }
+        writeln!(self.0)
+    }
+
     fn answer(&mut self, incident: &Incident) -> fmt::Result {
         self.list(
             "Down",
@@ -120,11 +151,7 @@ impl Terminal<'_, '_> {
             .try_for_each(|it| self.line("    Difference: ", it))?;
         for remedy in &replay.remedies {
             self.line("    Remedy: ", &remedy.text)?;
-            // A wrapped command could not be pasted.
-            remedy
-                .powershell
-                .lines()
-                .try_for_each(|it| writeln!(self.0, "      {}", plain(it)))?;
+            self.commands(6, remedy.powershell.lines())?;
         }
         Ok(())
     }
@@ -133,6 +160,9 @@ impl Terminal<'_, '_> {
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut out = Terminal(f);
+        if let Some(overview) = self.overview() {
+            out.overview(&overview, &self.recovery)?;
+        }
         for (number, incident) in (1..).zip(&self.incidents) {
             let zone = if self.is_utc && incident.start.is_some() {
                 " (UTC)"

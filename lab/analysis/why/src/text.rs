@@ -4,6 +4,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use base::counted;
+use logs::Kind;
 
 use crate::finding::span;
 use crate::{Certainty, Class, Incident, Milestone, Outage, Replay, Report, Row};
@@ -27,12 +28,24 @@ impl Incident {
     pub fn heading(&self) -> String {
         let possible = Vec::from_iter(self.possible.iter().map(ToString::to_string));
         let mut heading = match self.certainty {
+            _ if self.is_mostly_unread && self.has_reason => {
+                "errors that are not understood".into()
+            }
+            _ if self.is_mostly_unread => "too little understood".to_owned(),
             Certainty::Unknown if self.has_reason => match self.class {
                 Class::Move => "failed move",
                 Class::Join => "failed join",
                 Class::ServiceEnded => "end of the cluster service",
                 Class::Witness => "failed witness",
                 Class::Offline => "orderly stop",
+                Class::Error
+                    if self
+                        .row
+                        .as_ref()
+                        .is_some_and(|it| it.fact == Kind::ReplicaTimeout) =>
+                {
+                    "disconnected replica"
+                }
                 Class::Error if self.row.as_ref().is_some_and(|it| it.fact.is_trouble()) => {
                     "problem without a failover"
                 }

@@ -73,6 +73,7 @@ impl Bundle {
             .missing
             .iter()
             .for_each(|it| reader.skip(&it.what, &it.why));
+        reader.mark_as_gathered();
         let name_of = |it: &str| (![MANIFEST, TRANSCRIPT].contains(&it)).then(|| it.to_owned());
         reader.read_entries("The bundle", self.archive.into_inner(), &name_of);
     }

@@ -258,7 +258,7 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
         logs.facts
             .retain(|it| newest.since(it.at) <= began.elapsed().as_secs_f64());
     }
-    let report = why::Report::of(&logs);
+    let report = why::Report::of(&logs, None);
     let faults = report.incidents.into_iter().filter(|it| {
         it.has_reason && it.class != why::Class::Offline
             || !matches!(it.cause, why::Cause::NoFault | why::Cause::Unknown)

@@ -60,6 +60,8 @@ pub struct Incident {
     pub lasts: Option<Duration>,
     /// The roles that were on the first of the fault's nodes.
     pub roles: Vec<String>,
+    /// Whether the witness had failed before the fault.
+    pub lacks_witness: bool,
 }
 
 impl Fault {
@@ -106,7 +108,13 @@ impl fmt::Display for Incident {
                 name.iter().try_for_each(|name| write!(f, " in {name}"))
             }
         }?;
-        self.lasts
-            .map_or(Ok(()), |lasts| write!(f, " for {} s", lasts.as_secs()))
+        if let Some(lasts) = self.lasts {
+            write!(f, " for {} s", lasts.as_secs())?;
+        }
+        f.write_str(if self.lacks_witness {
+            ", after the loss of the witness"
+        } else {
+            ""
+        })
     }
 }

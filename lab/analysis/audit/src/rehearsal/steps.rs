@@ -18,6 +18,9 @@ use crate::trial::{Step, list, witness_fault};
 /// How long a hang takes to show with the default IsAlive interval and DeadlockTimeout.
 const DEADLOCK: Duration = Duration::from_secs(390);
 
+/// How long the loss of a witness takes to show, with its restarts.
+const WITNESS_FAILS: Duration = Duration::from_secs(300);
+
 /// An incident, and the cluster that it happens to.
 pub(super) struct Scene<'a> {
     subject: &'a Subject,
@@ -98,7 +101,14 @@ impl<'a> Scene<'a> {
             .into_iter()
             .flatten()
             .chain(hangs.then_some(Step::Run(DEADLOCK)));
-        Ok(faults.into_iter().map(Step::Fault).chain(after).collect())
+        let witness = witness_fault(self.snapshot).filter(|_| self.incident.lacks_witness);
+        let before = witness
+            .into_iter()
+            .flat_map(|it| [it, Step::Run(WITNESS_FAILS)]);
+        Ok(before
+            .chain(faults.into_iter().map(Step::Fault))
+            .chain(after)
+            .collect())
     }
 
     /// Returns alternative lists of steps that move the incident's roles to the first node of the

@@ -23,7 +23,7 @@ const EARLIER_MAX: i64 = 48 * 3_600;
 const SEARCH_MAX: usize = 20_000;
 
 /// Returns the nodes that a row is about.
-pub(super) fn subjects(fact: &Fact) -> impl Iterator<Item = &str> {
+pub(crate) fn subjects(fact: &Fact) -> impl Iterator<Item = &str> {
     let subject = fact
         .subject
         .as_deref()

@@ -3,6 +3,7 @@
 
 mod burst;
 mod episodes;
+mod quorum;
 mod restarts;
 mod silence;
 
@@ -14,9 +15,10 @@ use logs::{Fact, Kind, Logs};
 use crate::finding::{Facts, Finding, and, limit, values};
 use crate::objects::is_node_name;
 use crate::{Cause, Certainty, Class};
-use burst::{Burst, ROUTES, subjects};
+use burst::{Burst, ROUTES};
 
-pub(crate) use burst::heartbeat_threshold;
+pub(crate) use burst::{heartbeat_threshold, subjects};
+pub(crate) use quorum::is_quorum_loss;
 
 /// The maximum time between a graceful stop and its detection by other nodes, in seconds.
 const STOP_TAKES: i64 = 30;
@@ -34,12 +36,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
         findings.extend(stop);
         findings.extend(Burst::new(logs, rest).map(|burst| silence::explain(&burst)));
     }
-    for finding in &mut findings {
-        let without_quorum = finding.facts.iter().copied().of(&[Kind::QuorumLost]);
-        finding
-            .nodes
-            .extend(without_quorum.filter_map(|it| it.node.as_deref()));
-    }
+    findings.iter_mut().for_each(|it| quorum::explain(logs, it));
     (findings, skipped)
 }
 

@@ -229,13 +229,11 @@ fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         (class(burst), Cause::NetworkLost, Certainty::Proven),
         summary,
     );
-    finding.details.extend(burst.loss.map(|loss| {
-        format!(
-            "{} was cut off from {}.",
-            burst.silent_words(),
-            loss.node.as_deref().unwrap_or("the others")
-        )
-    }));
+    let (silent, others) = (burst.silent_words(), burst.observers());
+    let cut = burst
+        .loss
+        .map(|_| format!("{silent} was cut off from {others}."));
+    finding.details.extend(cut);
     finding.is_transient = burst.has_kept_running();
     Some(finding.check(NETWORK_CHECK).played_as(
         Fault::Partition(burst.silent_nodes()),

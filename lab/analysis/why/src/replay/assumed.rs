@@ -74,7 +74,10 @@ impl Assumed {
         real: &[Fact],
         incident: &audit::Incident,
     ) -> Result<Self, String> {
-        let shape = Shape::of(logs, real, &incident.fault)?;
+        let mut shape = Shape::of(logs, real, &incident.fault)?;
+        if incident.lacks_witness && shape.witness == Witness::None {
+            shape.witness = Witness::Share;
+        }
         let checked = file::check("assumed.lab.yaml", shape.lab_file().as_bytes());
         let error = checked
             .diagnostics
@@ -110,6 +113,7 @@ impl Assumed {
                 fault,
                 lasts: incident.lasts,
                 roles: Vec::new(),
+                lacks_witness: incident.lacks_witness,
             },
         })
     }

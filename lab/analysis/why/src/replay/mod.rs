@@ -32,6 +32,8 @@ pub(crate) struct Setting {
     pub(crate) window: (Time, Time),
     /// Whether the rows show that the fault ended by itself, so that a longer timeout may help.
     pub(crate) is_transient: bool,
+    /// Whether the witness had failed before.
+    pub(crate) lacks_witness: bool,
 }
 
 /// One fault that fits an incident, as the simulator plays it.
@@ -52,8 +54,11 @@ pub struct Replay {
 impl Report {
     /// Replays the newest incidents that a fault fits. They are played on `cluster`, the real
     /// cluster as its listings describe it, or if that is `None`, on a cluster that is assumed from
-    /// the log rows.
+    /// the log rows. The steps of the recovery are played only on `cluster`.
     pub fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, progress: Progress<'_>) {
+        if let Some(cluster) = cluster {
+            self.recovery.play(cluster, &self.down, progress);
+        }
         let incidents = self.incidents.iter_mut();
         let mut playable = Vec::from_iter(incidents.filter(|it| !it.setting.faults.is_empty()));
         playable.sort_by_key(|it| (it.class == crate::Class::None, std::cmp::Reverse(it.start)));
@@ -85,6 +90,7 @@ impl Incident {
                 fault,
                 lasts,
                 roles: roles.clone(),
+                lacks_witness: self.setting.lacks_witness,
             };
             let played = match cluster {
                 Some(cluster) => play(cluster, &incident, (logs, real), is_transient),

@@ -12,6 +12,10 @@ const NOT_REACHED: [u32; 6] = [53, 1460, 1722, 1726, 1753, 10060];
 /// A join that succeeds within this many seconds has not failed, whatever it logged on the way.
 const JOIN_TAKES: i64 = 30;
 
+const AUTHENTICATION_CHECK: &str = "Compare the clocks and time zones of the nodes and the domain \
+    controllers (w32tm /monitor), and test the node's link to the domain \
+    (Test-ComputerSecureChannel).";
+
 pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     let first = burst.facts[0];
     let succeeds = backwards(burst.logs, first.at, first.at.plus(JOIN_TAKES))
@@ -24,7 +28,9 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     {
         return None;
     }
-    let (node, reasons) = (first.node.as_deref().unwrap_or("a node"), burst.reasons());
+    let named = first.subject.as_ref().filter(|_| first.event.is_some());
+    let node = named.or(first.node.as_ref()).map_or("a node", |it| it);
+    let reasons = burst.reasons();
     let is_refusal = |it: &Fact| {
         it.kind == Kind::JoinRefused && it.code().is_none_or(|it| !NOT_REACHED.contains(&it.value))
     };
@@ -40,7 +46,10 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
                 (Class::Join, Cause::JoinRefused, Certainty::Proven),
                 summary,
             )
-            .check("The cluster log of a running member has its side of the refusal."),
+            .check(match first.event {
+                Some(1570) => AUTHENTICATION_CHECK,
+                _ => "The cluster log of a running member has its side of the refusal.",
+            }),
         );
     }
     let summary = format!("{node} could not join or form the cluster{reasons}.");

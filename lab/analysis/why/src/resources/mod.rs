@@ -126,6 +126,8 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         Kind::ReplicaState if from == Some("PRIMARY_NORMAL") => Class::Offline,
         Kind::WindowsService if is_sql && detail == "stopped" => Class::Offline,
         Kind::SqlEnded if sql::follows_error(logs, fact) => Class::Failure,
+        Kind::SqlCrashed if sql::is_starting(logs, fact) => Class::Online,
+        Kind::SqlCrashed => Class::Failure,
         Kind::SqlStopping => Class::Offline,
         Kind::ThresholdReached => Class::Threshold,
         Kind::MoveRequested => Class::None,
@@ -222,6 +224,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
 
 fn explain<'a>(class: Class, burst: &Burst<'a>) -> Vec<Finding<'a>> {
     let finding = match class {
+        _ if burst.facts[0].kind == Kind::SqlCrashed => return vec![sql::exception(class, burst)],
         Class::Storage => storage::explain(burst),
         Class::SqlHealth => sql::explain(burst),
         Class::Deadlock => roles::deadlock(burst),

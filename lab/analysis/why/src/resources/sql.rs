@@ -7,10 +7,13 @@ use logs::{Fact, Kind, Logs};
 use super::Burst;
 use crate::finding::{Facts, Finding, values};
 use crate::objects::{backwards, may_share_node};
+use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
 
 /// From this CPU load on, in percent, a lease may have expired because SQL Server got no CPU time.
 const BUSY: u32 = 80;
+/// The longest start of SQL Server, in seconds.
+const START_TAKES: i64 = 600;
 
 /// Explains a burst of related log rows by its first row, because a server that has failed one
 /// check then fails others as well.
@@ -121,4 +124,42 @@ pub(super) fn follows_error(logs: &Logs, end: &Fact) -> bool {
         backwards(logs, end.at.plus(-seconds), end.at).filter(|it| it.file == end.file)
     };
     before(300).first_of(Kind::SqlStopping).is_none() && before(5).any(|it| it.kind.is_problem())
+}
+
+/// Returns whether SQL Server had not finished its start when it wrote a row.
+pub(super) fn is_starting(logs: &Logs, row: &Fact) -> bool {
+    backwards(logs, row.at.plus(-START_TAKES), row.at)
+        .filter(|it| it.file == row.file && it.line < row.line)
+        .of(&[Kind::SqlStarting, Kind::SqlReady])
+        .next()
+        .is_some_and(|it| it.kind == Kind::SqlStarting)
+}
+
+/// Explains an exception that SQL Server cannot handle. Only a row of its end proves that it did
+/// not go on.
+pub(super) fn exception<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
+    let first = burst.facts[0];
+    let has_ended = (burst.around(60).of(&[Kind::SqlEnded]))
+        .any(|it| it.file == first.file && it.line > first.line);
+    let (cause, when) = match class {
+        Class::Online => (Cause::OnlineFailed, " at its start"),
+        _ => (Cause::SqlServiceStopped, ""),
+    };
+    let certainty = if has_ended {
+        Certainty::Proven
+    } else {
+        Certainty::Likely
+    };
+    let (place, reasons) = (burst.place(), burst.reasons());
+    let summary = format!(
+        "SQL Server crashed{when}{place}{reasons}: {}.",
+        words(first)
+    );
+    let mut finding = Finding::new(&burst.facts, (class, cause, certainty), summary).check(
+        "Read the newest SQLDump file beside ERRORLOG, and events 1000 and 7034 of that node. Look \
+         for what changed before: an update of SQL Server or Windows, a filter driver, or the \
+         disks.",
+    );
+    finding.reason = Some(first);
+    finding
 }

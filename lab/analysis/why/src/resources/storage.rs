@@ -152,7 +152,12 @@ fn volume<'a>(burst: &Burst<'a>) -> Finding<'a> {
     }
     let ended = burst.all().first_of(Kind::VolumeInaccessible);
     let ended = ended.map(|it| format!("The volume did not come back in time. {}.", words(it)));
-    finding
-        .detail(ended)
-        .check("Add the logs of the node that owned the volume.")
+    let is_of_owner = |it: &Fact| it.subject.is_some() && it.subject == burst.facts[0].object;
+    let has_owner = burst
+        .around(60)
+        .of(&[Kind::ReservationLost])
+        .any(is_of_owner);
+    let check = (!has_owner).then(|| "Add the logs of the node that owned the volume.".to_owned());
+    finding.checks.extend(check);
+    finding.detail(ended)
 }

@@ -51,7 +51,7 @@ pub(super) const FAULTS: &[Fault] = &[
     ("do: move\n    role: app", &[Class::None], &[C::NoFault]),
 ];
 
-fn lab(seed: u64) -> (String, &'static Fault) {
+pub(super) fn lab(seed: u64) -> (String, &'static Fault) {
     let mut rng = Rng::new(seed, 63);
     let fault = rng.pick(FAULTS).unwrap();
     let release = rng
@@ -106,12 +106,20 @@ scenario:
 
 /// Returns the name and the text of each node's cluster log.
 pub(super) fn logs_of(lab: &str, seed: u64) -> Vec<(String, String)> {
+    let mut session = open(lab, seed);
+    play::prepare(&mut session);
+    logs_of_session(&session)
+}
+
+pub(super) fn open(lab: &str, seed: u64) -> sim::Session {
     let checked = file::check("seed.lab.yaml", lab.as_bytes());
     let lab = checked
         .lab
         .unwrap_or_else(|| panic!("{lab}\n{:?}", checked.diagnostics));
-    let mut session = sim::open(lab, sim::Options::new(seed)).unwrap();
-    play::prepare(&mut session);
+    sim::open(lab, sim::Options::new(seed)).unwrap()
+}
+
+pub(super) fn logs_of_session(session: &sim::Session) -> Vec<(String, String)> {
     let world: &dyn play::Backend = session.world();
     let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());
     play::cluster_log::files_of_all(plan, entries, start)

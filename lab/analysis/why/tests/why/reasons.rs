@@ -11,7 +11,7 @@ use super::rows::{CASES, log, report};
 
 /// Rows, the causes of their incidents, and parts of the first summary.
 #[rustfmt::skip]
-const REASONS: &[(&[&str], &[C], &[&str])] = &[
+pub(super) const REASONS: &[(&[&str], &[C], &[&str])] = &[
     (&["5 ERR [RES] Queue <mq>: The store does not open, status 32.",
         "6 ERR [RES] Queue <mq>: Giving up, status 87.",
         "6 ERR [RHS] Online for resource mq failed."],
@@ -64,7 +64,10 @@ fn the_failed_object_and_its_first_error_are_named_also_without_phrases() {
     for (rows, causes, parts) in REASONS {
         let mut reader = Reader::without_phrases();
         reader.read("log", Cursor::new(log(rows))).unwrap();
-        let (bare, report) = (Report::of(&reader.finish(Options::default())), report(rows));
+        let (bare, report) = (
+            Report::of(&reader.finish(Options::default()), None),
+            report(rows),
+        );
         assert_eq!(
             Vec::from_iter(report.incidents.iter().map(|it| it.cause)),
             *causes,
@@ -77,9 +80,12 @@ fn the_failed_object_and_its_first_error_are_named_also_without_phrases() {
                     .all(|it| report.incidents[0].summary.contains(it)),
                 "{report}"
             );
+            // A wrapped command could not be pasted.
+            let commands = report.recovery.steps.iter().flat_map(|it| &it.commands);
             assert!(
                 format!("{report:60}")
                     .lines()
+                    .filter(|line| !commands.clone().any(|it| it == line.trim()))
                     .all(|it| it.chars().count() <= 60)
             );
         }

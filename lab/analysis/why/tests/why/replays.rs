@@ -19,10 +19,10 @@ cluster:
       resources: { prog: { type: Generic Application, command: sleep 9999 } }
 ";
 
-fn replayed(files: &[(String, Vec<u8>)]) -> Report {
+pub(super) fn replayed(files: &[(String, Vec<u8>)]) -> Report {
     let mut logs = logs_of_files(files);
     let cluster = why::listed_cluster(&mut logs);
-    let mut report = Report::of(&logs);
+    let mut report = Report::of(&logs, cluster.as_ref());
     report.replay(&logs, cluster.as_ref(), &|_, _, _| {});
     report
 }

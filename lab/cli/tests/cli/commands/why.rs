@@ -96,7 +96,7 @@ fn input_without_a_row_is_inconclusive_and_a_missing_file_is_bad_usage() {
 fn the_samples_of_the_page_have_a_proven_cause_and_a_verified_fix() {
     let explained = text(&looksalive(&["why", "fixtures/samples/cluster-log.txt"]).stdout);
     assert!(
-        explained.starts_with("Incident 1: node-down (proven)"),
+        explained.contains("\nIncident 1: node-down (proven)"),
         "{explained}"
     );
     let audited = text(&looksalive(&["audit", "fixtures/samples/listing.txt"]).stdout);

@@ -1,0 +1,64 @@
+//! Says whether lost quorum took the whole cluster down, and which votes were missing.
+
+use logs::{Fact, Kind, Logs, Provider};
+
+use crate::finding::{Facts, Finding};
+use crate::links::MOMENT;
+use crate::objects::{backwards, is_online};
+use crate::resources::is_witness;
+use crate::{Cause, Certainty};
+
+/// The time before a loss of quorum that is searched for a failed witness, in seconds.
+const EARLIER_MAX: i64 = 48 * 3_600;
+
+/// Returns whether a cluster service reports that it has lost quorum. SQL Server says the same when
+/// the service of its node is stopped.
+pub(crate) fn is_quorum_loss(fact: &Fact) -> bool {
+    fact.kind == Kind::QuorumLost && fact.provider() != Provider::SqlServer
+}
+
+/// Returns the first row of a failure of the witness that had not ended when `finding` began.
+fn failed_witness<'a>(logs: &'a Logs, finding: &Finding<'a>) -> Option<&'a Fact> {
+    let rows = backwards(
+        logs,
+        finding.start.plus(-EARLIER_MAX),
+        finding.start.plus(-MOMENT),
+    );
+    rows.filter(|it| is_witness(logs, it) || it.kind == Kind::WitnessWon)
+        .take_while(|it| !is_online(it) && it.kind != Kind::WitnessWon)
+        .of(&[Kind::WitnessFailed, Kind::ResourceFailed])
+        .last()
+}
+
+/// Adds the nodes that lost quorum to a finding about lost nodes, and what that meant.
+pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
+    let losses = Vec::from_iter(finding.facts.iter().copied().of(&[Kind::QuorumLost]));
+    let were_stopped = finding.certainty == Certainty::Proven
+        && matches!(
+            finding.cause,
+            Cause::NodeDown | Cause::ClusterServiceStopped
+        );
+    let is_of_rest = |it: &&Fact| {
+        is_quorum_loss(it)
+            && it
+                .node
+                .as_deref()
+                .is_some_and(|it| !finding.nodes.contains(it))
+    };
+    if were_stopped && losses.iter().any(is_of_rest) {
+        finding.summary += " The whole cluster went down, because the rest had too few votes.";
+    }
+    if losses.iter().any(|it| is_quorum_loss(it))
+        && let Some(witness) = failed_witness(logs, finding)
+    {
+        finding.summary += &format!(
+            " The witness had failed at {}, and no row shows it back by then.",
+            witness.at
+        );
+        finding.evidence.push(witness);
+        finding.lacks_witness = true;
+    }
+    finding
+        .nodes
+        .extend(losses.iter().filter_map(|it| it.node.as_deref()));
+}

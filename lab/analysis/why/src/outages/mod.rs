@@ -1,0 +1,187 @@
+//! Finds the roles that an incident took down, and for how long, from the rows (entries) of the
+//! logs.
+
+mod role;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use logs::{Fact, Kind, Logs, Name, Time};
+
+use crate::finding::{Facts, Finding};
+use crate::nodes::is_quorum_loss;
+use crate::objects::{Category, objects, stem};
+use crate::{Cause, Class, Outage, Period};
+use role::{Change, Role, change, was_online};
+
+/// The maximum number of rows that are searched for the return of an incident's roles.
+const SEARCH_MAX: usize = 50_000;
+/// A role that goes down more than this many seconds after an incident's last row is not part of
+/// that incident.
+const AFTERMATH: i64 = 60;
+
+/// Returns the total length of `periods`; `None` if there is none, or one has no end.
+pub(crate) fn milliseconds(periods: &[Period]) -> Option<i64> {
+    periods.first()?;
+    periods.iter().map(|it| Some(it.to?.0 - it.from.0)).sum()
+}
+
+impl Outage {
+    /// Returns the outage of the role `name`, which was back for good at `to`.
+    pub(crate) fn new(name: &str, periods: Vec<Period>, to: Option<Time>) -> Self {
+        Self {
+            role: name.to_owned(),
+            from: periods.first().map(|it| it.from),
+            to,
+            seconds: milliseconds(&periods).map(|it| Time(it).since(Time(0))),
+            is_over: to.is_some(),
+            periods,
+        }
+    }
+}
+
+/// Returns whether a role changes with the node or the resource host of `root`.
+fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
+    let is_of_node = matches!(
+        root.class,
+        Class::NodeLost | Class::ServiceEnded | Class::Quorum
+    );
+    match change {
+        Change::Starting(_) | Change::Up(_) | Change::Moved => true,
+        _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
+        Change::Orphaned => is_of_node,
+        Change::Down(_) => {
+            is_of_node
+                && !fact.kind.is_trouble()
+                && fact
+                    .node
+                    .as_deref()
+                    .is_none_or(|it| root.nodes.contains(it))
+        }
+    }
+}
+
+/// Returns when the roles of the nodes that `root` took away stopped serving, if no row of those
+/// nodes can say that. A node that runs on without heartbeats logs the end of its roles itself.
+fn silence(logs: &Logs, root: &Finding<'_>) -> Option<Time> {
+    let is_sudden = root.class == Class::NodeLost
+        || root.class == Class::ServiceEnded && root.cause != Cause::ClusterServiceStopped;
+    let is_own = |it: &&Fact| it.node.as_deref().is_some_and(|it| root.nodes.contains(it));
+    let loss = root
+        .facts
+        .iter()
+        .copied()
+        .of(&[Kind::NodeLost, Kind::NodeRemoved])
+        .next();
+    let has_run_on = root.cause == Cause::NetworkLost
+        && loss.is_some_and(|loss| {
+            let rows = logs
+                .between(root.start, loss.at)
+                .of(&[Kind::HeartbeatsMissed]);
+            let observers = BTreeSet::from_iter(rows.filter(is_own).map(|it| &it.node));
+            observers.len() == root.nodes.len()
+        });
+    (is_sudden && !has_run_on).then_some(root.start)
+}
+
+/// Returns the roles of the nodes that lost quorum or fell silent, each with the time of that. If
+/// no other node takes such a role over, no later row names it.
+fn stranded<'a>(
+    logs: &'a Logs,
+    root: &Finding<'a>,
+    silence: Option<Time>,
+) -> BTreeMap<&'a Name, Time> {
+    let mut ends = BTreeMap::new();
+    for loss in root.facts.iter().filter(|it| is_quorum_loss(it)) {
+        ends.entry(loss.node.as_deref()).or_insert(loss.at);
+    }
+    for node in &root.nodes {
+        if let Some(at) = silence {
+            ends.entry(Some(*node)).or_insert(at);
+        }
+    }
+    let (mut last, mut roles) = (BTreeSet::new(), BTreeMap::new());
+    let Some(first) = ends.values().min() else {
+        return roles;
+    };
+    for fact in logs
+        .between(Time(i64::MIN), *first)
+        .iter()
+        .rev()
+        .take(SEARCH_MAX)
+    {
+        let name = fact.role.as_ref().or(fact.subject.as_ref());
+        if let (Some(change), Some(name)) = (change(fact), name)
+            && last.insert(name)
+            && matches!(change, Change::Up(_))
+            // Only a node's own cluster log has every change of its roles.
+            && logs.files[fact.file].last_row.is_some()
+            && fact.node.is_some()
+        {
+            roles.extend(ends.get(&fact.node.as_deref()).map(|at| (name, *at)));
+        }
+    }
+    roles
+}
+
+/// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
+/// [`AFTERMATH`] later. They are those of its `own` resources and roles, and of the nodes that it
+/// took away.
+pub(crate) fn of<'a>(
+    logs: &'a Logs,
+    root: &Finding<'a>,
+    own: &BTreeSet<&str>,
+    (first, last): (Time, Time),
+) -> Vec<Outage> {
+    let (mut silence, mut ended) = (silence(logs, root), BTreeSet::new());
+    let stranded = stranded(logs, root, silence).into_iter();
+    let mut roles = BTreeMap::from_iter(stranded.map(|(name, at)| (name, Role::orphaned(at))));
+    for fact in logs.between(first, Time(i64::MAX)).iter().take(SEARCH_MAX) {
+        let (Some(change), Some(name)) =
+            (change(fact), fact.role.as_ref().or(fact.subject.as_ref()))
+        else {
+            continue;
+        };
+        let is_up = matches!(change, Change::Starting(_) | Change::Up(_) | Change::Moved);
+        if !is_up && fact.at > last.plus(AFTERMATH) {
+            silence = None;
+            // A role that fails again was back before, although no row says when.
+            if was_online(fact)
+                && !roles
+                    .get(name)
+                    .is_some_and(|it| it.is_still_down(logs, fact))
+            {
+                ended.insert(name);
+            }
+            continue;
+        }
+        let is_own =
+            objects(fact).any(|it| own.contains(it)) || is_taken_along(root, &change, fact);
+        // A virtual machine runs on during a live migration, whatever the state of its resource.
+        let may_run = root.class == Class::None && Category::of(logs, fact) == Category::Guest;
+        if !is_own || may_run || ended.contains(name) {
+            continue;
+        }
+        if !is_up {
+            let role = roles.entry(name).or_insert_with(|| Role::new(fact));
+            let orphaned = silence.filter(|_| matches!(change, Change::Orphaned));
+            role.begin_no_later_than(orphaned.unwrap_or(fact.at));
+        }
+        // The end of a move may also be that of the resources whose role the rows do not name.
+        if is_up && root.class == Class::None && fact.kind == Kind::RoleState && root.is_about(fact)
+        {
+            roles
+                .iter_mut()
+                .filter(|(name, it)| !root.objects.contains(stem(name)) && it.has_only_stopped())
+                .for_each(|(_, it)| it.apply(&Change::Moved, fact));
+        }
+        if let Some(role) = roles.get_mut(name) {
+            role.apply(&change, fact);
+        }
+    }
+    roles
+        .into_iter()
+        // Unused disks serve nobody.
+        .filter(|(name, _)| ***name != *file::model::core::AVAILABLE_STORAGE)
+        .map(|(name, role)| role.outage(name))
+        .collect()
+}

@@ -1,0 +1,191 @@
+//! Finds what is down in the listing of a cluster.
+
+use admin::snapshot::{GroupInfo, ResourceInfo};
+use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
+
+use super::{Down, DownKind, Evidence};
+
+/// Returns the names of the nodes that are up or paused.
+pub(crate) fn members(listing: &Snapshot) -> impl Iterator<Item = &String> {
+    listing
+        .nodes
+        .iter()
+        .filter(|it| it.state.is_member())
+        .map(|it| &it.name)
+}
+
+pub(crate) fn resources_of<'s>(
+    listing: &'s Snapshot,
+    role: &'s str,
+) -> impl Iterator<Item = &'s ResourceInfo> + Clone {
+    listing.resources.iter().filter(move |it| it.group == role)
+}
+
+fn down(kind: DownKind, name: &str, state: &str) -> Down {
+    Down::new(kind, Some(name), Evidence::Listing, state)
+}
+
+/// Returns whether a role is offline although nobody has stopped it.
+fn is_stranded(listing: &Snapshot, role: &GroupInfo) -> bool {
+    let is_meant_to_run = role
+        .properties
+        .get("PersistentState")
+        .and_then(Value::number);
+    let has_owner = || members(listing).any(|it| role.owner.as_ref() == Some(it));
+    role.state == GroupState::Offline
+        && is_meant_to_run.is_none_or(|it| it != 0)
+        && (role.owner.is_some() && !has_owner()
+            || !members(listing)
+                .any(|node| resources_of(listing, &role.name).all(|it| it.allows(node))))
+}
+
+/// Returns what is down in a listing. What an administrator has stopped is not, except for a node
+/// or the witness.
+pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
+    let mut all = Vec::new();
+    for node in &listing.nodes {
+        let kind = match node.state {
+            NodeState::Quarantined => DownKind::QuarantinedNode,
+            NodeState::Down | NodeState::Isolated | NodeState::Joining => DownKind::Node,
+            NodeState::Up | NodeState::Paused | NodeState::Unknown => continue,
+        };
+        all.push(down(
+            kind,
+            &node.name,
+            &format!("is {}", node.state.label().to_lowercase()),
+        ));
+    }
+    let is_volume = |role: &str| resources_of(listing, role).any(|it| it.shared_volume);
+    for role in listing.groups.iter().filter(|it| !it.core) {
+        let state = match role.state {
+            GroupState::Failed => "has failed",
+            _ if is_stranded(listing, role) => "is offline, and has no node to run on",
+            _ => continue,
+        };
+        all.extend((!is_volume(&role.name)).then(|| down(DownKind::Role, &role.name, state)));
+    }
+    for resource in &listing.resources {
+        let (name, has_failed) = (&resource.name, resource.state == ResourceState::Failed);
+        let is_of_role =
+            |it: &Down| it.kind == DownKind::Role && it.name.as_ref() == Some(&resource.group);
+        let kind = match () {
+            () if listing.witness() == Some(resource) => (has_failed
+                || resource.state == ResourceState::Offline)
+                .then_some(DownKind::Witness),
+            () if resource.shared_volume => has_failed.then_some(DownKind::Volume),
+            () => (has_failed && !all.iter().any(is_of_role)).then_some(DownKind::Resource),
+        };
+        let state = if has_failed {
+            "has failed"
+        } else {
+            "is offline"
+        };
+        all.extend(kind.map(|kind| down(kind, name, state).with_part(Some(name))));
+        for replica in resource.replicas.iter().flatten() {
+            let is_stalled = matches!(
+                replica.state,
+                ReplicaState::Suspended | ReplicaState::NotSynchronizing
+            );
+            if is_stalled
+                && resource.state == ResourceState::Online
+                && members(listing).any(|it| *it == replica.node)
+            {
+                let state = format!("does not synchronize on {}", replica.node);
+                let down = down(DownKind::SuspendedReplica, &resource.group, &state);
+                all.push(down.with_part(Some(&replica.node)));
+            }
+        }
+    }
+    all
+}
+
+fn is(name: &str, other: &str) -> bool {
+    name.to_lowercase() == other.to_lowercase()
+}
+
+/// Gives an object from the logs the name that the listing has for it. A resource becomes its role.
+pub(super) fn identify(listing: &Snapshot, down: &mut Down) {
+    let node = |name: &str| {
+        let mut nodes = listing.nodes.iter();
+        let found = nodes.find(|it| is(&it.name, name) || format!("node {}", it.id) == name);
+        let by_address = || listing.interfaces.iter().find(|it| it.address == name);
+        found
+            .map(|it| it.name.clone())
+            .or_else(|| Some(by_address()?.node.clone()))
+    };
+    for survivor in &mut down.survivors {
+        *survivor = node(survivor).unwrap_or(survivor.clone());
+    }
+    if down.kind == DownKind::Witness {
+        down.part = listing
+            .witness()
+            .map(|it| it.name.clone())
+            .or(down.part.take());
+    }
+    let Some(name) = down.name.clone() else {
+        return;
+    };
+    let role = listing.groups.iter().find(|it| is(&it.name, &name));
+    let resource = listing.resources.iter().find(|it| is(&it.name, &name));
+    match (down.kind, role, resource) {
+        (DownKind::Node | DownKind::QuarantinedNode, ..) => down.name = node(&name).or(Some(name)),
+        (DownKind::Role | DownKind::Resource, _, Some(it)) if it.shared_volume => {
+            (down.kind, down.part) = (DownKind::Volume, Some(it.name.clone()));
+        }
+        (DownKind::Role | DownKind::Resource, Some(it), _) => {
+            (down.kind, down.name) = (DownKind::Role, Some(it.name.clone()));
+        }
+        (DownKind::Resource | DownKind::SqlInstance, _, Some(it)) if !it.core => {
+            (down.kind, down.name) = (DownKind::Role, Some(it.group.clone()));
+        }
+        _ => {}
+    }
+}
+
+/// Returns whether the listing shows that an object works.
+pub(super) fn is_up(listing: &Snapshot, down: &Down) -> bool {
+    let name = down.name.as_deref().unwrap_or_default();
+    let is_online = |name: &str| {
+        let mut resources = listing.resources.iter();
+        resources.any(|it| is(&it.name, name) && it.state == ResourceState::Online)
+    };
+    let is_synchronizing = |node: &str| {
+        let mut replicas = listing
+            .resources
+            .iter()
+            .flat_map(|it| it.replicas.iter().flatten());
+        replicas.any(|it| {
+            is(&it.node, node)
+                && matches!(
+                    it.state,
+                    ReplicaState::Synchronized | ReplicaState::Synchronizing
+                )
+        })
+    };
+    match down.kind {
+        DownKind::Cluster => true,
+        DownKind::Node | DownKind::QuarantinedNode if down.name.is_none() => true,
+        DownKind::Node | DownKind::QuarantinedNode => members(listing).any(|it| it == name),
+        DownKind::Witness => listing.witness().is_none_or(|it| is_online(&it.name)),
+        DownKind::Volume => down.part.as_deref().is_some_and(is_online),
+        DownKind::Role => listing
+            .group(name)
+            .is_some_and(|it| matches!(it.state, GroupState::Online | GroupState::PartialOnline)),
+        DownKind::Resource => is_online(name),
+        DownKind::DisconnectedReplica => is_synchronizing(name),
+        DownKind::SuspendedReplica => down.part.as_deref().is_some_and(is_synchronizing),
+        DownKind::SqlInstance | DownKind::Database => false,
+    }
+}
+
+/// Returns whether a `listed` resource or witness belongs to a role that the logs leave down.
+pub(super) fn is_part(listing: &Snapshot, listed: &Down, logged: &Down) -> bool {
+    let role = logged
+        .name
+        .as_deref()
+        .filter(|_| logged.kind == DownKind::Role);
+    matches!(listed.kind, DownKind::Resource | DownKind::Witness)
+        && role.is_some_and(|role| {
+            resources_of(listing, role).any(|it| listed.part.as_ref() == Some(&it.name))
+        })
+}

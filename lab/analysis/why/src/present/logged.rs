@@ -1,0 +1,427 @@
+//! Finds what the logs leave down at their end.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use logs::{Fact, Kind, Logs, Provider, Time};
+
+use super::{Down, DownKind, Evidence};
+use crate::finding::{Facts, and};
+use crate::nodes::{is_quorum_loss, subjects};
+use crate::objects::{is_online, is_role_online, stem};
+use crate::resources::{is_sql_server, is_witness};
+use crate::{Cause, Certainty, Class, Incident, Outage};
+
+/// Events and extracts need not show a return. What went down longer than this before their end, in
+/// seconds, is taken to be back.
+const REMEMBERED: i64 = 24 * 3_600;
+/// The seconds after its loss in which a node may still log what only a member does.
+const LINGERS: i64 = 30;
+/// The most nodes that a cluster can have.
+const NODES_MAX: usize = 64;
+
+/// The logs with their incidents.
+struct Scene<'a> {
+    logs: &'a Logs,
+    incidents: &'a [Incident],
+    /// When each node last logged what only a member does, or was seen to join.
+    active: BTreeMap<Option<&'a str>, Time>,
+    /// When each node last joined.
+    joined: BTreeMap<Option<&'a str>, Time>,
+}
+
+pub(super) fn of(logs: &Logs, incidents: &[Incident]) -> Vec<Down> {
+    let scene = Scene::of(logs, incidents);
+    let mut all = scene.nodes();
+    let cluster = scene.cluster(&mut all);
+    // Without quorum everything is offline, and comes back with it.
+    let quorum_incident = cluster.as_ref().and_then(|it| it.incident);
+    let roles = scene.roles().into_iter();
+    all.extend(roles.filter(|it| cluster.is_none() || it.incident != quorum_incident));
+    all.extend(cluster);
+    all.extend(scene.witness());
+    scene.add_volumes(&mut all);
+    all.extend(scene.sql_server());
+    let end = logs.facts.last().map(|it| it.at).unwrap_or_default();
+    all.retain(|it| {
+        it.evidence > Evidence::Extract || it.since.is_none_or(|it| it >= end.plus(-REMEMBERED))
+    });
+    all
+}
+
+/// Returns whether only a member of a cluster with quorum writes such a row.
+fn is_of_member(fact: &Fact) -> bool {
+    use Kind::{
+        FailoverStarted, ResourceFailed, RoleFailed, RoleMoved, ThresholdReached, WitnessWon,
+    };
+    fact.provider() != Provider::SqlServer && is_online(fact)
+        || matches!(fact.kind, RoleMoved | FailoverStarted | WitnessWon)
+        || matches!(fact.kind, ResourceFailed | RoleFailed | ThresholdReached)
+            && fact.role.as_deref() != Some("Cluster Group")
+}
+
+impl Incident {
+    /// Returns whether it was going on at that time, and a node is among those that were lost.
+    fn has_lost(&self, node: &str, at: Time) -> bool {
+        let (first, last) = self.setting.window;
+        (first..=last).contains(&at) && self.nodes.iter().any(|it| it == node)
+    }
+}
+
+impl<'a> Scene<'a> {
+    fn of(logs: &'a Logs, incidents: &'a [Incident]) -> Self {
+        let (mut active, mut joined) = (BTreeMap::new(), BTreeMap::new());
+        for fact in &logs.facts {
+            let writer = fact.node.as_deref();
+            if matches!(
+                fact.kind,
+                Kind::NodeJoined | Kind::SqlSeesQuorum | Kind::Reconnected
+            ) {
+                joined.insert(fact.subject.as_deref().or(writer), fact.at);
+            } else if is_of_member(fact) {
+                active.insert(writer, fact.at);
+                active.extend(subjects(fact).map(|it| (Some(it), fact.at)));
+            }
+        }
+        Self {
+            logs,
+            incidents,
+            active,
+            joined,
+        }
+    }
+
+    fn is_member_after(&self, node: Option<&str>, at: Time) -> bool {
+        self.joined.get(&node).is_some_and(|it| *it >= at)
+            || self
+                .active
+                .get(&node)
+                .is_some_and(|it| *it > at.plus(LINGERS))
+    }
+
+    /// Returns an object that a row has shown to go down.
+    fn down(&self, row: &Fact, kind: DownKind, name: Option<&str>, state: &str) -> Down {
+        let is_whole = self.logs.files[row.file].is_whole;
+        let evidence = if is_whole {
+            Evidence::WholeLog
+        } else {
+            Evidence::Extract
+        };
+        let file = &self.logs.files[row.file].name;
+        let has_row = |it: &Incident| {
+            it.timeline
+                .iter()
+                .any(|it| it.line == row.line && it.file == *file)
+        };
+        let node = name.or(row.node.as_deref()).unwrap_or_default();
+        let mut incidents = self.incidents.iter();
+        let incident = incidents.clone().position(|it| it.has_lost(node, row.at));
+        Down {
+            since: row.resolution.map(|_| row.at),
+            incident: incident
+                .or_else(|| incidents.position(has_row))
+                .map(|it| it + 1),
+            ..Down::new(kind, name, evidence, state)
+        }
+    }
+
+    /// Returns the nodes of the incidents that have not joined since.
+    fn nodes(&self) -> Vec<Down> {
+        use Kind::{JoinFailed, JoinRefused, NodeLost, NodeQuarantined, NodeRemoved};
+        let mut last = BTreeMap::new();
+        for fact in &self.logs.facts {
+            let writer = fact.node.as_deref();
+            match fact.kind {
+                NodeLost | NodeRemoved | NodeQuarantined | Kind::NodeIsolated => {
+                    // To a node that is out, all the others seem to be.
+                    let is_lost =
+                        |node: &&str| self.incidents.iter().any(|it| it.has_lost(node, fact.at));
+                    last.extend(subjects(fact).filter(is_lost).map(|it| (Some(it), fact)));
+                }
+                JoinFailed | JoinRefused if fact.event.is_some() => {
+                    last.insert(fact.subject.as_deref().or(writer), fact);
+                }
+                Kind::ServiceCrashed
+                | Kind::ServiceHalted
+                | Kind::ServiceStopped
+                | Kind::QuorumLost
+                    if writer.is_some() && fact.provider() != Provider::SqlServer =>
+                {
+                    last.insert(writer, fact);
+                }
+                _ => {}
+            }
+        }
+        if last.len() > 1 {
+            last.remove(&None);
+        }
+        last.retain(|node, row| !self.is_member_after(*node, row.at));
+        let mut last = Vec::from_iter(last);
+        last.sort_by_key(|(_, row)| row.at);
+        last.drain(..last.len().saturating_sub(NODES_MAX));
+        last.retain(|(node, row)| !self.has_restarted(*node, row));
+        last.sort_by_key(|(node, _)| *node);
+        let of_node = |(node, row): (Option<&str>, &Fact)| match self.quarantine(node) {
+            Some(row) => self.down(row, DownKind::QuarantinedNode, node, "is quarantined"),
+            None => self.down(row, DownKind::Node, node, "is out of the cluster"),
+        };
+        last.into_iter().map(of_node).collect()
+    }
+
+    /// Returns whether Windows has started again on a node that the others run without. Only a
+    /// whole log would show that it has not joined them.
+    fn has_restarted(&self, node: Option<&str>, loss: &Fact) -> bool {
+        let later = || self.logs.between(loss.at, Time(i64::MAX));
+        !self.logs.files[loss.file].is_whole
+            && loss.kind != Kind::NodeQuarantined
+            && later()
+                .of(&[Kind::UncleanShutdown])
+                .any(|it| it.node.as_deref() == node)
+            && !later().iter().any(is_quorum_loss)
+    }
+
+    /// Returns the row of a node's quarantine, if it has not joined since.
+    fn quarantine(&self, node: Option<&str>) -> Option<&'a Fact> {
+        let is_own = |it: &&Fact| match it.kind {
+            Kind::NodeQuarantined => it.subject.as_deref() == node,
+            _ => matches!(it.event, Some(1675 | 1676)) && it.node.as_deref() == node,
+        };
+        let mut rows = self
+            .logs
+            .facts
+            .iter()
+            .rev()
+            .of(&[Kind::NodeQuarantined, Kind::JoinRefused]);
+        rows.find(is_own)
+            .filter(|it| !self.is_member_after(node, it.at))
+    }
+
+    /// Returns the cluster if a node has lost quorum, and none has had it since. Takes the nodes
+    /// that only lack quorum out of `nodes`.
+    fn cluster(&self, nodes: &mut Vec<Down>) -> Option<Down> {
+        let mut losses = BTreeMap::new();
+        for loss in self.logs.facts.iter().filter(|it| is_quorum_loss(it)) {
+            losses.insert(loss.node.as_deref(), loss);
+        }
+        losses.retain(|node, it| !self.is_member_after(*node, it.at));
+        let first = *losses.values().min_by_key(|it| it.at)?;
+        let is_out = |node: Option<&str>| {
+            losses.contains_key(&node) || nodes.iter().any(|it| it.name.as_deref() == node)
+        };
+        // A node that sees the others leave and keeps quorum has nothing more to log.
+        let since = self
+            .logs
+            .between(first.at.plus(-4 * LINGERS), Time(i64::MAX));
+        let mut signs = since
+            .iter()
+            .filter(|it| it.kind == Kind::NodeRemoved || is_of_member(it));
+        let has_joined = self.joined.values().any(|it| *it > first.at);
+        if has_joined || signs.any(|it| it.node.is_some() && !is_out(it.node.as_deref())) {
+            return None;
+        }
+        nodes.retain(|it| !losses.contains_key(&it.name.as_deref()));
+        let is_sure = |it: &Down| {
+            let incident = it.incident.map(|it| &self.incidents[it - 1]);
+            incident.is_some_and(|it| {
+                it.certainty == Certainty::Proven
+                    && matches!(it.cause, Cause::NodeDown | Cause::ClusterServiceStopped)
+            })
+        };
+        let unsure = nodes.iter().filter(|it| !is_sure(it));
+        let state = match and(unsure.filter_map(|it| it.name.as_deref())) {
+            Some(others) => format!("has no quorum, unless it runs on {others}"),
+            None if nodes.is_empty() && losses.len() == 1 => {
+                "has no quorum, unless it runs on nodes whose logs are missing".to_owned()
+            }
+            None => "has no quorum".to_owned(),
+        };
+        Some(Down {
+            survivors: losses.keys().flatten().map(|it| (*it).to_owned()).collect(),
+            ..self.down(first, DownKind::Cluster, None, &state)
+        })
+    }
+
+    /// Returns the roles and resources whose last outage has no end.
+    fn roles(&self) -> Vec<Down> {
+        let mut last: BTreeMap<&str, (Option<Time>, &Outage, usize)> = BTreeMap::new();
+        for (number, incident) in (1..).zip(self.incidents) {
+            for outage in &incident.outages {
+                let from = outage.periods.last().map(|it| it.from);
+                if last.get(outage.role.as_str()).is_none_or(|it| it.0 < from) {
+                    last.insert(&outage.role, (from, outage, number));
+                }
+            }
+        }
+        let (mut roles, mut back, mut witnesses) =
+            (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
+        for fact in &self.logs.facts {
+            roles.extend(fact.role.as_deref());
+            let name = fact.role.as_deref().or(fact.subject.as_deref());
+            if is_role_online(fact) || is_online(fact) && fact.role.is_none() {
+                back.insert(name, fact.at);
+            } else if fact.kind.is_trouble() && is_witness(self.logs, fact) {
+                witnesses.extend(name);
+            }
+        }
+        let open = last.into_iter().filter(|(name, (from, outage, number))| {
+            let incident = &self.incidents[number - 1];
+            let is_planned = incident.class == Class::None
+                || incident.class == Class::Offline && incident.has_reason;
+            !outage.is_over
+                && !is_planned
+                && !witnesses.contains(name)
+                && back
+                    .get(&Some(*name))
+                    .is_none_or(|it| from.is_none_or(|from| *it <= from))
+        });
+        let is_whole = self.logs.files.iter().any(|it| it.is_whole);
+        let evidence = if is_whole {
+            Evidence::WholeLog
+        } else {
+            Evidence::Extract
+        };
+        let down = |(name, (since, _, number)): (&str, _)| {
+            let (kind, name) = match name {
+                _ if roles.contains(name) => (DownKind::Role, name),
+                _ if is_sql_server(name) => (DownKind::SqlInstance, name),
+                _ if roles.contains(stem(name)) => (DownKind::Role, stem(name)),
+                _ => (DownKind::Resource, name),
+            };
+            Down {
+                since,
+                incident: Some(number),
+                ..Down::new(kind, Some(name), evidence, "is down")
+            }
+        };
+        let mut all = Vec::from_iter(open.map(down));
+        // Hyper-V names a machine with and without the prefix of its resource.
+        let names = BTreeSet::from_iter(all.iter().filter_map(|it| it.name.clone()));
+        all.retain(|it| {
+            it.name
+                .as_ref()
+                .is_none_or(|it| !names.contains(&format!("Virtual Machine {it}")))
+        });
+        all
+    }
+
+    /// Returns the first row of the failures that no row of a return follows, for each name.
+    fn unanswered(
+        &self,
+        key: impl Fn(&'a Fact) -> Option<(Option<&'a str>, bool)>,
+    ) -> BTreeMap<Option<&'a str>, &'a Fact> {
+        let mut open = BTreeMap::new();
+        for fact in &self.logs.facts {
+            match key(fact) {
+                Some((name, true)) => drop(open.remove(&name)),
+                Some((name, false)) => {
+                    let first: &mut &Fact = open.entry(name).or_insert(fact);
+                    if fact.at > first.at.plus(REMEMBERED / 2) {
+                        *first = fact;
+                    }
+                }
+                None => {}
+            }
+        }
+        open
+    }
+
+    fn witness(&self) -> Option<Down> {
+        let open = self.unanswered(|it| match it.kind {
+            Kind::WitnessWon => Some((None, true)),
+            _ if !is_witness(self.logs, it) => None,
+            Kind::WitnessFailed | Kind::ResourceFailed | Kind::OnlineFailed => Some((None, false)),
+            _ => is_online(it).then_some((None, true)),
+        });
+        let row = open.into_values().next()?;
+        let is_lost_race = self
+            .logs
+            .between(row.at.plus(-LINGERS), row.at.plus(4 * LINGERS))
+            .iter()
+            .any(|it| is_quorum_loss(it) && it.node == row.node);
+        let name = row.subject.as_deref();
+        (!is_lost_race).then(|| {
+            self.down(row, DownKind::Witness, name, "has failed")
+                .with_part(name)
+        })
+    }
+
+    /// Turns the roles of shared volumes into volumes, and adds those that a node has given up.
+    fn add_volumes(&self, all: &mut Vec<Down>) {
+        let rows = self
+            .logs
+            .facts
+            .of(&[Kind::VolumePaused, Kind::VolumeInaccessible]);
+        let disks = BTreeMap::from_iter(
+            rows.filter_map(|it| it.subject.as_deref().zip(it.object.as_deref())),
+        );
+        for down in all
+            .iter_mut()
+            .filter(|it| matches!(it.kind, DownKind::Role | DownKind::Resource))
+        {
+            let name = down.name.as_deref().unwrap_or_default();
+            if let Some((volume, disk)) = disks.iter().find(|it| *it.0 == name || *it.1 == name) {
+                (down.kind, down.name) = (DownKind::Volume, Some((*volume).to_owned()));
+                down.part = Some((*disk).to_owned());
+            }
+        }
+        let open = self.unanswered(|it| {
+            let name = it.subject.as_deref()?;
+            let disk = disks.get(name).copied().unwrap_or(name);
+            (it.kind == Kind::VolumeInaccessible || is_online(it))
+                .then_some((Some(disk), is_online(it)))
+        });
+        for row in open.into_values() {
+            let down = self.down(
+                row,
+                DownKind::Volume,
+                row.subject.as_deref(),
+                "is not accessible",
+            );
+            if all.iter().all(|it| it.name != down.name) {
+                all.push(down.with_part(row.object.as_deref()));
+            }
+        }
+    }
+
+    /// Returns the instances, databases and replicas of SQL Server that its own rows leave down.
+    fn sql_server(&self) -> Vec<Down> {
+        let is_fatal =
+            |it: &Fact| it.kind == Kind::OnlineFailed && it.provider() == Provider::SqlServer;
+        let instances = self.unanswered(|it| {
+            let is_up = it.kind == Kind::SqlReady;
+            (is_up || it.kind == Kind::SqlCrashed || is_fatal(it))
+                .then_some((it.node.as_deref(), is_up))
+        });
+        let by_subject = |down: Kind, up: Kind| {
+            self.unanswered(|it| {
+                it.subject
+                    .as_ref()
+                    .filter(|_| it.kind == down || it.kind == up)?;
+                Some((it.subject.as_deref(), it.kind == up))
+            })
+        };
+        let suspended = self.unanswered(|it| {
+            let is_resumed = it.detail.as_deref() == Some("resumed");
+            (it.kind == Kind::DataMovement).then_some((it.subject.as_deref(), is_resumed))
+        });
+        let mut all = Vec::new();
+        for (node, row) in instances {
+            let state = format!("does not run{}", crate::objects::on(node));
+            all.push(self.down(row, DownKind::SqlInstance, None, &state));
+        }
+        for (name, row) in by_subject(Kind::DatabaseUnavailable, Kind::DatabaseReady) {
+            all.push(self.down(row, DownKind::Database, name, "is shut down"));
+        }
+        for (node, row) in by_subject(Kind::ReplicaTimeout, Kind::ReplicaConnected) {
+            let down = self.down(row, DownKind::DisconnectedReplica, node, "is disconnected");
+            let is_own_incident = down
+                .incident
+                .is_some_and(|it| self.incidents[it - 1].class == Class::Error);
+            all.extend(is_own_incident.then_some(down));
+        }
+        for (name, row) in suspended {
+            let down = self.down(row, DownKind::SuspendedReplica, name, "is suspended");
+            all.push(down.with_part(row.node.as_deref()));
+        }
+        all
+    }
+}

@@ -1,0 +1,164 @@
+//! Finds what is still down: at the end of the logs, and in the listing of the cluster.
+
+mod listed;
+mod logged;
+
+use admin::Snapshot;
+use audit::Target;
+use logs::{Logs, Time};
+use serde::Serialize;
+
+use crate::Incident;
+
+pub(crate) use listed::{members, resources_of};
+
+/// The kinds of objects that may be down, in the order in which they depend on each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DownKind {
+    /// The cluster has no quorum.
+    Cluster,
+    /// A node is no member.
+    Node,
+    /// A node is kept out because it has left too often.
+    QuarantinedNode,
+    /// The witness has failed.
+    Witness,
+    /// A shared volume is not accessible.
+    Volume,
+    /// A role does not serve.
+    Role,
+    /// A resource is down, and its role is not known or works without it.
+    Resource,
+    /// An instance of SQL Server does not run.
+    SqlInstance,
+    /// A database is shut down.
+    Database,
+    /// A replica of an availability group has no connection.
+    DisconnectedReplica,
+    /// A replica or one of its databases receives no changes until it is resumed.
+    SuspendedReplica,
+}
+
+/// What shows that an object is down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Evidence {
+    /// No row shows it back, but events and extracts need not have such a row.
+    Extract,
+    /// A whole cluster log shows no return.
+    WholeLog,
+    /// The listing of the cluster says so.
+    Listing,
+}
+
+/// An object that is still down.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Down {
+    /// What it is.
+    pub kind: DownKind,
+    /// Its name; `None` for the cluster, and if the rows do not give one.
+    pub name: Option<String>,
+    /// When it went down, if the rows show that.
+    pub since: Option<Time>,
+    /// What shows that it is down.
+    pub evidence: Evidence,
+    /// The number of the incident that took it down, from 1.
+    pub incident: Option<usize>,
+    /// Its state, as a clause after its name, such as `is quarantined`.
+    pub state: String,
+    /// The resource of a volume or witness, or the node of a replica.
+    #[serde(skip)]
+    pub(crate) part: Option<String>,
+    /// For the cluster, the nodes that run without quorum.
+    #[serde(skip)]
+    pub(crate) survivors: Vec<String>,
+}
+
+impl Down {
+    fn new(kind: DownKind, name: Option<&str>, evidence: Evidence, state: &str) -> Self {
+        Self {
+            kind,
+            name: name.map(str::to_owned),
+            since: None,
+            evidence,
+            incident: None,
+            state: state.to_owned(),
+            part: None,
+            survivors: Vec::new(),
+        }
+    }
+
+    fn with_part(mut self, part: Option<&str>) -> Self {
+        self.part = part.map(str::to_owned);
+        self
+    }
+
+    /// Returns the object in a copy of the cluster; `None` if a copy has no such thing.
+    pub(crate) fn target(&self) -> Option<Target> {
+        let name = self.name.clone();
+        Some(match self.kind {
+            DownKind::Cluster => Target::Cluster,
+            DownKind::Node | DownKind::QuarantinedNode => Target::Node(name?),
+            DownKind::Witness => Target::Witness,
+            DownKind::Volume => Target::Resource(self.part.clone()?),
+            DownKind::Role => Target::Role(name?),
+            DownKind::Resource => Target::Resource(name?),
+            _ => return None,
+        })
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        let key = |it: &Self| {
+            let name = it.name.as_deref().map(str::to_lowercase);
+            match it.kind {
+                DownKind::Witness => (it.kind, None),
+                DownKind::QuarantinedNode => (DownKind::Node, name),
+                DownKind::Volume => (it.kind, it.part.as_deref().map(str::to_lowercase)),
+                kind => (kind, name),
+            }
+        };
+        key(self) == key(other)
+    }
+}
+
+/// Returns what is down, each object before those that depend on it.
+///
+/// A listing that is known to be no older than the logs overrules them. Any other may be from
+/// before the incident, since a cluster that is down cannot be listed.
+pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>) -> Vec<Down> {
+    let logged = logged::of(logs, incidents);
+    let mut all = match listing {
+        None => logged,
+        Some(listing) => {
+            let end = logs.facts.last().map_or(0, |it| it.at.0);
+            let is_current = logs.is_gathered || listing.time_ms.cast_signed() >= end.max(1);
+            merge(listing, logged, is_current)
+        }
+    };
+    all.sort_by_key(|it| it.kind);
+    all
+}
+
+fn merge(listing: &Snapshot, logged: Vec<Down>, is_current: bool) -> Vec<Down> {
+    let mut all = listed::of(listing);
+    for mut down in logged {
+        listed::identify(listing, &mut down);
+        match all
+            .iter_mut()
+            .find(|it| it.is_same(&down) || listed::is_part(listing, it, &down))
+        {
+            Some(known) => {
+                known.since = known.since.or(down.since);
+                known.incident = known.incident.or(down.incident);
+            }
+            None if !listed::is_up(listing, &down) => all.push(down),
+            None if is_current => {}
+            None => {
+                down.state += ", unless the listing, in which it runs, is newer than the logs";
+                all.push(down);
+            }
+        }
+    }
+    all
+}

@@ -1,0 +1,173 @@
+//! The steps that bring back what is down, the safest first, and their trial on a copy of the
+//! cluster. Nothing here changes a real cluster.
+
+mod last_resorts;
+mod plan;
+mod repairs;
+mod text;
+
+use admin::Snapshot;
+use audit::{Action, Attempt, DamagedCopy, Progress, Subject, Target};
+use serde::Serialize;
+
+use crate::finding::and;
+use crate::{Down, Incident};
+
+pub use text::Overview;
+
+/// What came of a step on the copy of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Trial {
+    /// It was not played.
+    Untested,
+    /// It is a repair outside the cluster, which the copy takes as done.
+    Outside,
+    /// It brought its objects back.
+    Worked,
+    /// It did not.
+    Failed,
+}
+
+/// One step of a [`Recovery`].
+#[derive(Clone, Debug, Serialize)]
+pub struct Step {
+    /// What to do, and when.
+    pub text: String,
+    /// Its commands, each a line of PowerShell.
+    pub commands: Vec<String>,
+    /// Whether it is only for the case that the steps before it cannot be taken.
+    pub is_alternative: bool,
+    /// What it can lose, and what to check before.
+    pub risk: Option<String>,
+    /// What came of it on the copy.
+    pub trial: Trial,
+    /// Why it failed on the copy, or was not played there.
+    pub remark: Option<String>,
+    #[serde(skip)]
+    actions: Vec<Action>,
+    /// The objects that it brings back.
+    #[serde(skip)]
+    restores: Vec<Target>,
+}
+
+/// The way back from the present state.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Recovery {
+    /// The steps, in their order.
+    pub steps: Vec<Step>,
+    /// Whether and how they were tested, as a sentence; empty without steps.
+    pub testing: String,
+}
+
+impl Step {
+    fn new(text: impl Into<String>, actions: Vec<Action>, restores: Vec<Target>) -> Self {
+        Self {
+            text: text.into(),
+            commands: actions.iter().map(Action::powershell).collect(),
+            is_alternative: false,
+            risk: None,
+            trial: Trial::Untested,
+            remark: None,
+            actions,
+            restores,
+        }
+    }
+
+    /// Returns a step that checks or repairs something outside the cluster.
+    fn outside(text: impl Into<String>, commands: impl IntoIterator<Item = String>) -> Self {
+        Self {
+            commands: commands.into_iter().collect(),
+            trial: Trial::Outside,
+            ..Self::new(text, Vec::new(), Vec::new())
+        }
+    }
+
+    fn into_alternative(mut self, risk: Option<String>) -> Self {
+        (self.is_alternative, self.risk) = (true, risk);
+        self
+    }
+
+    /// Plays the step, unless the copy does not have its objects down.
+    fn play(&mut self, copy: &DamagedCopy<'_>, attempt: &mut Attempt<'_, '_>) {
+        let mut refusal = None;
+        for action in &self.actions {
+            match attempt.act(action) {
+                Ok(reason) => refusal = refusal.or(reason),
+                Err(why) => self.remark = Some(why.to_string()),
+            }
+        }
+        if self.restores.is_empty() || !self.restores.iter().all(|it| copy.has_down(it)) {
+            self.remark
+                .get_or_insert("the copy does not reproduce that state".to_owned());
+        }
+        let down = attempt.wait_for(&self.restores);
+        let names = down.iter().map(|it| match it {
+            Target::Cluster => "the cluster or a role",
+            Target::Witness => "the witness",
+            Target::Node(name) | Target::Role(name) | Target::Resource(name) => name,
+        });
+        match and(names) {
+            _ if self.remark.is_some() => {}
+            None => self.trial = Trial::Worked,
+            Some(names) => {
+                let refusal = refusal.map(|it| format!(": {it}")).unwrap_or_default();
+                (self.trial, self.remark) =
+                    (Trial::Failed, Some(format!("{names} stayed down{refusal}")));
+            }
+        }
+    }
+}
+
+impl Recovery {
+    pub(crate) fn of(down: &[Down], incidents: &[Incident], listing: Option<&Snapshot>) -> Self {
+        let steps = plan::Plan {
+            down,
+            incidents,
+            listing,
+        }
+        .steps();
+        let testing = match listing {
+            _ if steps.is_empty() => "",
+            Some(_) => "These steps are untested.",
+            None => {
+                "These steps are untested; with the cluster's listing (`looksalive import \
+                     --commands`) among the files, they are played on a copy of it."
+            }
+        };
+        Self {
+            steps,
+            testing: testing.to_owned(),
+        }
+    }
+
+    /// Plays the steps in order on a copy of `cluster` with these objects `down`. Each alternative
+    /// is played on the damaged copy by itself.
+    pub(crate) fn play(&mut self, cluster: &Subject, down: &[Down], progress: Progress<'_>) {
+        let count = self.steps.len();
+        if self.steps.iter().all(|it| it.actions.is_empty()) {
+            return;
+        }
+        progress("playing the way back", 0, count);
+        let copy = match DamagedCopy::of(
+            cluster,
+            &Vec::from_iter(down.iter().filter_map(Down::target)),
+        ) {
+            Ok(copy) => copy,
+            Err(why) => return self.testing = format!("These steps are untested: {why}."),
+        };
+        let mut attempt = copy.attempt();
+        for (index, step) in self.steps.iter_mut().enumerate() {
+            progress("playing the way back", index, count);
+            match step.is_alternative {
+                _ if step.actions.is_empty() => {}
+                true => step.play(&copy, &mut copy.attempt()),
+                false => step.play(&copy, &mut attempt),
+            }
+        }
+        self.testing =
+            "These steps were played on a copy of the cluster. The copy takes the cause \
+                        of each failure as repaired, and runs none of your programs."
+                .to_owned();
+    }
+}

@@ -1,0 +1,224 @@
+//! Chooses the steps that start what is down: nodes, then the witness, volumes, roles and replicas.
+
+use admin::{NodeState, Snapshot};
+use audit::{Action, Target, powershell_string};
+
+use super::Step;
+use crate::finding::and;
+use crate::present::resources_of;
+use crate::{Down, DownKind, Evidence, Incident};
+
+/// What is known of the cluster.
+pub(super) struct Plan<'a> {
+    pub(super) down: &'a [Down],
+    pub(super) incidents: &'a [Incident],
+    pub(super) listing: Option<&'a Snapshot>,
+}
+
+/// Returns the name of a node, unless the rows have only its number or its address.
+pub(super) fn node_name(node: &str) -> Option<&str> {
+    let is_address = node.contains(':') || node.matches('.').count() == 3;
+    Some(node).filter(|it| !it.starts_with("node ") && !is_address)
+}
+
+pub(super) fn names<'d>(all: impl IntoIterator<Item = &'d Down>) -> Option<String> {
+    and(all.into_iter().filter_map(|it| it.name.as_deref()))
+}
+
+impl<'a> Plan<'a> {
+    pub(super) fn steps(&self) -> Vec<Step> {
+        let mut steps = Vec::from_iter(self.look());
+        steps.extend(self.repairs());
+        steps.extend(self.start_nodes());
+        steps.extend(self.clear_quarantines());
+        steps.extend(self.start_witness());
+        steps.extend(self.start_volumes());
+        steps.extend(self.start_roles());
+        steps.extend(
+            self.of_kind(DownKind::SuspendedReplica)
+                .map(|it| self.resume(it)),
+        );
+        steps.extend(self.last_resorts());
+        steps
+    }
+
+    pub(super) fn of_kind(&self, kind: DownKind) -> impl Iterator<Item = &'a Down> + Clone {
+        self.down.iter().filter(move |it| it.kind == kind)
+    }
+
+    pub(super) fn incident(&self, down: &Down) -> Option<&'a Incident> {
+        self.incidents.get(down.incident? - 1)
+    }
+
+    /// Returns the step that shows whether the logs still describe the cluster.
+    fn look(&self) -> Option<Step> {
+        let is_logged =
+            |it: &Down| it.evidence != Evidence::Listing && it.kind <= DownKind::Resource;
+        self.down.iter().any(is_logged).then(|| {
+            Step::outside(
+                "Look at the present state, and skip the steps for what is back. Without quorum \
+                 the commands fail.",
+                [
+                    "Get-ClusterNode; Get-ClusterResource | Where-Object State -ne Online"
+                        .to_owned(),
+                ],
+            )
+        })
+    }
+
+    fn start_nodes(&self) -> Option<Step> {
+        let (nodes, cluster) = (
+            self.of_kind(DownKind::Node),
+            self.of_kind(DownKind::Cluster).next(),
+        );
+        let survivors = cluster
+            .iter()
+            .flat_map(|it| &it.survivors)
+            .map(|it| Some(it.as_str()));
+        let all = nodes.clone().map(|it| it.name.as_deref()).chain(survivors);
+        let all = Vec::from_iter(all.map(|it| it.and_then(node_name)));
+        let mut actions = Vec::from_iter(
+            all.iter()
+                .flatten()
+                .map(|it| Action::StartNode((*it).to_owned())),
+        );
+        if all.contains(&None) || cluster.is_some() && actions.is_empty() {
+            actions.push(Action::Other(
+                "Start-ClusterNode  # on each node that is down".to_owned(),
+            ));
+        }
+        let lost = names(nodes.clone()).unwrap_or_else(|| "the nodes".to_owned());
+        let text = match cluster {
+            _ if actions.is_empty() => return None,
+            Some(_) => format!(
+                "Get the power and the network of {lost} back, and start the cluster service. With \
+                 enough votes the cluster forms, and starts its roles by itself."
+            ),
+            None => format!(
+                "Get the power and the network of {lost} back, and start the cluster service."
+            ),
+        };
+        let restores = nodes.chain(cluster).filter_map(Down::target).collect();
+        Some(Step::new(text, actions, restores))
+    }
+
+    fn clear_quarantines(&self) -> Option<Step> {
+        let nodes = self.of_kind(DownKind::QuarantinedNode);
+        let clear = |it: &Down| match it.name.as_deref().and_then(node_name) {
+            Some(node) => Action::ClearQuarantine(node.to_owned()),
+            None => Action::Other("Start-ClusterNode -ClearQuarantine  # on that node".to_owned()),
+        };
+        nodes.clone().next()?;
+        let text = format!(
+            "End the quarantine of {}, once you know why it kept leaving the cluster.",
+            names(nodes.clone()).unwrap_or_else(|| "the node".to_owned())
+        );
+        Some(Step::new(
+            text,
+            nodes.clone().map(clear).collect(),
+            nodes.filter_map(Down::target).collect(),
+        ))
+    }
+
+    fn start_witness(&self) -> Option<Step> {
+        let start = match &self.of_kind(DownKind::Witness).next()?.part {
+            Some(name) => Action::StartResource(name.clone()),
+            None => Action::Other(
+                "(Get-ClusterQuorum).QuorumResource | Start-ClusterResource".to_owned(),
+            ),
+        };
+        let text = "Make the witness's disk, share or cloud account reachable again, and start it.";
+        Some(Step::new(text, vec![start], vec![Target::Witness]))
+    }
+
+    fn start_volumes(&self) -> Option<Step> {
+        let volumes = self.of_kind(DownKind::Volume);
+        let start = |it: &Down| match &it.part {
+            Some(disk) => Action::StartResource(disk.clone()),
+            None => Action::Other(
+                "Get-ClusterSharedVolume  # then Start-ClusterResource with its name".to_owned(),
+            ),
+        };
+        let text = format!("Start the disk of {}.", names(volumes.clone())?);
+        Some(Step::new(
+            text,
+            volumes.clone().map(start).collect(),
+            volumes.filter_map(Down::target).collect(),
+        ))
+    }
+
+    fn start_roles(&self) -> Option<Step> {
+        let roles = self
+            .of_kind(DownKind::Role)
+            .chain(self.of_kind(DownKind::Resource));
+        let restores = Vec::from_iter(roles.clone().filter_map(Down::target));
+        let start = |it: &Target| match it {
+            Target::Role(role) => Some(Action::StartRole(role.clone())),
+            Target::Resource(name) => Some(Action::StartResource(name.clone())),
+            _ => None,
+        };
+        let mut paused = Vec::from_iter(roles.clone().filter_map(|it| self.paused_owner(it)));
+        paused.sort();
+        paused.dedup();
+        let text = match and(paused.iter().map(|it| it.as_str())) {
+            Some(nodes) => format!(
+                "Resume {nodes}, if its maintenance is over, and start {}.",
+                names(roles)?
+            ),
+            None => format!("Start {}.", names(roles)?),
+        };
+        let resumes = paused.into_iter().map(|it| Action::ResumeNode(it.clone()));
+        Some(Step::new(
+            text,
+            resumes.chain(restores.iter().filter_map(start)).collect(),
+            restores,
+        ))
+    }
+
+    /// Returns a paused node that may own a role, if no node that is up may.
+    fn paused_owner(&self, role: &'a Down) -> Option<&'a String> {
+        let (listing, role) = (self.listing?, role.name.as_deref()?);
+        let owner = |state| {
+            let mut nodes = listing.nodes.iter().filter(|it| it.state == state);
+            nodes.find(|node| resources_of(listing, role).all(|it| it.allows(&node.name)))
+        };
+        Some(
+            &owner(NodeState::Paused)
+                .filter(|_| owner(NodeState::Up).is_none())?
+                .name,
+        )
+    }
+
+    fn resume(&self, replica: &Down) -> Step {
+        let name = replica.name.clone().unwrap_or_default();
+        let node = replica.part.clone().unwrap_or_else(|| "SERVER".to_owned());
+        let action = if replica.evidence == Evidence::Listing {
+            let is_in_lab = self.listing.is_some_and(|it| !it.lab.is_empty());
+            Action::ResumeReplica {
+                role: name.clone(),
+                node: node.clone(),
+                is_in_lab,
+            }
+        } else {
+            let query = format!(
+                "ALTER DATABASE [{}] SET HADR RESUME",
+                name.replace(']', "]]")
+            );
+            let [node, query] = [&node, &query].map(|it| powershell_string(it));
+            Action::Other(format!(
+                "Invoke-Sqlcmd -ServerInstance {node} -Query {query} -DisableVariables"
+            ))
+        };
+        Step {
+            risk: Some(format!(
+                "After a forced failover, this discards what only {node} has. If you need that, \
+                 take a snapshot of its databases first."
+            )),
+            ..Step::new(
+                format!("Resume {name} on {node}. The command is for the default instance."),
+                vec![action],
+                Vec::new(),
+            )
+        }
+    }
+}
