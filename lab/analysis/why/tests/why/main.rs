@@ -1,13 +1,17 @@
 //! From logs to incidents. The rows are our own, in the forms that Windows writes.
 
 mod damaged;
+mod downtime;
 mod labs;
 mod mixed;
 mod outages;
+mod pasted;
 mod reasons;
+mod recovery;
 mod replays;
 mod rows;
 mod several;
+mod unknown;
 
 use std::io::Cursor;
 
@@ -23,5 +27,5 @@ fn logs_of_files(files: &[(String, Vec<u8>)]) -> Logs {
 }
 
 fn report_of_files(files: &[(String, Vec<u8>)]) -> Report {
-    Report::of(&logs_of_files(files))
+    Report::of(&logs_of_files(files), None)
 }

@@ -3,7 +3,8 @@
 
 use why::{Class, Outage, Report};
 
-use super::{labs::files_of, report_of_files, rows::report};
+use super::labs::{self, files_of};
+use super::{report_of_files, rows::report};
 
 const THERE_AND_BACK: [&str; 6] = [
     "1 [RCM] rcm::RcmApi::MoveGroup: (g, 2)",
@@ -204,5 +205,46 @@ fn a_restart_between_a_drain_and_a_failback_takes_nothing_down() {
     assert!(
         matches!(found[..], [(Class::None, _), (Class::None, _)]),
         "{found:?}"
+    );
+}
+
+#[test]
+fn a_slow_start_after_a_drain_counts_to_its_end_although_another_role_is_back() {
+    let report = report(&[
+        "1 [RCM] rcm::RcmApi::MoveGroup: (fast, 2)",
+        "1 [RCM] rcm::RcmApi::MoveGroup: (slow, 2)",
+        "2 [RCM] TransitionToState(program) Online-->OfflineCallIssued.",
+        "3 [RCM] Group move for fast has completed",
+        "3 [RCM] Group move for slow has completed",
+        "4 [RCM] TransitionToState(program) Offline-->OnlineCallIssued.",
+        "94 [RCM] TransitionToState(program) OnlinePending-->Online.",
+    ]);
+    assert_eq!(
+        report.incidents[0].outages[0].seconds,
+        Some(92.0),
+        "{report}"
+    );
+}
+
+#[test]
+fn the_logs_of_a_runs_report_show_that_a_role_is_back() {
+    let steps = "{ run: 2m }, { fault: { node: n1, do: power-off }, run: 2m }";
+    let mut session = labs::open(&format!("{LAB}scenario: [{steps}]"), 1);
+    play::prepare(&mut session);
+    let world: &dyn play::Backend = session.world();
+    let logs = play::cluster_log::of_all(&world.plan, world.log.entries(), world.wall_start());
+    let file = |(node, log): (String, String)| (format!("cluster-{node}.log"), log.into_bytes());
+    let report = report_of_files(&Vec::from_iter(logs.into_iter().map(file)));
+    let outage = report.incidents[0]
+        .outages
+        .iter()
+        .find(|it| it.role == "app");
+    assert!(
+        (20.0..25.0).contains(&outage.unwrap().seconds.unwrap()),
+        "{report}"
+    );
+    assert_eq!(
+        Vec::from_iter(report.down.iter().map(|it| it.name.as_deref())),
+        [Some("n1")]
     );
 }

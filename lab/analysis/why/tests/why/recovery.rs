@@ -1,0 +1,191 @@
+//! What is still down, and the steps that bring it back.
+
+use std::time::Duration;
+
+use play::cluster_log::windows_file;
+use why::{DownKind, Report, Trial};
+
+use super::labs::logs_of_session;
+use super::replays::replayed;
+use super::rows::report;
+
+fn listing(mut session: sim::Session) -> Option<Vec<u8>> {
+    let inquiry = session.inquire().ok()?;
+    session.run_until(Duration::from_secs(30), |it| {
+        it.learned(&inquiry, true).is_some()
+    });
+    Some(serde_json::to_vec(&session.learned(&inquiry, true)?).unwrap())
+}
+
+/// Explains the logs and the listing of a broken lab. If that has no quorum, the listing is older.
+fn explain(checked: file::Checked) -> Report {
+    let mut lab = checked.lab.unwrap();
+    if let Some(ticket) = lab.ticket.take() {
+        lab.scenario = ticket.setup;
+    }
+    let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
+    let mut before = session.clone();
+    before.run_until(Duration::from_secs(60), |_| false);
+    play::prepare(&mut session);
+    let logs = logs_of_session(&session).into_iter();
+    let mut files = Vec::from_iter(logs.map(|(node, log)| windows_file(&node, &log)));
+    let listing = listing(session).or_else(|| listing(before)).unwrap();
+    files.push(("cluster.json".to_owned(), listing));
+    replayed(&files)
+}
+
+/// Returns the commands of each step that is no mere look, with what came of it.
+fn steps(report: &Report) -> Vec<(String, Trial)> {
+    let steps = report
+        .recovery
+        .steps
+        .iter()
+        .filter(|it| !it.text.starts_with("Look"));
+    steps.map(|it| (it.commands.join("; "), it.trial)).collect()
+}
+
+#[rustfmt::skip]
+const TICKETS: &[(u8, &[(&str, Trial)])] = &[
+    (1, &[("Start-ClusterNode -Name 'n1'", Trial::Worked),
+        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked),
+        ("Set-ClusterOwnerNode -Resource 'data' -Owners 'n1', 'n2'; Start-ClusterGroup -Name 'FS1'",
+            Trial::Worked)]),
+    (2, &[("", Trial::Outside), ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+    (3, &[]),
+    (4, &[("Start-ClusterResource -Name 'Cluster Disk 1'", Trial::Worked),
+        (r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE", Trial::Untested)]),
+    (5, &[]),
+    (6, &[("Start-ClusterNode -Name 'n2' -ClearQuarantine", Trial::Worked)]),
+    (7, &[("Get-ADComputer -Identity 'FS1' | Enable-ADAccount", Trial::Outside),
+        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+    (8, &[]),
+    (9, &[("Update-HostStorageCache; Get-Disk  # on each node", Trial::Outside),
+        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+    (10, &[(
+        r"Resume-SqlAvailabilityDatabase -Path 'SQLSERVER:\SQL\SQL1\DEFAULT\AvailabilityGroups\AG1'",
+        Trial::Untested)]),
+    (11, &[("Get-ADComputer -Identity 'HVCLU'", Trial::Outside),
+        ("Start-ClusterResource -Name 'Cluster Name'", Trial::Worked)]),
+    (12, &[("Start-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n2'; Start-ClusterNode -Name \
+     'n3'",
+        Trial::Worked), ("Start-ClusterNode -Name 'n3' -ForceQuorum", Trial::Worked)]),
+    (13, &[("Start-ClusterNode -Name 'n2'", Trial::Worked)]),
+];
+
+#[test]
+fn each_ticket_gets_the_steps_that_bring_back_what_is_down() {
+    for (number, right) in TICKETS {
+        let path = format!(
+            "{}/../../../topologies/tickets/ticket-{number}.lab.yaml",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        let report = explain(file::check_path(path.as_ref()).unwrap());
+        let right = Vec::from_iter(right.iter().map(|it| (it.0.to_owned(), it.1)));
+        assert_eq!(steps(&report), right, "ticket {number}:\n{report}");
+    }
+}
+
+#[test]
+fn a_forced_failover_comes_last_and_says_what_it_can_lose() {
+    let report = explain(file::check(
+        "ag.lab.yaml",
+        b"lab: 6
+name: ag
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster:
+  name: CLU1
+  address: 10.1.1.100
+  roles:
+    orders:
+      resources:
+        ag:
+          type: SQL Server Availability Group
+          replicas: { n1: { commit: synchronous }, n2: { commit: asynchronous } }
+scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]",
+    ));
+    let last = report.recovery.steps.last().unwrap();
+    assert!(
+        last.commands[0].ends_with(r"n2\DEFAULT\AvailabilityGroups\orders' -AllowDataLoss"),
+        "{report}"
+    );
+    assert!(last.is_alternative && last.risk.as_ref().unwrap().contains("are lost"));
+    assert_eq!(steps(&report)[0].0, "Start-ClusterNode -Name 'n1'");
+    assert!(
+        steps(&report).iter().all(|it| it.1 == Trial::Worked),
+        "{report}"
+    );
+}
+
+const WITNESS: &str =
+    "1 n1 FailoverClustering 1564 The witness 'FSW' failed to arbitrate for the file share";
+const REMOVED: &str =
+    "900 n1 FailoverClustering 1135 The node 'n2' was removed from the active list";
+const QUORUM: &str = "920 n1 FailoverClustering 1177 The service ends because quorum was lost";
+const BOOT: &str = "1200 n2 Kernel-Power 41 It starts";
+
+fn kinds(rows: &[&str]) -> Vec<DownKind> {
+    report(rows).down.iter().map(|it| it.kind).collect()
+}
+
+#[test]
+fn lost_quorum_leads_with_both_missing_votes_and_forcing_it_comes_last() {
+    let report = replayed(&[(
+        "log".to_owned(),
+        super::rows::log(&[WITNESS, REMOVED, QUORUM, BOOT]),
+    )]);
+    let first = &report.incidents[0];
+    assert!(
+        report
+            .to_string()
+            .starts_with("Still down at the end of the logs:\n  The cluster has no quorum (")
+    );
+    assert!(
+        first.summary.contains("whole cluster went down")
+            && first.summary.contains("witness had failed")
+    );
+    assert!(
+        first.replays[0]
+            .fault
+            .ends_with("after the loss of the witness"),
+        "{report}"
+    );
+    let steps = steps(&report);
+    assert_eq!(
+        steps.last().unwrap().0,
+        "Start-ClusterNode -Name 'n1' -ForceQuorum"
+    );
+    assert!(
+        steps.iter().all(|it| it.1 == Trial::Untested)
+            && report.recovery.testing.contains("untested")
+    );
+}
+
+#[test]
+fn what_a_row_shows_back_is_not_down() {
+    const JOINED: &str = "1300 n2 FailoverClustering 1062 It has successfully joined the cluster";
+    const FAILED: &str =
+        "5 n1 FailoverClustering 1069 resource 'r' of type 'T' in clustered role 'g' failed";
+    const BACK: &str =
+        "9 n2 FailoverClustering 1201 successfully brought the clustered role 'g' online";
+    assert_eq!(kinds(&[REMOVED]), [DownKind::Node]);
+    assert_eq!(kinds(&[REMOVED, JOINED]), []);
+    assert_eq!(
+        kinds(&[REMOVED, QUORUM]),
+        [DownKind::Cluster, DownKind::Node]
+    );
+    assert_eq!(kinds(&[FAILED]), [DownKind::Role]);
+    assert_eq!(kinds(&[FAILED, BACK]), []);
+    // The others run on without the node that lost quorum.
+    let other = "901 n2 FailoverClustering 1135 The node 'n1' was removed from the active list";
+    assert_eq!(kinds(&[REMOVED, other, QUORUM]), [DownKind::Node]);
+}
+
+#[test]
+fn names_stay_text_in_commands() {
+    let report = report(&["5 [RHS] Online for resource a'; Stop-Cluster # failed."]);
+    assert_eq!(
+        steps(&report).last().unwrap().0,
+        "Start-ClusterResource -Name 'a''; Stop-Cluster #'"
+    );
+}
