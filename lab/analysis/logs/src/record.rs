@@ -88,8 +88,10 @@ impl Record {
             // Listings and lab files speak of failures too.
             None if self.form == Form::Text => {
                 let has_code = || Code::find(&self.text, false).is_some_and(|it| it.value > 0xffff);
+                let is_message = self.text.ends_with('.') && self.text.contains(" cluster ");
                 let names_failure = || {
-                    wording::reports_failure(&self.text) && wording::resource(&self.text).is_some()
+                    wording::reports_failure(&self.text)
+                        && (is_message || wording::resource(&self.text).is_some())
                 };
                 self.text
                     .starts_with(|it: char| it.is_uppercase() || it == '\'')

@@ -2,7 +2,10 @@
 //! Viewer.
 
 use super::fields::Field;
-use crate::record::{Form, Record};
+use crate::record::{Form, Record, event_number};
+use crate::stamp::Stamp;
+
+const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 
 /// The columns of a file, from its line of names.
 pub(super) struct Columns {
@@ -30,7 +33,7 @@ impl Columns {
             return None;
         }
         let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
-        let separator = [b',', b';', b'\t'].into_iter().max_by_key(count)?;
+        let separator = SEPARATORS.into_iter().max_by_key(count)?;
         let names = (count(&separator) > 0).then(|| cells(line, separator))?;
         let fields = names
             .iter()
@@ -44,6 +47,24 @@ impl Columns {
             fields.push(Field::Message);
         }
         is_of_events.then_some(Self { separator, fields })
+    }
+
+    /// Returns the columns of Event Viewer if `line` has its time and its number where that puts
+    /// them. The names of its columns may be in any language.
+    pub(super) fn of_row(line: &str) -> Option<Self> {
+        use Field::{Date, Level, Message, Number, Other, Source};
+        let fits = |separator: &u8| {
+            let cells = Vec::from_iter(line.splitn(6, char::from(*separator)));
+            let cell = |at: usize| cells[at].trim_matches([' ', '"']);
+            cells.len() == 6
+                && event_number(cell(3)).is_some()
+                && !cell(0).contains(|it: char| it.is_ascii_digit())
+                && Stamp::dated(cell(1)).is_some()
+        };
+        Some(Self {
+            separator: SEPARATORS.into_iter().find(fits)?,
+            fields: vec![Level, Date, Source, Number, Other, Message],
+        })
     }
 
     /// Returns the event in a CSV record; `None` if neither a time nor an event number is found in

@@ -115,7 +115,7 @@ impl<'a> TextReader<'a> {
         } else if let Some(columns) = Columns::of(line) {
             self.close();
             self.columns = Some(columns);
-        } else if self.columns.is_some() && line.matches('"').count() % 2 == 1 {
+        } else if self.has_columns(line) && line.matches('"').count() % 2 == 1 {
             self.close();
             self.unparsed = Some(Unparsed::Csv(number, line.to_owned()));
         } else if let Some(record) = self.columns.as_ref().and_then(|it| it.record(line)) {
@@ -136,6 +136,12 @@ impl<'a> TextReader<'a> {
     fn is_in_row(&self) -> bool {
         let open = self.open.as_ref().filter(|_| !self.follows_blank);
         open.is_some_and(|open| open.record.form == Form::ClusterLog) && self.head_is_whole()
+    }
+
+    /// Returns whether the columns of a CSV file are known, if need be from this line.
+    fn has_columns(&mut self, line: &str) -> bool {
+        self.columns = self.columns.take().or_else(|| Columns::of_row(line));
+        self.columns.is_some()
     }
 
     fn open_fields(&self) -> &[Field] {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Provider, Time};
 
 use super::{Down, DownKind, Evidence};
@@ -16,6 +17,7 @@ use crate::{Cause, Certainty, Class, Incident, Outage};
 const REMEMBERED: i64 = 24 * 3_600;
 /// The seconds after its loss in which a node may still log what only a member does.
 const LINGERS: i64 = 30;
+const NO_QUORUM: &str = "has no quorum, so every role is down";
 /// The most nodes that a cluster can have.
 const NODES_MAX: usize = 64;
 
@@ -38,7 +40,16 @@ pub(super) fn of(logs: &Logs, incidents: &[Incident]) -> Vec<Down> {
     let roles = scene.roles().into_iter();
     all.extend(roles.filter(|it| cluster.is_none() || it.incident != quorum_incident));
     all.extend(cluster);
-    all.extend(scene.witness());
+    if let Some(witness) = scene.witness() {
+        // The core group fails with its witness.
+        let is_along = |it: &Down| {
+            it.since
+                .zip(witness.since)
+                .is_none_or(|(a, b)| a.since(b).abs() < 120.0)
+        };
+        all.retain(|it| it.name.as_deref() != Some(CORE_GROUP) || !is_along(it));
+        all.push(witness);
+    }
     scene.add_volumes(&mut all);
     all.extend(scene.sql_server());
     let end = logs.facts.last().map(|it| it.at).unwrap_or_default();
@@ -56,7 +67,7 @@ fn is_of_member(fact: &Fact) -> bool {
     fact.provider() != Provider::SqlServer && is_online(fact)
         || matches!(fact.kind, RoleMoved | FailoverStarted | WitnessWon)
         || matches!(fact.kind, ResourceFailed | RoleFailed | ThresholdReached)
-            && fact.role.as_deref() != Some("Cluster Group")
+            && fact.role.as_deref() != Some(CORE_GROUP)
 }
 
 impl Incident {
@@ -228,11 +239,11 @@ impl<'a> Scene<'a> {
         };
         let unsure = nodes.iter().filter(|it| !is_sure(it));
         let state = match and(unsure.filter_map(|it| it.name.as_deref())) {
-            Some(others) => format!("has no quorum, unless it runs on {others}"),
+            Some(others) => format!("{NO_QUORUM}, unless it runs on {others}"),
             None if nodes.is_empty() && losses.len() == 1 => {
-                "has no quorum, unless it runs on nodes whose logs are missing".to_owned()
+                format!("{NO_QUORUM}, unless it runs on nodes whose logs are missing")
             }
-            None => "has no quorum".to_owned(),
+            None => NO_QUORUM.to_owned(),
         };
         Some(Down {
             survivors: losses.keys().flatten().map(|it| (*it).to_owned()).collect(),
@@ -243,10 +254,19 @@ impl<'a> Scene<'a> {
     /// Returns the roles and resources whose last outage has no end.
     fn roles(&self) -> Vec<Down> {
         let mut last: BTreeMap<&str, (Option<Time>, &Outage, usize)> = BTreeMap::new();
-        for (number, incident) in (1..).zip(self.incidents) {
+        // An exceeded threshold only follows from the failures before it, so those are seen first.
+        let mut incidents = Vec::from_iter((1..).zip(self.incidents));
+        incidents.sort_by_key(|it| it.1.class == Class::Threshold);
+        for (number, incident) in incidents {
             for outage in &incident.outages {
                 let from = outage.periods.last().map(|it| it.from);
-                if last.get(outage.role.as_str()).is_none_or(|it| it.0 < from) {
+                let follows = |it: &Outage| {
+                    incident.class == Class::Threshold && !it.is_over && !outage.is_over
+                };
+                if last
+                    .get(outage.role.as_str())
+                    .is_none_or(|it| it.0 < from && !follows(it.1))
+                {
                     last.insert(&outage.role, (from, outage, number));
                 }
             }

@@ -6,7 +6,7 @@ use audit::{Action, Target, powershell_string};
 use super::Step;
 use crate::finding::and;
 use crate::present::resources_of;
-use crate::{Down, DownKind, Evidence, Incident};
+use crate::{Cause, Down, DownKind, Evidence, Incident};
 
 /// What is known of the cluster.
 pub(super) struct Plan<'a> {
@@ -87,17 +87,24 @@ impl<'a> Plan<'a> {
                 "Start-ClusterNode  # on each node that is down".to_owned(),
             ));
         }
+        actions.first()?;
+        let was_stopped = |it: &Down| {
+            let incident = self.incident(it);
+            incident.is_some_and(|it| it.cause == Cause::ClusterServiceStopped)
+        };
         let lost = names(nodes.clone()).unwrap_or_else(|| "the nodes".to_owned());
-        let text = match cluster {
-            _ if actions.is_empty() => return None,
-            Some(_) => format!(
-                "Get the power and the network of {lost} back, and start the cluster service. With \
-                 enough votes the cluster forms, and starts its roles by itself."
+        let mut text = match nodes.clone().next().is_some() && nodes.clone().all(was_stopped) {
+            true => format!(
+                "Start the cluster service on {lost}, unless maintenance is going on there."
             ),
-            None => format!(
-                "Get the power and the network of {lost} back, and start the cluster service."
+            false => format!(
+                "See that {lost} can run and reach the network, and start the cluster service."
             ),
         };
+        text.extend(
+            cluster
+                .map(|_| " With enough votes the cluster forms, and starts its roles by itself."),
+        );
         let restores = nodes.chain(cluster).filter_map(Down::target).collect();
         Some(Step::new(text, actions, restores))
     }

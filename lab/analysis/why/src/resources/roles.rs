@@ -152,11 +152,9 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
     let (resources, reasons) = (burst.resources(), burst.reasons());
     if class == Class::Witness {
         let summary = format!("The witness failed{reasons}.");
+        let advice = logs::advice_for("witness").unwrap_or_default().1;
         return Finding::unknown(&burst.facts, class, summary)
-            .check(
-                "Check that the nodes reach the witness, and the rights of the cluster's \
-                account on it.",
-            )
+            .check(format!("Check {advice}."))
             .played_as(Fault::Witness, None);
     }
     let place = on(values(burst.all(), |fact| &fact.node).as_deref());

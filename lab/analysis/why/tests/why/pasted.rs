@@ -52,6 +52,15 @@ fn rows_without_times_and_headers_get_no_other_cause() {
 }
 
 #[test]
+fn an_unknown_message_about_a_cluster_is_quoted() {
+    let report = read("This node does not suit the cluster at all. It will be quarantined.");
+    assert!(
+        report.incidents[0].summary.contains("quarantined"),
+        "{report}"
+    );
+}
+
+#[test]
 fn pasted_messages_get_an_answer_and_the_command_that_gathers_the_rest() {
     for (text, cause, parts) in [
         (
@@ -127,11 +136,22 @@ fn an_event_is_read_in_any_language_and_its_code_page() {
             .split('|')
             .zip(values)
             .map(|(label, value)| format!("{label}: {value}\n"));
-        let text = lines.collect::<String>();
-        for bytes in [text.as_bytes(), &code_page.encode(&text).0] {
+        let (columns, cell) = (
+            [5, 2, 1, 3, 4].map(|at| labels.split('|').nth(at).unwrap()),
+            message.replace('"', "\"\""),
+        );
+        let row = format!("-,24.03.2025 10:00:00,{},1069,-,\"{cell}\"", values[1]);
+        let texts = [
+            lines.collect::<String>(),
+            format!("{}\n{row}\n", columns.join(",")),
+        ];
+        let forms = texts
+            .iter()
+            .flat_map(|it| [it.as_bytes().into(), code_page.encode(it).0]);
+        for bytes in forms {
             let report = read(bytes);
             let summary = &report.incidents[0].summary;
-            let resource = summary.split_once(" failed on n1.").map(|it| it.0);
+            let resource = summary.split_once(" failed").map(|it| it.0);
             assert!(
                 matches!(
                     resource,

@@ -62,7 +62,8 @@ const TICKETS: &[(u8, &[(&str, Trial)])] = &[
     (9, &[("Update-HostStorageCache; Get-Disk  # on each node", Trial::Outside),
         ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
     (10, &[(
-        r"Resume-SqlAvailabilityDatabase -Path 'SQLSERVER:\SQL\SQL1\DEFAULT\AvailabilityGroups\AG1'",
+        concat!("Resume-SqlAvailabilityDatabase -Path ",
+            r"'SQLSERVER:\SQL\SQL1\DEFAULT\AvailabilityGroups\AG1'"),
         Trial::Untested)]),
     (11, &[("Get-ADComputer -Identity 'HVCLU'", Trial::Outside),
         ("Start-ClusterResource -Name 'Cluster Name'", Trial::Worked)]),
@@ -138,7 +139,7 @@ fn lost_quorum_leads_with_both_missing_votes_and_forcing_it_comes_last() {
     assert!(
         report
             .to_string()
-            .starts_with("Still down at the end of the logs:\n  The cluster has no quorum (")
+            .starts_with("Still down at the end of the logs:\n  The cluster has no quorum, so")
     );
     assert!(
         first.summary.contains("whole cluster went down")
@@ -187,5 +188,29 @@ fn names_stay_text_in_commands() {
     assert_eq!(
         steps(&report).last().unwrap().0,
         "Start-ClusterResource -Name 'a''; Stop-Cluster #'"
+    );
+}
+
+#[test]
+fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
+    let report = report(&[
+        "5 n1 FailoverClustering 1038 The disk 'd' has been unexpectedly lost",
+        "5 n1 FailoverClustering 1069 resource 'd' of type 'Physical Disk' in clustered role 'g' \
+         failed",
+        "35 n1 FailoverClustering 1254 role 'g' has exceeded its failover threshold",
+    ]);
+    assert!(
+        report.down[0]
+            .since
+            .unwrap()
+            .to_string()
+            .ends_with(":05.000"),
+        "{report}"
+    );
+    assert!(
+        report.recovery.steps[1]
+            .text
+            .starts_with("Repair the storage"),
+        "{report}"
     );
 }
