@@ -75,7 +75,7 @@ kinds! {
     WitnessWon: context, "the node has won the witness";
     WitnessNewer: trouble, "the witness has a newer tag than the node";
     WitnessFailed: trouble, "the witness has failed[: {s}][, error {d}]";
-    QuorumLost: trouble, "quorum is lost[; the members left are {d}]";
+    QuorumLost: trouble, "quorum is lost[; node numbers left: {d}]";
     StopRequested: trouble node, "the cluster service[ of {s}] is told to stop[ ({d})]";
     ServiceStopped: context, "the cluster service has stopped";
     ServiceTerminated: trouble, "a resource host finds that the cluster service has ended";

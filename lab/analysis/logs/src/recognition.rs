@@ -132,6 +132,7 @@ impl Record {
                 .filter(|it| Some(*it) != wording::quoted_after(&self.text, &["host", "node"]))
                 .or(value(Some(0))),
             _ if let Some(row) = DllRow::parse(&self.text) => row.name,
+            Provider::SqlServer if found.kind == Kind::OnlineFailed => None,
             Provider::SqlServer if own.is_none() => {
                 wording::quoted_after(&self.text, &["database"])
             }

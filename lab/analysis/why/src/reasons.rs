@@ -101,7 +101,8 @@ fn is_of_same_kind(logs: &Logs, failure: &Fact, row: &Fact) -> bool {
 
 /// Returns whether a row is an event that the catalogue lacks.
 fn is_unknown(fact: &Fact) -> bool {
-    fact.kind == Kind::OtherError && fact.event.is_some() && fact.entry().is_none()
+    let is_event = fact.event.is_some() && fact.provider() != Provider::SqlServer;
+    fact.kind == Kind::OtherError && is_event && fact.entry().is_none()
 }
 
 /// Returns why one of the `errors` before a `failure` is not its cause; `None` if it may be.

@@ -151,6 +151,21 @@ fn has_ended_before(burst: &Burst<'_>, boot: &Fact) -> bool {
         })
 }
 
+/// Explains a quarantine without the rows of the losses that led to it.
+pub(super) fn quarantined<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+    let rows = burst.all().of(&[Kind::NodeQuarantined]);
+    let nodes = Vec::from_iter(rows.filter_map(|it| it.subject.as_deref()));
+    let names = and(nodes.iter().copied()).filter(|_| burst.loss.is_none())?;
+    let summary = format!("{names} kept leaving the cluster; these rows do not show why.");
+    let mut finding = Finding::unknown(&burst.facts, Class::NodeLost, summary)
+        .or(&[Cause::NetworkLost, Cause::NodeDown])
+        .check(format!(
+            "Add the cluster log and the System log of {names} for the hour before."
+        ));
+    finding.nodes.extend(nodes);
+    Some(finding)
+}
+
 fn stop_check(code: u32) -> &'static str {
     match code {
         0x9e => "Find in the dump what hung, often storage. Updating netft.sys does not help.",

@@ -9,7 +9,9 @@ use audit::Fault;
 use logs::{Fact, Kind, Time};
 
 use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
-use super::restarts::{add_stop_codes, crash, halted, hardware_check, service_crash, terminated};
+use super::restarts::{
+    add_stop_codes, crash, halted, hardware_check, quarantined, service_crash, terminated,
+};
 use crate::finding::{Facts, Finding, and, span, values};
 use crate::objects::{backwards, family, on};
 use crate::reasons::words;
@@ -38,6 +40,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
         terminated,
         paused,
         stopped_writing,
+        quarantined,
     ];
     let finding = rules.iter().find_map(|rule| rule(burst));
     let mut finding = finding
@@ -304,7 +307,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         ""
     };
     let summary = format!(
-        "{node} has probably lost power or crashed: its log breaks off without a word before the \
+        "{node} probably lost power or crashed: its log breaks off without a word before the \
          others miss it{then}."
     );
     let what = (Class::NodeLost, Cause::NodeDown, Certainty::Likely);

@@ -10,6 +10,7 @@ use logs::{Fact, Kind, Logs, Name, Time};
 use crate::finding::{Facts, Finding};
 use crate::nodes::is_quorum_loss;
 use crate::objects::{Category, objects, stem};
+use crate::resources::is_witness;
 use crate::{Cause, Class, Outage, Period};
 use role::{Change, Role, change, was_online};
 
@@ -111,6 +112,7 @@ fn stranded<'a>(
     {
         let name = fact.role.as_ref().or(fact.subject.as_ref());
         if let (Some(change), Some(name)) = (change(fact), name)
+            && !is_witness(logs, fact)
             && last.insert(name)
             && matches!(change, Change::Up(_))
             // Only a node's own cluster log has every change of its roles.
@@ -158,7 +160,7 @@ pub(crate) fn of<'a>(
             objects(fact).any(|it| own.contains(it)) || is_taken_along(root, &change, fact);
         // A virtual machine runs on during a live migration, whatever the state of its resource.
         let may_run = root.class == Class::None && Category::of(logs, fact) == Category::Guest;
-        if !is_own || may_run || ended.contains(name) {
+        if !is_own || may_run || is_witness(logs, fact) || ended.contains(name) {
             continue;
         }
         if !is_up {

@@ -50,7 +50,7 @@ pub(super) fn change(fact: &Fact) -> Option<Change<'_>> {
         (Kind::LeaseExpired | Kind::OnlineFailed | Kind::HostRestarted, _) => {
             Change::Down(resource)
         }
-        (Kind::ThresholdReached, _) => Change::Down(None),
+        (Kind::ThresholdReached, _) | (Kind::RoleState, "Offline") => Change::Down(None),
         _ => return None,
     })
 }

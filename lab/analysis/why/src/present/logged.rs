@@ -59,13 +59,12 @@ pub(super) fn of(logs: &Logs, incidents: &[Incident]) -> Vec<Down> {
     all
 }
 
-/// Returns whether only a member of a cluster with quorum writes such a row.
+/// Returns whether only a member of a cluster with quorum writes such a row. A node that has won
+/// the witness may still lack votes.
 fn is_of_member(fact: &Fact) -> bool {
-    use Kind::{
-        FailoverStarted, ResourceFailed, RoleFailed, RoleMoved, ThresholdReached, WitnessWon,
-    };
+    use Kind::{FailoverStarted, ResourceFailed, RoleFailed, RoleMoved, ThresholdReached};
     fact.provider() != Provider::SqlServer && is_online(fact)
-        || matches!(fact.kind, RoleMoved | FailoverStarted | WitnessWon)
+        || matches!(fact.kind, RoleMoved | FailoverStarted)
         || matches!(fact.kind, ResourceFailed | RoleFailed | ThresholdReached)
             && fact.role.as_deref() != Some(CORE_GROUP)
 }
@@ -142,7 +141,8 @@ impl<'a> Scene<'a> {
         for fact in &self.logs.facts {
             let writer = fact.node.as_deref();
             match fact.kind {
-                NodeLost | NodeRemoved | NodeQuarantined | Kind::NodeIsolated => {
+                NodeQuarantined => last.extend(subjects(fact).map(|it| (Some(it), fact))),
+                NodeLost | NodeRemoved | Kind::NodeIsolated => {
                     // To a node that is out, all the others seem to be.
                     let is_lost =
                         |node: &&str| self.incidents.iter().any(|it| it.has_lost(node, fact.at));
@@ -271,24 +271,29 @@ impl<'a> Scene<'a> {
                 }
             }
         }
-        let (mut roles, mut back, mut witnesses) =
-            (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
+        let (mut roles, mut back) = (BTreeSet::new(), BTreeMap::new());
         for fact in &self.logs.facts {
             roles.extend(fact.role.as_deref());
-            let name = fact.role.as_deref().or(fact.subject.as_deref());
             if is_role_online(fact) || is_online(fact) && fact.role.is_none() {
-                back.insert(name, fact.at);
-            } else if fact.kind.is_trouble() && is_witness(self.logs, fact) {
-                witnesses.extend(name);
+                back.insert(fact.role.as_deref().or(fact.subject.as_deref()), fact.at);
             }
         }
+        // A resource of an unknown role shares the fate of the role that it is named after.
+        let names = BTreeSet::from_iter(last.keys().copied());
+        let is_part = |name: &str| {
+            names.contains(format!("Virtual Machine {name}").as_str())
+                || !roles.contains(name)
+                    && name
+                        .match_indices('_')
+                        .any(|(at, _)| names.contains(&name[..at]))
+        };
         let open = last.into_iter().filter(|(name, (from, outage, number))| {
             let incident = &self.incidents[number - 1];
             let is_planned = incident.class == Class::None
                 || incident.class == Class::Offline && incident.has_reason;
             !outage.is_over
                 && !is_planned
-                && !witnesses.contains(name)
+                && !is_part(name)
                 && back
                     .get(&Some(*name))
                     .is_none_or(|it| from.is_none_or(|from| *it <= from))
@@ -312,15 +317,7 @@ impl<'a> Scene<'a> {
                 ..Down::new(kind, Some(name), evidence, "is down")
             }
         };
-        let mut all = Vec::from_iter(open.map(down));
-        // Hyper-V names a machine with and without the prefix of its resource.
-        let names = BTreeSet::from_iter(all.iter().filter_map(|it| it.name.clone()));
-        all.retain(|it| {
-            it.name
-                .as_ref()
-                .is_none_or(|it| !names.contains(&format!("Virtual Machine {it}")))
-        });
-        all
+        open.map(down).collect()
     }
 
     /// Returns the first row of the failures that no row of a return follows, for each name.

@@ -248,3 +248,14 @@ fn the_logs_of_a_runs_report_show_that_a_role_is_back() {
         [Some("n1")]
     );
 }
+
+#[test]
+fn a_move_in_events_has_the_downtime_from_offline_to_online() {
+    let outage = outage(&[
+        "1 n1 FailoverClustering 1641 role 'g' is moving from cluster node 'n1' to cluster node \
+         'n2'",
+        "2 n1 FailoverClustering 1204 successfully brought the clustered role 'g' offline",
+        "9 n2 FailoverClustering 1201 successfully brought the clustered role 'g' online",
+    ]);
+    assert_eq!(outage.seconds, Some(7.0));
+}

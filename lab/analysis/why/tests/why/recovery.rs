@@ -175,6 +175,13 @@ fn what_a_row_shows_back_is_not_down() {
         kinds(&[REMOVED, QUORUM]),
         [DownKind::Cluster, DownKind::Node]
     );
+    let witness_won = "990 [QUORUM] Node 1: quorum is arbitrated by node 1";
+    assert_eq!(
+        kinds(&["920 [QUORUM] Node 1: Lost quorum (1)", witness_won]),
+        [DownKind::Cluster]
+    );
+    let quarantine = "5 n1 FailoverClustering 1672 The node 'n2' has been quarantined.";
+    assert_eq!(kinds(&[quarantine]), [DownKind::QuarantinedNode]);
     assert_eq!(kinds(&[FAILED]), [DownKind::Role]);
     assert_eq!(kinds(&[FAILED, BACK]), []);
     // The others run on without the node that lost quorum.
