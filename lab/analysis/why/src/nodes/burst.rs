@@ -10,7 +10,7 @@ use crate::finding::{Facts, and, span, values};
 use crate::objects::is_node_name;
 
 /// The rows with which a node reports that it has lost another.
-pub(super) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::NodeIsolated];
+pub(crate) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::NodeIsolated];
 /// The rows with which a node reports trouble on a route.
 pub(super) const ROUTES: [Kind; 3] = [Kind::HeartbeatsMissed, Kind::RouteLost, Kind::Reconnected];
 /// Nodes that are lost within this many seconds count as lost together.

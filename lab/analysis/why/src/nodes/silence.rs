@@ -307,8 +307,8 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         ""
     };
     let summary = format!(
-        "{node} probably lost power or crashed: its log breaks off without a word before the \
-         others miss it{then}."
+        "{node} probably lost power or crashed: the log breaks off without a word before the \
+         others notice{then}."
     );
     let what = (Class::NodeLost, Cause::NodeDown, Certainty::Likely);
     let mut finding = Finding::new(&burst.facts, what, summary).check(hardware_check(&node));

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Fact, Kind, Logs, Name, Time};
 
 use crate::finding::{Facts, Finding};
-use crate::nodes::is_quorum_loss;
+use crate::links::MOMENT;
+use crate::nodes::{LOSSES, is_quorum_loss};
 use crate::objects::{Category, objects, stem};
 use crate::resources::is_witness;
 use crate::{Cause, Class, Outage, Period};
@@ -67,12 +68,7 @@ fn silence(logs: &Logs, root: &Finding<'_>) -> Option<Time> {
     let is_sudden = root.class == Class::NodeLost
         || root.class == Class::ServiceEnded && root.cause != Cause::ClusterServiceStopped;
     let is_own = |it: &&Fact| it.node.as_deref().is_some_and(|it| root.nodes.contains(it));
-    let loss = root
-        .facts
-        .iter()
-        .copied()
-        .of(&[Kind::NodeLost, Kind::NodeRemoved])
-        .next();
+    let loss = root.facts.iter().copied().of(&LOSSES).next();
     let has_run_on = root.cause == Cause::NetworkLost
         && loss.is_some_and(|loss| {
             let rows = logs
@@ -95,7 +91,12 @@ fn stranded<'a>(
     for loss in root.facts.iter().filter(|it| is_quorum_loss(it)) {
         ends.entry(loss.node.as_deref()).or_insert(loss.at);
     }
-    for node in &root.nodes {
+    // A node that logs the loss of another runs on.
+    let losses = || root.facts.iter().copied().of(&LOSSES);
+    let first_loss = losses().next().map(|it| it.at.plus(MOMENT));
+    let observers = losses().filter(|it| Some(it.at) <= first_loss);
+    let observers = BTreeSet::from_iter(observers.filter_map(|it| it.node.as_deref()));
+    for node in root.nodes.difference(&observers) {
         if let Some(at) = silence {
             ends.entry(Some(*node)).or_insert(at);
         }

@@ -80,6 +80,7 @@ impl Incident {
 impl<'a> Scene<'a> {
     fn of(logs: &'a Logs, incidents: &'a [Incident]) -> Self {
         let (mut active, mut joined) = (BTreeMap::new(), BTreeMap::new());
+        let mut views = BTreeMap::<_, &Fact>::new();
         for fact in &logs.facts {
             let writer = fact.node.as_deref();
             if matches!(
@@ -90,6 +91,20 @@ impl<'a> Scene<'a> {
             } else if is_of_member(fact) {
                 active.insert(writer, fact.at);
                 active.extend(subjects(fact).map(|it| (Some(it), fact.at)));
+            } else {
+                views.extend((fact.kind == Kind::View).then_some((writer, fact)));
+                continue;
+            }
+            // Before 2016 nodes that form a cluster log only their view. It has quorum if one of
+            // them acts as a member.
+            if let Some(own) = views.remove(&writer) {
+                let is_same =
+                    |it: &Fact| it.detail == own.detail && it.at.since(own.at).abs() < 5.0;
+                let others = views.extract_if(.., |_, it| is_same(it)).map(|it| it.0);
+                for node in others.chain([writer]) {
+                    let last = joined.entry(node).or_insert(own.at);
+                    *last = own.at.max(*last);
+                }
             }
         }
         Self {
@@ -251,8 +266,9 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Returns the roles and resources whose last outage has no end.
-    fn roles(&self) -> Vec<Down> {
+    /// Returns the last outage of each role, with the start of its last period and the number of
+    /// its incident.
+    fn last_outages(&self) -> BTreeMap<&'a str, (Option<Time>, &'a Outage, usize)> {
         let mut last: BTreeMap<&str, (Option<Time>, &Outage, usize)> = BTreeMap::new();
         // An exceeded threshold only follows from the failures before it, so those are seen first.
         let mut incidents = Vec::from_iter((1..).zip(self.incidents));
@@ -271,11 +287,20 @@ impl<'a> Scene<'a> {
                 }
             }
         }
+        last
+    }
+
+    /// Returns the roles and resources whose last outage has no end.
+    fn roles(&self) -> Vec<Down> {
+        let last = self.last_outages();
         let (mut roles, mut back) = (BTreeSet::new(), BTreeMap::new());
         for fact in &self.logs.facts {
             roles.extend(fact.role.as_deref());
+            let name = fact.role.as_deref().or(fact.subject.as_deref());
             if is_role_online(fact) || is_online(fact) && fact.role.is_none() {
-                back.insert(fact.role.as_deref().or(fact.subject.as_deref()), fact.at);
+                back.insert(name, Some(fact.at));
+            } else if matches!(fact.kind, Kind::ResourceFailed | Kind::ThresholdReached) {
+                back.insert(name, None);
             }
         }
         // A resource of an unknown role shares the fate of the role that it is named after.
@@ -296,7 +321,10 @@ impl<'a> Scene<'a> {
                 && !is_part(name)
                 && back
                     .get(&Some(*name))
-                    .is_none_or(|it| from.is_none_or(|from| *it <= from))
+                    .copied()
+                    .flatten()
+                    .zip(*from)
+                    .is_none_or(|(back, from)| back <= from)
         });
         let is_whole = self.logs.files.iter().any(|it| it.is_whole);
         let evidence = if is_whole {

@@ -6,6 +6,7 @@ mod labs;
 mod mixed;
 mod outages;
 mod pasted;
+mod present;
 mod reasons;
 mod recovery;
 mod replays;
