@@ -1,10 +1,10 @@
 //! Tracks whether the clients of each role are served, as [`play::serving`] defines it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use base::GroupId;
 use play::{Backend, CORE_GROUP, serving};
 use serde::Serialize;
-use top::rcm::model::GroupSettings;
 
 /// The state of a role as its clients see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -17,20 +17,23 @@ pub(crate) enum Service {
 }
 
 /// The last known service state of each role, by its name: to the page, a renamed role is new.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Clients(BTreeMap<String, Service>);
 
 impl Clients {
-    /// Returns the roles whose service has changed since the last call, by their names. With
-    /// `hides_causes`, an outage has an empty reason.
+    /// Returns the roles among `groups` whose service has changed since the last call, by their
+    /// names. With `hides_causes`, an outage has an empty reason.
     pub(crate) fn changes(
         &mut self,
         world: &dyn Backend,
+        groups: &BTreeSet<GroupId>,
         hides_causes: bool,
     ) -> BTreeMap<String, Service> {
         let (names, mut changes) = (&world.plan.names, BTreeMap::new());
-        let roles = world.plan.model.groups.iter();
-        for (&role, GroupSettings { name, .. }) in roles.filter(|it| *it.0 != CORE_GROUP) {
+        for &role in groups.iter().filter(|it| **it != CORE_GROUP) {
+            let Some(name) = world.plan.model.groups.get(&role).map(|it| &it.name) else {
+                continue;
+            };
             let service = match serving::group(world, role) {
                 Ok(node) => Service::By(names.of_node(node)),
                 Err(_) if hides_causes => Service::Outage(String::new()),

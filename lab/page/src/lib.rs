@@ -28,6 +28,7 @@ mod replicated;
 pub mod run_request;
 pub mod scene;
 pub mod shipped;
+mod stale;
 pub mod task;
 pub mod topology;
 

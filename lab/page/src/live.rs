@@ -14,7 +14,7 @@ const FRAMES_MAX: usize = 2_000;
 const PAST_MAX: usize = 1_000;
 
 /// The most recent frames of a running lab.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Reel(Recorder);
 
 /// The frames that a page has not fetched yet, with the lab's description.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, NodeStanding, Notice};
 use play::Backend;
 use play::log::{Entry, What, WorldEvent};
-use play::observation::{Observation, Observer};
+use play::observation::{NodeSeen, Observation, Observer};
 use serde::Serialize;
 
 /// Votes as a node counts them.
@@ -30,7 +30,7 @@ enum Count {
     Failed(Votes),
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Logged {
     views: BTreeMap<NodeId, NodeSet>,
     counts: BTreeMap<NodeId, Count>,
@@ -89,15 +89,24 @@ impl Logged {
         self.counts.get(&node) == Some(&Count::Open)
     }
 
-    /// Applies the logged owners, isolations and quarantines to an observation of the cluster. Each
-    /// is forgotten once the observation shows it by itself.
-    pub(crate) fn complete(&mut self, seen: &mut Observation) {
+    /// Returns the groups whose logged owner the snapshots may not show yet.
+    pub(crate) fn moving(&self) -> impl Iterator<Item = GroupId> {
+        self.moves.keys().copied()
+    }
+
+    /// Applies the logged owners to an observation that has the [`Self::moving`] groups. Each is
+    /// forgotten once the observation shows it by itself.
+    pub(crate) fn complete_groups(&mut self, seen: &mut Observation) {
         let (nodes, groups) = (&mut seen.nodes, &mut seen.groups);
         self.moves.retain(|group, to| {
             let is_member = nodes.get(to).is_some_and(|it| !it.view.is_empty());
             let group = groups.get_mut(group).filter(|_| is_member);
             group.is_some_and(|it| it.table_owner.replace(*to) != Some(*to))
         });
+    }
+
+    /// Applies the logged isolations and quarantines, and forgets them, in the same way.
+    pub(crate) fn complete_nodes(&mut self, nodes: &mut BTreeMap<NodeId, NodeSeen>) {
         self.standings.retain(|node, (standing, by)| {
             let is_member = nodes.get(by).is_some_and(|it| it.quorate);
             let node = nodes.get_mut(node).filter(|_| is_member);

@@ -35,7 +35,7 @@ pub(crate) struct Silence {
 }
 
 /// A tracker of the heartbeats that are being missed.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Heartbeats {
     /// Nodes whose cluster service hangs: their network driver still answers heartbeats.
     hung: NodeSet,

@@ -16,7 +16,7 @@ use top::api::{Object, private};
 pub(crate) type Values = BTreeMap<&'static str, String>;
 
 /// A tracker of the property values in the cluster database.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Properties {
     hive: Option<Arc<Hive>>,
     /// The objects, by their keys in the database.

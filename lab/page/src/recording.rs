@@ -255,7 +255,7 @@ impl Recording {
 }
 
 /// A recorder of frames, for a world that the caller runs.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Recorder {
     pub(crate) frames: Vec<Frame>,
     /// Whether frames are handed out during the run, so that they must not be merged afterwards.
@@ -264,7 +264,7 @@ pub struct Recorder {
     hides_causes: bool,
     heard: usize,
     seen: Option<u64>,
-    scenery: Scenery,
+    pub(crate) scenery: Scenery,
     properties: Properties,
     clients: Clients,
     story: Story,
@@ -297,11 +297,11 @@ impl Recorder {
         if before == self.seen && events.is_empty() {
             return;
         }
-        let mut changes = self.scenery.look(world);
+        let (mut changes, stale) = self.scenery.look(world);
         if self.hides_causes {
             changes.hide_causes();
         }
-        let served = self.clients.changes(world, self.hides_causes);
+        let served = self.clients.changes(world, &stale, self.hides_causes);
         let only_served = events.is_empty() && changes.is_empty();
         let is_idle = only_served && served.is_empty();
         // In a recording, property changes alone create no frame, because shared links to the page

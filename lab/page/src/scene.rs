@@ -1,7 +1,7 @@
 //! The scene (the state that the page draws at one moment), and its changes since the previous
 //! moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base::{
     GroupId, GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId,
@@ -13,7 +13,7 @@ use middle::settings::Settings;
 use plan::Names;
 use play::Backend;
 use play::log::Entry;
-use play::observation::{NodeSeen, Observation, authority};
+use play::observation::{NodeSeen, Observation, Observer, authority};
 use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{FaultId, RunState};
@@ -21,6 +21,7 @@ use surroundings::{FaultId, RunState};
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
 use crate::network_faults::NetworkFaults;
+use crate::stale::Inputs;
 use crate::topology::Configuration;
 
 /// The count of votes with which a node found that it has no quorum.
@@ -179,7 +180,7 @@ impl Changes {
 type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool, NodeSet)>);
 
 /// The last observed state, from which changes are computed.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Scenery {
     nodes: BTreeMap<String, NodeScene>,
     groups: BTreeMap<String, Option<GroupScene>>,
@@ -188,6 +189,7 @@ pub(crate) struct Scenery {
     /// The inputs of each node's last scene. Most changes affect one node, so the others are
     /// skipped.
     sources: BTreeMap<NodeId, Source>,
+    pub(crate) inputs: Inputs,
     rules: Vec<(FaultId, Rule)>,
     /// A cache of the voters and of whether quorum is forced, by the version of the cluster
     /// database.
@@ -220,11 +222,33 @@ impl Scenery {
         })
     }
 
-    /// Returns the changes in the world since the last call.
-    pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
-        let mut seen = Observation::of(world);
+    /// Observes all nodes and disks, and the groups that may have changed with their resources.
+    fn observe(&mut self, world: &dyn Backend) -> Observation {
+        let (observer, plan) = (Observer::of(world), &world.plan);
+        let nodes = plan.all().iter().map(|it| (it, observer.node(it)));
+        let mut nodes = nodes.collect();
+        self.logged.complete_nodes(&mut nodes);
+        let mut stale = self.inputs.stale_groups(world, &nodes);
+        stale.extend(self.logged.moving());
+        stale.retain(|it| plan.model.groups.contains_key(it));
+        let resources = stale.iter().flat_map(|it| plan.model.of_group(*it));
+        let resources = resources.map(|(id, _)| (id, observer.resource(id)));
+        let holders = plan.disks.iter().map(|it| (it.id, world.holder(it.id)));
+        Observation {
+            at: world.now(),
+            nodes,
+            groups: stale.iter().map(|it| (*it, observer.group(*it))).collect(),
+            resources: resources.collect(),
+            holders: holders.collect(),
+        }
+    }
+
+    /// Returns the changes in the world since the last call, and the groups whose service to
+    /// clients may have changed.
+    pub(crate) fn look(&mut self, world: &dyn Backend) -> (Changes, BTreeSet<GroupId>) {
+        let mut seen = self.observe(world);
         let lost = forget_lost_owners(world, &mut seen);
-        self.logged.complete(&mut seen);
+        self.logged.complete_groups(&mut seen);
         let names = &world.plan.names;
         let mut nodes = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
@@ -236,8 +260,11 @@ impl Scenery {
         let scene = |it| group_scene(world, &seen, it, lost.get(&it).copied());
         let groups = groups.map(|it| (names.of_group(*it), Some(scene(*it))));
         let mut groups: BTreeMap<_, _> = groups.collect();
-        for known in self.groups.keys() {
-            groups.entry(known.clone()).or_insert(None);
+        // All groups are observed after one was deleted or renamed.
+        if seen.groups.len() == world.plan.model.groups.len() {
+            for known in self.groups.keys() {
+                groups.entry(known.clone()).or_insert(None);
+            }
         }
         let (disks, dead) = disks(world, &seen);
         let rules = world.networks.rules();
@@ -249,7 +276,7 @@ impl Scenery {
         if cluster.is_some() {
             self.cluster.clone_from(&cluster);
         }
-        Changes {
+        let changes = Changes {
             cluster,
             silences: self.heartbeats.changes(world),
             nodes: update_and_diff(&mut self.nodes, nodes),
@@ -257,7 +284,8 @@ impl Scenery {
             disks: update_and_diff(&mut self.disks, disks),
             dead: update_and_diff(&mut self.dead, dead),
             network_faults: is_new.then(|| NetworkFaults::of(world)),
-        }
+        };
+        (changes, seen.groups.into_keys().collect())
     }
 
     fn is_new(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {

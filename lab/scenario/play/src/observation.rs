@@ -378,7 +378,7 @@ fn is_hosted(world: &dyn Backend, resource: ResourceId) -> bool {
 }
 
 /// Returns the nodes that really run the resource, or hold its disk or share.
-pub(crate) fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
+pub fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let holder = match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => {
