@@ -3,7 +3,8 @@
 //! The lab is defined by its text, a seed and the history of the user's actions, so a shorter
 //! history is an undo, and a trainer can replay it. Time passes only during actions.
 
-use std::sync::{Mutex, PoisonError};
+mod kept;
+
 use std::time::Duration;
 
 use admin::Response;
@@ -15,6 +16,7 @@ use crate::length::{self, LENGTH_MAX};
 use crate::live::{News, Reel};
 use crate::recording::millis;
 use crate::run_request::{RunRequest, checked_lab, moment};
+use kept::Kept;
 
 /// The most actions of a history, and requests of an action.
 const COUNT_MAX: usize = 500;
@@ -88,13 +90,8 @@ struct Replay {
     reel: Reel,
 }
 
-/// The lab of the previous request, which the next one usually continues.
-static LAST: Mutex<Option<Replay>> = Mutex::new(None);
-
-fn replace_last(replay: Option<Replay>) -> Option<Replay> {
-    let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
-    std::mem::replace(&mut last, replay)
-}
+/// The labs of the previous requests, one of which the next request usually continues.
+static KEPT: Kept = Kept::new();
 
 impl Request {
     /// Plays the history, and answers the queries.
@@ -112,14 +109,7 @@ impl Request {
                 "a lab takes at most {COUNT_MAX} actions; start it again"
             ));
         }
-        let last = replace_last(None).filter(|it| self.continues(&it.request));
-        let mut replay = last.map_or_else(|| self.open(), Ok)?;
-        for action in &self.history[replay.request.history.len()..] {
-            replay.perform(action)?;
-        }
-        let answer = self.ask(&replay);
-        replace_last(Some(replay));
-        answer
+        KEPT.answer(self)
     }
 
     fn continues(&self, earlier: &Self) -> bool {
@@ -139,10 +129,7 @@ impl Request {
         if self.trial.is_none() && self.queries.is_empty() {
             return Ok(answer);
         }
-        let mut copy = Administered {
-            session: lab.session.with_backend(lab.session.world().clone()),
-            server: lab.server.fork(),
-        };
+        let mut copy = lab.fork();
         let trial = self.trial.as_ref().map(|it| copy.perform(it, &mut |_| {}));
         answer.trial = trial.transpose()?;
         let respond = |it: &admin::Request| copy.server.call(&mut copy.session, it.clone());
@@ -174,6 +161,17 @@ impl Request {
 }
 
 impl Replay {
+    /// Returns a copy that goes on as this one does; `None` while its server has work to do.
+    fn copy(&self) -> Option<Self> {
+        self.lab.server.is_idle().then(|| Self {
+            request: self.request.clone(),
+            outcomes: self.outcomes.clone(),
+            times: self.times.clone(),
+            lab: self.lab.fork(),
+            reel: self.reel.clone(),
+        })
+    }
+
     fn perform(&mut self, action: &Action) -> Result<(), String> {
         let began = millis(self.lab.session.world().now());
         let record = &mut |it: &play::Session| self.reel.look(it.world());
@@ -211,6 +209,14 @@ impl Administered {
         });
         let server = Server::default();
         Ok(Self { session, server })
+    }
+
+    /// Returns a copy of the lab, without the requests that are under way.
+    fn fork(&self) -> Self {
+        Self {
+            session: self.session.clone(),
+            server: self.server.fork(),
+        }
     }
 
     /// Carries an action out, and returns its last response. `watch` sees every change.

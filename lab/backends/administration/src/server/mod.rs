@@ -92,6 +92,28 @@ impl Server {
         }
     }
 
+    /// Returns whether nothing is under way, so that [`Self::fork`] leaves nothing out.
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        let Self {
+            followers,
+            held,
+            pending,
+            recovery,
+            downtime,
+            watches,
+            expecting,
+            ticket: _,
+        } = self;
+        followers.is_empty()
+            && held.is_empty()
+            && pending.is_empty()
+            && recovery.is_none()
+            && downtime.is_none()
+            && watches.is_empty()
+            && expecting.is_empty()
+    }
+
     /// Begins to handle a request.
     pub fn accept(&mut self, session: &mut Session, call: Call) {
         let now = session.world().now();
