@@ -1101,6 +1101,7 @@ internal sealed class Refusal(JsonNode json)
     internal static Refusal Read(JsonNode json) => json is null ? null : new(json);
     internal string Reason => (string)Json["reason"];
     internal uint? Code => (uint?)Json["code"];
+    internal bool Uncertain => (bool?)Json["uncertain"] ?? false;
 }
 
 internal sealed class ReplicaInfo(JsonNode json)

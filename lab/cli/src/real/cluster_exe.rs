@@ -33,7 +33,7 @@ pub(crate) fn run_if_called() -> Option<ExitCode> {
         .contains(&program.file_name()?.to_str()?)
         .then_some(())?;
     let text = |it: OsString| it.to_string_lossy().into_owned();
-    let Err(Refusal { reason, code }) = run(&Vec::from_iter(arguments.map(text))) else {
+    let Err(Refusal { reason, code, .. }) = run(&Vec::from_iter(arguments.map(text))) else {
         return Some(ExitCode::SUCCESS);
     };
     let code = code.unwrap_or(INVALID_PARAMETER);
@@ -46,6 +46,7 @@ fn error(code: u32, reason: impl ToString) -> Refusal {
     Refusal {
         reason: reason.to_string(),
         code: Some(code),
+        uncertain: false,
     }
 }
 

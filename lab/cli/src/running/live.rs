@@ -69,7 +69,7 @@ fn answer(folder: &Folder, body: &[u8]) -> anyhow::Result<Value> {
     Ok(match response {
         Response::Recording { recording } => recording,
         Response::Refused { refusal } => {
-            let Refusal { code, reason } = &refusal;
+            let Refusal { code, reason, .. } = &refusal;
             let name = code.map(base::code::name);
             json!({ "ok": false, "error": refusal.to_string(), "code": code, "name": name,
                     "reason": reason })

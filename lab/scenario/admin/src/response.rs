@@ -119,6 +119,9 @@ api! {
         pub reason: String,
         /// The Win32 error number, if it was the cluster that refused.
         pub code: Option<u32>,
+        /// Whether the outcome is unknown: contact was lost, and it may be done all the same.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub uncertain: bool,
     }
 
     /// An object in a list.
@@ -191,7 +194,11 @@ api! {
 
 impl From<String> for Refusal {
     fn from(reason: String) -> Self {
-        Self { reason, code: None }
+        Self {
+            reason,
+            code: None,
+            uncertain: false,
+        }
     }
 }
 

@@ -138,8 +138,13 @@ impl Pending {
     fn answer(&self, session: &mut Session, stopping: bool) -> Option<Response> {
         let answer = self.replied(session, stopping).or_else(|| {
             let seconds = TIMEOUT.as_secs();
-            let why = || format!("no answer came within {seconds} s; it may still be done");
-            (session.world().now() >= self.until).then(|| Response::refused(why()))
+            (session.world().now() >= self.until).then(|| Response::Refused {
+                refusal: Refusal {
+                    reason: format!("no answer came within {seconds} s; it may still be done"),
+                    code: None,
+                    uncertain: true,
+                },
+            })
         })?;
         for request in self.underway.requests().iter().filter(|_| self.is_read) {
             requests::forget(session.world_mut(), *request);
@@ -163,10 +168,15 @@ fn response(reply: &AdminReply) -> Response {
         AdminReply::Done | AdminReply::Accepted { .. } | AdminReply::Description { .. } => {
             Response::Done
         }
-        AdminReply::Refused { code, reason, .. } => Response::Refused {
+        AdminReply::Refused {
+            code,
+            reason,
+            definite,
+        } => Response::Refused {
             refusal: Refusal {
                 reason: reason.clone(),
                 code: Some(*code),
+                uncertain: !definite,
             },
         },
         AdminReply::Data { bytes } => Response::Value {
@@ -281,7 +291,24 @@ cluster:
         let Response::Snapshot { failure, .. } = response(&[broken], MOVE, MINUTE) else {
             panic!("the move was not accepted");
         };
-        assert_eq!(failure.unwrap().code, Some(5_038));
+        let failure = failure.unwrap();
+        assert_eq!((failure.code, failure.uncertain), (Some(5_038), false));
+    }
+
+    #[test]
+    fn the_outcome_is_uncertain_when_contact_is_lost() {
+        let frozen = "{ node: n1, do: freeze, for: 10m }";
+        // The node that was asked outlives the target of the move, and knows the outcome.
+        for (fault, is_lost) in [(frozen, true), ("{ node: n2, do: power-off }", false)] {
+            let (Response::Refused { refusal: why }
+            | Response::Snapshot {
+                failure: Some(why), ..
+            }) = response(&[fault], MOVE, MINUTE * 5)
+            else {
+                panic!("the move has succeeded after {fault}");
+            };
+            assert_eq!(why.uncertain, is_lost, "{fault}: {why}");
+        }
     }
 
     #[test]

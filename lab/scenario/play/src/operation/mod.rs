@@ -44,8 +44,12 @@ pub enum Outcome {
 
 impl Outcome {
     fn failed(code: u32, reason: String) -> Self {
-        let code = Some(code);
-        Self::Failed(Refusal { reason, code })
+        Self::Failed(with_code(code, reason, false))
+    }
+
+    /// Returns the outcome of an operation whose end nobody could report.
+    fn unknown(code: u32, reason: String) -> Self {
+        Self::Failed(with_code(code, reason, true))
     }
 
     /// Returns the error message; `None` for a success.
@@ -105,9 +109,8 @@ impl Underway {
 
     /// Creates an operation that was refused before it reached the cluster.
     pub(crate) fn refused(code: u32, reason: String) -> Self {
-        let code = Some(code);
         Self {
-            outcome: Outcome::Refused(Refusal { reason, code }),
+            outcome: Outcome::Refused(with_code(code, reason, false)),
             ..Self::of_requests(Vec::new())
         }
     }
@@ -219,12 +222,21 @@ impl Underway {
     }
 }
 
+fn with_code(code: u32, reason: String, uncertain: bool) -> Refusal {
+    Refusal {
+        reason,
+        code: Some(code),
+        uncertain,
+    }
+}
+
 fn refusal(world: &dyn Backend, request: RequestId) -> Outcome {
     match world.asked(request).and_then(|it| it.reply.as_ref()) {
-        Some(AdminReply::Refused { code, reason, .. }) => Outcome::Refused(Refusal {
-            reason: reason.clone(),
-            code: Some(*code),
-        }),
+        Some(AdminReply::Refused {
+            code,
+            reason,
+            definite,
+        }) => Outcome::Refused(with_code(*code, reason.clone(), !definite)),
         _ => Outcome::Succeeded,
     }
 }

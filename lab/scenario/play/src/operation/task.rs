@@ -75,7 +75,7 @@ impl TaskWait {
         let Some(responsible) = self.responsible(world) else {
             let is_over = now >= *self.fails_at.get_or_insert(now + NO_QUORUM_MAX);
             let reason = "the cluster lost quorum before the operation had ended";
-            return is_over.then(|| Outcome::failed(code::NO_QUORUM, reason.to_owned()));
+            return is_over.then(|| Outcome::unknown(code::NO_QUORUM, reason.to_owned()));
         };
         self.fails_at = None;
         match self.state {
