@@ -152,12 +152,9 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
         for path in [suite.write("work.json", text), WORK]:
             other.run("localStorage.clear()")
             other.reload()
-            for _ in range(2):
-                # The note of the first drop would end the wait for the second too early.
-                other.call("store", "it.update({ note: '' })")
-                other.until("!document.querySelector('#note')?.textContent.includes('clusters')")
+            for news in ["tickets: 1; clusters: 1", "Nothing in it is new"]:
                 drop(other, path)
-                other.sees("#note", "clusters: 1")
+                other.sees("#note", news)
             other.sees("[data-lab=ticket-3]", "Solved")
             other.button("Yours (1)")
             other.click("[data-cluster=CLUSTER1]")

@@ -57,8 +57,8 @@ export function recordTicket(name, changes) {
 
 /**
  * Takes progress from a file if it goes further than that in this browser. Hints that were shown in
- * either stay counted until the ticket is solved.
- * @type {(lab: string, other: Progress) => void}
+ * either stay counted until the ticket is solved. Returns whether anything was new.
+ * @type {(lab: string, other: Progress) => boolean}
  */
 export function merge(lab, other) {
   const own = notebook.get(lab) ?? { answers: [] };
@@ -67,6 +67,7 @@ export function merge(lab, other) {
   const help = { hints: Math.max(own.hints ?? 0, other.hints ?? 0), revealed: Boolean(own.revealed || other.revealed) };
   notebook.set(lab, further.history && !further.solution ? { ...further, ...help } : further);
   write();
+  return further !== own || (Boolean(own.history) && !own.solution && (help.hints > (own.hints ?? 0) || help.revealed !== Boolean(own.revealed)));
 }
 
 /** @param {string} lab */

@@ -37,14 +37,17 @@ function read(text) {
 
 /**
  * Keeps a cluster of a file. If this browser has gone another way with it, both are kept.
- * @type {(name: string, saved: Saved) => void}
+ * Returns whether anything was new.
+ * @type {(name: string, saved: Saved) => boolean}
  */
 function addCluster(name, saved) {
   const beginsWith = (/** @type {Saved} */ whole, /** @type {Saved} */ part) =>
     whole.lab === part.lab && JSON.stringify(whole.history.slice(0, part.history.length)) === JSON.stringify(part.history);
   const own = clusters.get(name);
-  if (!own || beginsWith(saved, own)) saveCluster({ ...saved, title: name });
-  else if (!beginsWith(own, saved)) addCluster(`${name} (from a file)`, saved);
+  if (own && beginsWith(own, saved)) return false;
+  if (own && !beginsWith(saved, own)) return addCluster(`${name} (from a file)`, saved);
+  saveCluster({ ...saved, title: name });
+  return true;
 }
 
 /**
@@ -54,10 +57,10 @@ function addCluster(name, saved) {
 export function openWork(name, text) {
   const work = read(text);
   if (typeof work === "string") return showError(`${name} cannot be opened: ${work}.`);
-  work.progress.forEach((it) => merge(...it));
-  work.clusters.forEach((it) => addCluster(...it));
+  const [lessons, added] = [work.progress.filter((it) => merge(...it)).length, work.clusters.filter((it) => addCluster(...it)).length];
   closeDialog();
-  update({ view: "start", note: `Opened ${name}. Lessons and tickets: ${work.progress.length}; clusters: ${work.clusters.length}.` });
+  const news = lessons + added ? `New or further: lessons and tickets: ${lessons}; clusters: ${added}.` : "Nothing in it is new to this browser.";
+  update({ view: "start", note: `Opened ${name}. ${news}` });
 }
 
 /** @param {Event & { currentTarget: HTMLInputElement }} event */
