@@ -96,6 +96,32 @@ def fields_have_units_and_names(suite):
         check(found == [["n1", "n2"], 90000, 2**32 - 1, [["data", "fs-ip"], ["fs-name"]]], found)
 
 
+def one_of_a_unit_is_singular(suite):
+    with start_screen(suite) as page:
+        page.click("[data-lab=ticket-3]")
+        page.click("#tree button", "Cluster properties")
+        fill(page, {"common SameSubnetDelay": "2"})
+        field = ".field:has([name='common SameSubnetDelay'])"
+        check(page.text(f"{field} .soft span") == "1 second", page.text(field))
+        check(page.text(f"{field} .number + span") == "seconds", page.text(field))
+        fill(page, {"common SameSubnetDelay": "1"})
+        check(page.text(f"{field} .number + span") == "second", page.text(field))
+
+
+def witness_disks_have_the_names_of_their_resources(suite):
+    with start_screen(suite) as page:
+        create_cluster(page)
+        use(page, "disks", "san/disk2", "Add to the cluster", {})
+        page.click("#tree button", "Configure quorum")
+        fill(page, {"kind": "disk", "disk": "san/disk2"})
+        page.sees("[name=disk] [value='san/disk1']", "not in the cluster")
+        check(page.text("[name=disk] :checked") == "Cluster Disk 2 · 5.00 GB", page.text("dialog"))
+        check(not confirm(page), "the witness is refused")
+        page.click("#tree button", "Configure quorum")
+        fill(page, {"kind": "none"})
+        page.sees("dialog footer", "“Cluster Disk 2” returns")
+
+
 def a_refused_sheet_keeps_its_values_and_changes_nothing(suite):
     with start_screen(suite) as page:
         page.click("[data-lab=ticket-3]")
@@ -176,5 +202,6 @@ def validation_names_the_object(suite):
 CASES = [
     every_sheet_opens_on_the_present_and_changes_nothing, fields_have_units_and_names,
     a_refused_sheet_keeps_its_values_and_changes_nothing, every_witness_can_be_configured,
-    wizards_create_roles, validation_names_the_object,
+    wizards_create_roles, validation_names_the_object, one_of_a_unit_is_singular,
+    witness_disks_have_the_names_of_their_resources,
 ]

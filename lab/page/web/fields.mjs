@@ -74,6 +74,7 @@ export function number(key, label, { unit, scale = 1, min = 0, max = Math.floor(
   const isUnset = (/** @type {Values} */ values) => Boolean(unset) && values[key] === UNSET;
   const inUnit = (/** @type {Values} */ values) =>
     (isUnset(values) ? `${unset?.[1]}` : values[key] && `${Number((Number(values[key]) / scale).toFixed(3))}`);
+  const unitOf = (/** @type {Values} */ values) => (inUnit(values) === "1" ? unit.replace(/^(\w+)s\b/, "$1") : unit);
   // What is being typed, such as `1.`, is kept under a key of its own.
   const typed = (/** @type {Values} */ values) => {
     const [stored, words] = (values[`typed ${key}`] ?? "").split("=");
@@ -88,10 +89,10 @@ export function number(key, label, { unit, scale = 1, min = 0, max = Math.floor(
   return {
     label,
     keys: [key],
-    shown: (values) => (isUnset(values) ? `${unset?.[0]}` : `${inUnit(values)} ${unit}`),
+    shown: (values) => (isUnset(values) ? `${unset?.[0]}` : `${inUnit(values)} ${unitOf(values)}`),
     problem: (values) => !isUnset(values) && !isValid(values[key]) && `enter a ${scale > 1 ? "" : "whole "}number from ${min} to ${max}`,
     control: (values, set) => html`<input class="number" inputmode="decimal" name=${key} aria-label="${label}, in ${unit}"
-      autocomplete="off" value=${typed(values)} onInput=${(/** @type {Event} */ event) => set(store(valueOf(event)))} /><span>${unit}</span>
+      autocomplete="off" value=${typed(values)} onInput=${(/** @type {Event} */ event) => set(store(valueOf(event)))} /><span>${unitOf(values)}</span>
       ${unset && html`<label class="tick"><input type="checkbox" name="unset ${key}" checked=${isUnset(values)}
         onChange=${() => set({ [key]: isUnset(values) ? `${unset[1] * scale}` : UNSET })} />${unset[0]}</label>`}`,
   };

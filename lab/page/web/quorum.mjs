@@ -25,12 +25,14 @@ const KINDS = {
   none: ["none", "No witness", "Only the nodes have votes."],
 };
 
+/** @type {(cluster: Cluster, disk: string) => string} The name of a disk's resource, or else of its LUN. */
+const diskName = ({ disks }, disk) => disks.find((it) => it.name === disk)?.resource?.replace(/^.*?\//, "") ?? disk;
+
 /** @type {(cluster: Cluster, values: Values) => Click} */
-function setQuorum({ disks }, { kind, disk, share, cloud, only }) {
-  const resource = disks.find((it) => it.name === disk)?.resource?.replace(/^.*?\//, "") ?? disk;
+function setQuorum(cluster, { kind, disk, share, cloud, only }) {
   const isOnly = kind === "disk" && Boolean(only);
   const [flag, witness] = {
-    disk: [`${isOnly ? "DiskOnly" : "DiskWitness"} ${q(resource)}`, { disk }],
+    disk: [`${isOnly ? "DiskOnly" : "DiskWitness"} ${q(diskName(cluster, disk))}`, { disk }],
     share: [`FileShareWitness ${q(share)}`, { endpoint: share.trim() }],
     cloud: [`CloudWitness -AccountName ${q(cloud)} -AccessKey $key`, { endpoint: cloud.trim() }],
   }[kind] ?? ["NoWitness", {}];
@@ -107,8 +109,9 @@ export function quorumSheet(cluster, { run, now }) {
     onInput=${(/** @type {Event} */ event) => set({ [key]: valueOf(event) })} />`;
   /** @type {Record<string, Field["control"]>} */
   const details = {
-    disk: (values, set) => html`${select("disk", "Disk", disks.map((it) => [it.name, `${it.name} · ${capacity(it.size)}`]), values.disk,
-      (disk) => set({ disk }))}<label class="tick"><input type="checkbox" name="only" checked=${Boolean(values.only)}
+    disk: (values, set) => html`${select("disk", "Disk", disks.map(({ name, size, resource }) =>
+      [name, `${diskName(cluster, name)} · ${capacity(size)}${resource ? "" : " · not in the cluster yet"}`]), values.disk,
+    (disk) => set({ disk }))}<label class="tick"><input type="checkbox" name="only" checked=${Boolean(values.only)}
       onChange=${() => set({ only: values.only ? "" : "on" })} />Only the disk has a vote</label>`,
     share: (values, set) => input("share", "Share", values, set),
     cloud: (values, set) => input("cloud", "Storage account", values, set),
@@ -124,6 +127,6 @@ export function quorumSheet(cluster, { run, now }) {
     about: "A cluster runs while it has more than half of the votes. A witness breaks the tie.",
     tabs: [{ label: "Witness", parts: [{ label: "Witness", keys: Object.keys(present), isWhole: true, control, problem, shown: () => cmdlet }] }],
     foot: ({ kind, disk }) => (present.kind === "disk" && (kind !== "disk" || disk !== present.disk)
-      ? `The disk ${present.disk} returns to Available Storage.` : "No role is interrupted."),
+      ? `The disk “${diskName(cluster, present.disk)}” returns to Available Storage.` : "No role is interrupted."),
   };
 }
