@@ -13,6 +13,10 @@ const EMPTY = {
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
+/** A role that leaves a state within so many milliseconds has only passed through it, as in a move. */
+const PASSING = 500;
+/** @type {Record<string, string>} The states in which a role was stopped, in a sentence. */
+const STOPPED = { Offline: "offline", "Partial Online": "only partly online" };
 
 /**
  * @param {Recording} recording
@@ -29,7 +33,9 @@ export function replay(recording) {
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
   const topology = { ...recording.topology, groups: everyRole(recording) };
-  const sentences = withSummary(sentencesOf(recording, members), recording);
+  // A summary tells which roles stay down, and links count its sentences.
+  const story = [...(recording.summary ? [] : endsOfService(frames, snapshots, topology.groups)), ...sentencesOf(recording, members)];
+  const sentences = withSummary(story.sort((a, b) => a.frame - b.frame), recording);
   return { ...recording, topology, frames, snapshots, members, sentences };
 }
 
@@ -104,6 +110,29 @@ function sentencesOf({ frames, asks }, members) {
         // It is shown once it is true of all its nodes, and so is the sentence after it.
         same.frame = sentences[sentences.length - 1].frame = frame;
       }
+    }
+  });
+  return sentences;
+}
+
+/**
+ * Sentences for roles that were stopped or removed. The logs have none, so the sentence that such a
+ * role is online would stay on the screen.
+ * @type {(frames: Frame[], snapshots: Snapshot[], roles: Role[]) => Sentence[]}
+ */
+function endsOfService(frames, snapshots, roles) {
+  const core = new Set(roles.filter((it) => it.core).map((it) => it.name));
+  /** @type {Sentence[]} */
+  const sentences = [];
+  frames.forEach(({ at, groups = {} }, frame) => {
+    const before = snapshots[frame - 1]?.groups ?? {};
+    for (const [name, role] of Object.entries(groups)) {
+      if (core.has(name) || !before[name] || before[name].state === role?.state) continue;
+      const last = sentences.findLastIndex((it) => it.form === name);
+      if (last >= 0 && at - sentences[last].event.at < PASSING) sentences.splice(last, 1);
+      const renamed = Object.keys(groups).find((it) => !before[it]);
+      const state = role ? hasLiveOwner(snapshots[frame], name) && STOPPED[role.state ?? ""] : renamed ? `now called ${renamed}` : "removed";
+      if (state) sentences.push({ event: { at, topic: "group", say: `${name} is ${state}.` }, form: name, also: [], frame });
     }
   });
   return sentences;
