@@ -9,6 +9,8 @@ from page_driver import check
 
 # The address of the static page, if that is tested in place of a served one.
 STATIC = []
+# Seconds for which somebody reads the page before the first click.
+READING = 4
 LAPTOP = (1366, 768)
 START = ("roles", "FS1", "Start role")
 VOTE = {"common NodeWeight": "1"}

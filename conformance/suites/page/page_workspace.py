@@ -2,11 +2,15 @@
 
 import json
 import statistics
+import time
 
 from page_driver import OFF_SCREEN, check
+from page_lessons import CONTRADICTIONS
 from page_manager import (
     LISTS,
+    READING,
     address_of_page,
+    close_dialog,
     is_accessible,
     open_lab,
     start_screen,
@@ -34,6 +38,16 @@ CLICK_LIMIT = 200
 ANSWER = """(async () => {
   const start = performance.now();
   document.querySelector(%r).dispatchEvent(new MouseEvent(%r, { bubbles: true }));
+  await new Promise(done => requestAnimationFrame(() => setTimeout(done)));
+  return performance.now() - start;
+})()"""
+# The same for a click on a button with these words, whose result comes from the simulator.
+SIMULATED = """(async () => {
+  const button = [...document.querySelectorAll(%r)].find(it => it.textContent.includes(%r));
+  if (button.disabled || button.ariaDisabled) throw new Error(`${button.textContent} is disabled`);
+  const start = performance.now();
+  button.click();
+  do await new Promise(done => setTimeout(done)); while (document.body.ariaBusy);
   await new Promise(done => requestAnimationFrame(() => setTimeout(done)));
   return performance.now() - start;
 })()"""
@@ -70,6 +84,50 @@ def a_failover_plays_out_and_is_rewound(suite):
             page.click("[data-key=undo]")
         page.sees("#list", "fs1OnlineFile Servern1Medium")
         check(page.call("store", "Boolean(state.run.report)"), "the scenario is not back")
+
+
+def the_story_follows_a_role_that_is_stopped_or_removed(suite):
+    with start_screen(suite) as page:
+        page.click("[data-lab=ticket-3]")
+        for click, said in [
+            (("PRINT", "Stop role"), "PRINT is offline."),
+            (("PRINT", "Start role"), "PRINT is online on n2."),
+            (("FS1/server", "Take offline"), "FS1 is only partly online."),
+            (("PRINT", "Properties", {"common Name": "P2"}), "PRINT is now called P2."),
+            (("P2", "Remove", {}), "P2 is removed."),
+        ]:
+            check(not use(page, "roles", *click), click)
+            check(page.text("#story .say") == said, (click, page.text("#now")))
+        count, contradicted = page.run(CONTRADICTIONS)
+        check(count == 5 and not contradicted, (count, contradicted))
+        page.home()
+        page.click("[data-lab=two-node-disk-witness]")
+        use(page, "roles", "fs1", "Stop role")
+        page.sees("#story .say", "fs1 stays down")
+        page.sees("#mechanism", "A client of fs1 waits")
+
+
+def a_booting_guest_names_no_key_of_the_lab_file(suite):
+    with address_of_page(suite) as address:
+        page = suite.open(address)
+        page.call("runs", f"it.openLab({json.dumps(LARGE.replace('1-200', '1-2'))})")
+        use(page, "roles", "VM1", "Move with a restart > Turn it off > Best")
+        booting = "state.run.frames.findLastIndex(one => /booting/.test(one.served?.VM1?.outage))"
+        page.call("player", f"it.go({booting})")
+        page.sees("#mechanism", "(the guest of VM1/vm is still booting)")
+
+
+def lost_contact_is_no_failure(suite):
+    with start_screen(suite) as page:
+        page.click("[data-lab=two-node-disk-witness]")
+        freeze = {"do": "fault", "fault": "{ node: n1, do: freeze, for: 10m }"}
+        create = {"do": "cluster", "operation": {"action": "create-group", "group": "fs1"}}
+        move = {"do": "cluster", "operation": {"action": "move-group", "group": "fs1", "to": "n2"}}
+        for requests, title in [([create], "has failed"), ([freeze, move], "outcome is unknown")]:
+            click = json.dumps({"text": "", "requests": requests})
+            page.call("menu", f"it.choose({{ label: 'Add', click: {click} }})")
+            shown = close_dialog(page)
+            check(title in shown and ("failed" in shown) == ("failed" in title), shown)
 
 
 def a_ticket_shows_only_what_an_administrator_sees(suite):
@@ -173,6 +231,33 @@ def two_hundred_roles_are_searched_and_sorted(suite):
         page.sees("#list h2", "11 of 200")
 
 
+def a_large_scenario_is_administered_and_comes_back(suite):
+    frames = "JSON.stringify(state.run.frames)"
+    with address_of_page(suite) as address:
+        page = open_large(suite, address)
+        # This waits behind the request that prepares the moment.
+        time.sleep(1)
+        page.call("administered", "Boolean(await it.ask({ do: 'show' }))")
+        for role in ["VM1", "VM2"]:
+            check(not use(page, "roles", role, "Stop role"), role)
+            page.sees(f"[data-object={role}]", "Offline")
+        pieced = page.call("store", frames)
+        page.call("administered", "it.rewind(2)")
+        check(page.call("store", frames) == pieced, "the frames differ from those sent at once")
+        for _ in range(2):
+            page.click("[data-key=undo]")
+        page.sees("[data-object=VM1]", "Online")
+        page.act("node HV2", "Cut its power")
+        check(page.call("store", "state.request.acts.length === 1 && !state.manager"),
+              "a fault is no step of the scenario")
+
+
+def print_times(name, times):
+    median = statistics.median(times)
+    print(f"  16 nodes, 200 roles, {name}: median {median:.0f} ms, "
+          f"slowest {max(times):.0f} ms, {median / CLICK_LIMIT:.2f} of the limit")
+
+
 def click_benchmark(suite):
     """Prints figures and judges none: a busy machine is no defect."""
     with address_of_page(suite) as address:
@@ -184,18 +269,43 @@ def click_benchmark(suite):
             "sorting": [("#list th button", "click")] * 7,
             "a menu": [(f"[data-object=VM{it}]", "contextmenu") for it in range(2, 9)],
         }.items():
-            times = [page.run(ANSWER % it) for it in clicks]
-            median = statistics.median(times)
-            print(f"  16 nodes, 200 roles, {name}: median {median:.0f} ms, "
-                  f"slowest {max(times):.0f} ms, {median / CLICK_LIMIT:.2f} of the limit")
+            print_times(name, [page.run(ANSWER % it) for it in clicks])
         page.press("Escape")
-        for name, entry in [("VM1", "Properties"), ("VM1", "Stop role"), ("VM2", "Stop role")]:
-            page.click(f"[data-object={name}]", button="right")
-            page.run("window.began = performance.now()")
-            page.choose(entry)
-            print(f"  {entry} of {name}, with its simulation: "
-                  f"{page.run('performance.now() - began'):.0f} ms")
+
+        def chosen(key, entry):
+            page.click(key, button="right")
+            took = page.run(SIMULATED % ("[role=menuitem]", entry))
             page.press("Escape")
+            return took
+
+        def undone():
+            return page.run(SIMULATED % ("[data-key=undo]", "Undo"))
+
+        roles = [f"[data-object=VM{it}]" for it in range(1, 8)]
+        time.sleep(READING)
+        print_times("a role's properties", [chosen(it, "Properties") for it in roles])
+        firsts = [(chosen(it, "Stop role"), undone(), time.sleep(READING)) for it in roles[:5]]
+        print_times("stopping a role, as the first action", [it[0] for it in firsts])
+        print_times("undoing that", [it[1] for it in firsts])
+        jumps = []
+        for second in range(31, 36):
+            page.call("player", f"it.goToTime({second * 1000})")
+            jumps.append(chosen(roles[0], "Properties"))
+        print_times("properties at once after a jump in time", jumps)
+        for node, has in [("HV2", "no role"), ("HV1", "all roles")]:
+            faults = []
+            for second in range(31, 36):
+                # The page would reuse the run of the same fault at the same time.
+                page.call("player", f"it.goToTime({second * 1000})")
+                time.sleep(READING)
+                faults.append(chosen(f"[data-key='node {node}']", "Cut its power"))
+                undone()
+            print_times(f"cutting the power of a node with {has}", faults)
+        page.show("roles")
+        chosen("[data-object=VM8]", "Stop role")
+        pairs = [(chosen(it, "Stop role"), chosen(it, "Start role"), undone()) for it in roles]
+        for at, name in enumerate(["stopping a further role", "starting it", "undoing that"]):
+            print_times(name, [it[at] for it in pairs])
 
 
 def every_view_is_accessible_and_fits(suite):
@@ -242,5 +352,7 @@ CASES = [
     a_failover_plays_out_and_is_rewound, a_ticket_shows_only_what_an_administrator_sees,
     one_selection_is_everywhere, a_ticket_is_solved_by_keyboard,
     two_hundred_roles_are_searched_and_sorted, every_view_is_accessible_and_fits,
-    the_samples_show_a_cause_and_a_named_cluster,
+    the_samples_show_a_cause_and_a_named_cluster, a_large_scenario_is_administered_and_comes_back,
+    the_story_follows_a_role_that_is_stopped_or_removed, lost_contact_is_no_failure,
+    a_booting_guest_names_no_key_of_the_lab_file,
 ]

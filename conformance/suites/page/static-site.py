@@ -16,8 +16,6 @@ from page_driver import Suite, check
 PAGE = Path(sys.argv[5]).resolve()
 # Milliseconds within which a click has to replay a lesson.
 REPLAY_LIMIT = 300
-# Seconds for which somebody reads the page before the first click.
-READING = 4
 # The last moment of the lesson, so that all of it is simulated again; until it is on the screen.
 REPLAY = """(async () => {
   const { go } = await import('page/player.mjs');
@@ -76,7 +74,7 @@ def replay_benchmark(suite):
     print(f"  a click as soon as the page is there: {page.call('runs', REPLAY % 0):.0f} ms")
     suite.close_tabs()
     page = suite.open(PAGE.as_uri())
-    time.sleep(READING)
+    time.sleep(page_manager.READING)
     for at, name in enumerate(page.call("store", "data.labs.map(one => one.name)")):
         times = sorted(page.call("runs", REPLAY % at) for _ in range(5))
         print(f"  {name}: median {times[2]:.0f} ms, slowest {times[-1]:.0f} ms, "

@@ -1,8 +1,8 @@
 // A lab under an administrator's hands: simulated from its history, or running.
 
 /** @import { Click, Managed, Manager, Reply } from "./api.js" */
-/** @import { Answers, Card, Place } from "./types.js" */
-import { post, request } from "./backend.mjs";
+/** @import { Answers, Card, Frame, Place } from "./types.js" */
+import { canSimulate, post, request } from "./backend.mjs";
 import { clusters, saveCluster } from "./clusters.mjs";
 import { openDialog, showError } from "./dialogs.mjs";
 import { notebook, recordTicket } from "./notebook.mjs";
@@ -17,11 +17,15 @@ import { html } from "./ui.mjs";
 const JUST_BEFORE = 0.0001;
 /** Milliseconds after which to look again whether the page is still busy. */
 const BUSY_PAUSE = 100;
+/** From this product of nodes and roles on, playing a scenario again takes too long for a click. */
+const LARGE_MIN = 500;
+/** Milliseconds for which such a lab has to rest at a moment before it is prepared there. */
+const REST = 300;
 
 /** @type {(admin: object) => Promise<Reply>} */
 export async function askLive(admin) {
   const reply = state.ended ? { error: "The lab has ended." } : await post("live", { admin });
-  return "error" in reply ? { refusal: { reason: reply.error } } : reply;
+  return "error" in reply ? { refusal: { reason: reply.error, uncertain: reply.uncertain } } : reply;
 }
 
 /** @type {() => Managed} The administered lab, or else the scenario up to the moment shown. */
@@ -30,10 +34,51 @@ function current() {
   return manager ?? { title: "", lab, seed: 1, history: [], start: { acts, seed, deed, until: actionTime() } };
 }
 
+/** @type {Promise<unknown>} The simulator goes on from the lab of a request only once it has answered that. */
+let queue = Promise.resolve();
+
 /** @type {(managed: Managed, more: object, onError?: (why: string) => void) => Promise<Answers["manage"] | undefined>} */
 async function answer({ lab, seed, start, history }, more, onError = showError) {
-  const found = await request("manage", { lab, seed, start, history, queries: [], ...more });
+  const sent = queue.then(() => request("manage", { lab, seed, start, history, queries: [], ...more }));
+  queue = sent;
+  const found = await sent;
   return "error" in found ? void onError(found.error) : found;
+}
+
+/**
+ * Whether the scenario shown is too large to be played again for each operation. The builder, the
+ * audit and measured clients need their operations as steps, whatever that takes.
+ */
+export function isLargeScenario() {
+  const { run, manager, draft, audit } = state;
+  if (!run || manager || draft || audit || run.report?.workloads?.length) return false;
+  return canSimulate && run.members.length * run.topology.groups.length >= LARGE_MIN;
+}
+
+/** @type {{ key: string, frames?: Frame[], isPending: boolean } | undefined} The latest moment that was prepared. */
+let prepared;
+let preparing = 0;
+
+/** Lets the simulator play a large scenario up to the moment shown, before a click needs that. */
+export function prepareSoon() {
+  clearTimeout(preparing);
+  if (!isLargeScenario() || state.view || state.playing || state.busy || prepared?.isPending) return;
+  const managed = current();
+  const key = JSON.stringify(managed);
+  if (key === prepared?.key) return;
+  preparing = setTimeout(async () => {
+    prepared = { key, isPending: true };
+    // A click would meet the same error, and shows it then.
+    const found = await answer(managed, { since: -1 }, () => {});
+    prepared = { key, frames: found?.recording?.frames, isPending: false };
+    prepareSoon();
+  }, REST);
+}
+
+/** @type {(managed: Managed) => Frame[]} The frames of the current lab that need not be sent again. */
+function knownFrames(managed) {
+  if (state.manager) return state.run?.frames.filter((it) => !it.isEnd) ?? [];
+  return (prepared?.key === JSON.stringify(managed) && prepared.frames) || [];
 }
 
 /**
@@ -64,21 +109,23 @@ export function showOutput(click, reply) {
     Object.entries(reply.properties ?? {}).map((it) => it.join(" : "));
   const [error, output] = [errorOf(reply), reply.value ?? lines.join("\n")];
   if (!error && !output) return;
-  openDialog(error ? "The operation has failed" : "Result", html`<pre>${error ?? output}</pre><${Shell} title="The command" text=${click.text} />`);
+  const isUnknown = (reply.refusal ?? reply.failure)?.uncertain;
+  openDialog(isUnknown ? "The outcome is unknown" : error ? "The operation has failed" : "Result", html`${
+    isUnknown && html`<p>Contact was lost. The operation may have been carried out: look before you repeat it.</p>`}
+    <pre>${error ?? output}</pre><${Shell} title="The command" text=${click.text} />`);
 }
 
 /**
- * Shows and stores a lab with its answer, which has the frames after `since`.
- * @type {(managed: Managed, found: Answers["manage"], since: number, changes?: object) => void}
+ * Shows and stores a lab with its answer, which has the frames after the `known` ones.
+ * @type {(managed: Managed, found: Answers["manage"], known?: Frame[]) => void}
  */
-function adopt(managed, { outcomes, times, recording }, since, changes) {
+function adopt(managed, { outcomes, times, recording }, known = []) {
   if (!recording) return;
-  const known = state.run?.frames.filter((it) => it.at <= since && !it.isEnd) ?? [];
   const run = replay({ ...recording, frames: [...known, ...recording.frames], asks: [] });
   /** @type {Manager} */
   const manager = { ...managed, title: managed.title || (run.lab.title ?? run.lab.name), outcomes, times };
   const wanted = { lab: managed.lab, acts: [], ...managed.start, until: 0 };
-  show(run, { manager, request: wanted, undo: [], teach: false, draft: undefined, audit: undefined, ...changes });
+  show(run, { manager, request: wanted, undo: [], teach: false, draft: undefined, audit: undefined });
   go(Infinity);
   if (manager.ticket) recordTicket(run.lab.name, { seed: `${manager.seed}`, history: manager.history });
   if (manager.isOwn) saveCluster(manager);
@@ -88,7 +135,7 @@ function adopt(managed, { outcomes, times, recording }, since, changes) {
 export const openManaged = (managed) => busy("Connecting …", async () => {
   const found = await answer(managed, { since: -1, queries: [{ do: "ticket" }] });
   if (!found?.recording) return;
-  adopt({ ...managed, ticket: found.responses[0].ticket ?? undefined }, found, -1);
+  adopt({ ...managed, ticket: found.responses[0].ticket ?? undefined }, found);
   update(opened());
 });
 
@@ -137,7 +184,8 @@ export async function execute(click, { isWhole } = {}) {
     if (data.live && manager) return executeLive(manager, click);
     const before = current();
     const next = { ...before, history: [...before.history, click] };
-    const since = (manager ? run?.frames.findLast((it) => !it.isEnd)?.at ?? 0 : 0) - JUST_BEFORE;
+    const frames = knownFrames(before);
+    const since = (frames.at(-1)?.at ?? 0) - JUST_BEFORE;
     /** @type {Reply | undefined} */
     let lost;
     // A sheet shows the error itself, and keeps what was typed.
@@ -145,7 +193,7 @@ export async function execute(click, { isWhole } = {}) {
     const reply = lost ?? found?.outcomes.at(-1);
     // The reader may have left for another view meanwhile.
     if (!found || state.run !== run || state.view || (isWhole && reply?.refusal)) return reply;
-    adopt(next, found, since);
+    adopt(next, found, frames.filter((it) => it.at <= since));
     if (!isStill()) playFrom(found.times.at(-1) ?? 0);
     return reply;
   });
@@ -170,5 +218,5 @@ export async function rewind(count) {
   }
   const next = { ...manager, history: manager.history.slice(0, count) };
   const found = await busy("Rewinding …", () => answer(next, { since: -1 }));
-  if (found && state.manager === manager) adopt(next, found, -1);
+  if (found && state.manager === manager) adopt(next, found);
 }

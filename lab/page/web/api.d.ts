@@ -40,7 +40,7 @@ export interface Status {
 export interface LoggedEvent { record: number; time_ms: number; node: string; id: number; level: string; text: string }
 export interface Grade { failure?: string; harm: string[]; cause: string }
 export interface Ticket { complaint: string; hints: string[]; grade?: Grade }
-export interface Refusal { reason: string; code?: number }
+export interface Refusal { reason: string; code?: number; uncertain?: boolean }
 export interface Reply {
   refusal?: Refusal;
   failure?: Refusal;
@@ -58,7 +58,7 @@ export interface Reply {
 export interface Target { kind: string; name?: string }
 
 /** One click, as `page::manager::Action`, with its sentence in the list of actions. */
-export interface Click { text: string; requests: object[]; seconds?: number; label?: string }
+export interface Click { text: string; requests: { do: string; [key: string]: unknown }[]; seconds?: number; label?: string }
 /** An administered lab. A running one has no text. */
 export interface Managed {
   title: string;

@@ -82,7 +82,7 @@ export async function post(route, request) {
     const answer = await fetch(`api/${route}`, { method: "POST", headers, body: JSON.stringify(request) });
     return answer.ok ? await answer.json() : { error: `looksalive refuses this: ${await answer.text()}` };
   } catch {
-    return { error: `looksalive does not answer. Start “looksalive open” again${data.live ? ", and use its new address" : "; what you have done so far stays"}.` };
+    return { uncertain: true, error: `looksalive does not answer. Start “looksalive open” again${data.live ? ", and use its new address" : "; what you have done so far stays"}.` };
   }
 }
 

@@ -1,6 +1,7 @@
 // The page: its views, and what starts it.
 
 import { render } from "preact";
+import { prepareSoon } from "./administered.mjs";
 import { AuditForm, openDropped } from "./audit.mjs";
 import { canSimulate, warmUp } from "./backend.mjs";
 import { Dialog } from "./dialogs.mjs";
@@ -33,6 +34,7 @@ function draw() {
 }
 
 subscribe(draw);
+subscribe(prepareSoon);
 addEventListener("resize", () => update({ menu: undefined }));
 document.addEventListener("keydown", onKey);
 if (canSimulate) {

@@ -2,7 +2,7 @@
 
 /** @import { Cluster, Entry, Target } from "./api.js" */
 /** @import { Scene, Selection } from "./types.js" */
-import { ask, errorOf, execute, showOutput } from "./administered.mjs";
+import { ask, errorOf, execute, isLargeScenario, showOutput } from "./administered.mjs";
 import { canAct } from "./backend.mjs";
 import { commandsOf } from "./commands.mjs";
 import { showError } from "./dialogs.mjs";
@@ -96,7 +96,7 @@ async function openOnCluster(make) {
 
 /**
  * In a scenario, what a lab file can say becomes a step of it. All else is an administrator's
- * operation, with which the lab leaves its scenario.
+ * operation, with which the lab leaves its scenario. So is every operation in a large scenario.
  * @param {Entry} entry
  */
 export async function choose({ label, sheet, click, fault, step, warning }) {
@@ -106,7 +106,8 @@ export async function choose({ label, sheet, click, fault, step, warning }) {
   const task = openTask();
   if (task && step) return tryCommand(task, label, step);
   if (warning) return openSheet(confirmation(label.replace("…", ""), warning, click));
-  if (!state.manager && (fault || step)) return perform({ at: actionTime(), fault, step, label: click.label, shell: click.text }, click.label ?? label);
+  const isStep = step && !(click.requests[0].do === "cluster" && isLargeScenario());
+  if (!state.manager && (fault || isStep)) return perform({ at: actionTime(), fault, step, label: click.label, shell: click.text }, click.label ?? label);
   const reply = await execute(click);
   if (reply) showOutput(click, reply);
 }

@@ -13,13 +13,20 @@ const JUST_AFTER = 0.001;
 /** Each version holds a whole run. */
 const UNDO_MAX = 100;
 
+/** @type {{ key: string, run: Run } | undefined} The latest run, to which an administered lab is rewound. */
+let latest;
+
 /**
  * Runs a lab; shows the error and returns nothing if that fails.
  * @param {RunRequest} wanted
  */
 export async function simulate(wanted, label = "Running the lab") {
+  const key = JSON.stringify(wanted);
+  if (latest?.key === key) return latest.run;
   const recording = await busy(`${label} …`, () => request("play", wanted));
-  return "error" in recording ? showError(recording.error) : replay(recording);
+  if ("error" in recording) return showError(recording.error);
+  latest = { key, run: replay(recording) };
+  return latest.run;
 }
 
 /**
@@ -66,7 +73,9 @@ export async function perform(act, label) {
   show(run, { request: wanted, previous: state.run, undo: pushed(), teach: false });
   if (row?.detail && row.verdict !== "passed") update({ note: `${label}: ${row.detail}` });
   const sentence = run.sentences.findIndex((it) => it.matters && run.frames[it.frame].at >= act.at - JUST_AFTER / 2);
-  if (act.offer || sentence < 0) goToTime(act.at);
+  // The first sentence of an operation is only its order, and the picture there is the old one.
+  if (act.step && isStill()) go(Infinity);
+  else if (act.offer || sentence < 0) goToTime(act.at);
   else go(run.sentences[sentence].frame, { sentence });
   if (act.offer || !isStill()) toggle();
 }

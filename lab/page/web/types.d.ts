@@ -484,7 +484,8 @@ export interface Answers {
   live: Omit<Recording, "asks"> & Reply;
   manage: { outcomes: Reply[]; times: number[]; trial?: Reply; responses: Reply[]; recording?: Omit<Recording, "asks"> };
 }
-export type Failure = { error: string };
+/** It is `uncertain` if the request may have arrived. */
+export type Failure = { error: string; uncertain?: boolean };
 export type Backend =
   <R extends keyof Answers>(route: R, request: object) => Promise<Answers[R] | Failure>;
 
