@@ -232,7 +232,7 @@ def two_hundred_roles_are_searched_and_sorted(suite):
 
 
 def a_large_scenario_is_administered_and_comes_back(suite):
-    frames = "JSON.stringify(state.run.frames)"
+    frames = "JSON.stringify([state.run.frames, state.run.snapshots.at(-1)])"
     with address_of_page(suite) as address:
         page = open_large(suite, address)
         # This waits behind the request that prepares the moment.

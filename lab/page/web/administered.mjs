@@ -8,7 +8,7 @@ import { openDialog, showError } from "./dialogs.mjs";
 import { notebook, recordTicket } from "./notebook.mjs";
 import { Shell } from "./parts.mjs";
 import { go, goToTime, isStill, playFrom } from "./player.mjs";
-import { replay } from "./recording.mjs";
+import { replay, snapshotsOf } from "./recording.mjs";
 import { actionTime, openLab, opened, show } from "./runs.mjs";
 import { busy, data, state, update } from "./store.mjs";
 import { html } from "./ui.mjs";
@@ -71,6 +71,8 @@ export function prepareSoon() {
     // A click would meet the same error, and shows it then.
     const found = await answer(managed, { since: -1 }, () => {});
     prepared = { key, frames: found?.recording?.frames, isPending: false };
+    // This fills the cache from which the first action takes them.
+    snapshotsOf(prepared.frames ?? [], found?.recording?.hides_causes);
     prepareSoon();
   }, REST);
 }

@@ -27,9 +27,7 @@ export function replay(recording) {
   const end = recording.report?.elapsed ?? recording.now ?? 0;
   const isOver = recording.cut_short || end <= (recording.frames.at(-1)?.at ?? -1);
   const frames = isOver ? recording.frames : [...recording.frames, { at: end, isEnd: true }];
-  /** @type {Snapshot} */
-  let now = { ...EMPTY, hidesCauses: recording.hides_causes };
-  const snapshots = frames.map((frame) => (now = after(now, frame)));
+  const snapshots = snapshotsOf(frames, recording.hides_causes);
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
   const topology = { ...recording.topology, groups: everyRole(recording) };
@@ -37,6 +35,20 @@ export function replay(recording) {
   const story = [...(recording.summary ? [] : endsOfService(frames, snapshots, topology.groups)), ...sentencesOf(recording, members)];
   const sentences = withSummary(story.sort((a, b) => a.frame - b.frame), recording);
   return { ...recording, topology, frames, snapshots, members, sentences };
+}
+
+/** @type {WeakMap<Frame, Snapshot>} A recording that grows keeps its earlier frames. */
+const knownSnapshots = new WeakMap();
+
+/** @type {(frames: Frame[], hidesCauses?: boolean) => Snapshot[]} The state after each frame. */
+export function snapshotsOf(frames, hidesCauses) {
+  /** @type {Snapshot} */
+  let now = { ...EMPTY, hidesCauses };
+  return frames.map((frame) => {
+    now = knownSnapshots.get(frame) ?? after(now, frame);
+    knownSnapshots.set(frame, now);
+    return now;
+  });
 }
 
 /**
