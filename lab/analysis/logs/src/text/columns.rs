@@ -34,6 +34,8 @@ impl Columns {
         }
         let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
         let separator = SEPARATORS.into_iter().max_by_key(count)?;
+        // A spreadsheet ends the header with a separator for the column that has no name.
+        let line = line.trim_end_matches(char::from(separator));
         let names = (count(&separator) > 0).then(|| cells(line, separator))?;
         let fields = names
             .iter()

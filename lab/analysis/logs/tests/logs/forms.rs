@@ -27,6 +27,8 @@ const FORMS: &[&str] = &[
      Message      : The node 'n2' was removed\n               from the active membership.",
     "Level,Date and Time,Source,Event ID,Task Category\n\
      Critical,3/25/2024 2:05:09 PM,SOURCE,1135,Node Mgr,\"TEXT\n\nMore, and \"\"more\"\".\"",
+    "Level,Date and Time,Source,Event ID,Task Category,\n\
+     Critical,3/25/2024 2:05:09 PM,SOURCE,1135,Node Mgr,TEXT",
     "Level\tDate and Time\tSource\tEvent ID\tTask Category\nCritical\t25/03/2024 \
      14:05:09\tSOURCE\t1135\tNode Mgr\tTEXT",
     "#TYPE System.Diagnostics.Eventing.Reader.EventLogRecord\n\
