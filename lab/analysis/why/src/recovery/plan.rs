@@ -222,7 +222,10 @@ impl<'a> Plan<'a> {
                  take a snapshot of its databases first."
             )),
             ..Step::new(
-                format!("Resume {name} on {node}. The command is for the default instance."),
+                format!(
+                    "Correct what suspended {name} on {node}, such as a full disk, and resume it. \
+                     The command is for the default instance."
+                ),
                 vec![action],
                 Vec::new(),
             )

@@ -123,6 +123,7 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
         Kind::ResourceState if from == Some("Online") && detail.contains("Offline") => {
             Class::Offline
         }
+        Kind::RoleState if detail == "Offline" && offline::is_move(logs, fact) => Class::Offline,
         Kind::ReplicaState if from == Some("PRIMARY_NORMAL") => Class::Offline,
         Kind::WindowsService if is_sql && detail == "stopped" => Class::Offline,
         Kind::SqlEnded if sql::follows_error(logs, fact) => Class::Failure,

@@ -1,6 +1,6 @@
 //! Explains roles and services that went offline without a row of failure.
 
-use logs::{Fact, Kind};
+use logs::{Fact, Kind, Logs};
 
 use super::roles::MORE_LOGS;
 use super::{Burst, becomes_failed};
@@ -13,12 +13,21 @@ use crate::{Cause, Certainty, Class};
 const AROUND: i64 = 300;
 const RETURN_MAX: i64 = 3_600;
 
+/// Returns whether a role that an event shows offline is on its way to another node.
+pub(super) fn is_move(logs: &Logs, offline: &Fact) -> bool {
+    let mut near = forwards(logs, offline.at.plus(-AROUND), offline.at.plus(AROUND));
+    near.any(|it| it.kind == Kind::RoleMoved && it.role == offline.role)
+}
+
 /// Explains a resource that was taken offline and came back, with no failure that may be its
 /// role's.
 fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<Finding<'a>> {
-    let first = Some(burst.facts[0]).filter(|it| it.kind == Kind::ResourceState)?;
-    let is_own =
-        |it: &Fact| it.subject == first.subject || it.role.is_some() && it.role == first.role;
+    let first = Some(burst.facts[0])
+        .filter(|it| matches!(it.kind, Kind::ResourceState | Kind::RoleState))?;
+    let is_own = |it: &Fact| {
+        it.subject.is_some() && it.subject == first.subject
+            || it.role.is_some() && it.role == first.role
+    };
     let is_request = |it: &Fact| {
         it.kind == Kind::MoveRequested || it.kind == Kind::RoleMoved && it.detail.is_some()
     };

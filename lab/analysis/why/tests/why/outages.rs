@@ -259,3 +259,19 @@ fn a_move_in_events_has_the_downtime_from_offline_to_online() {
     ]);
     assert_eq!(outage.seconds, Some(7.0));
 }
+
+#[test]
+fn a_move_in_events_is_an_incident_of_its_own_after_a_failure() {
+    let report = report(&[
+        "1 n1 FailoverClustering 1135 The node 'n2' was removed from the active list",
+        "1801 n1 FailoverClustering 1641 role 'g' is moving from cluster node 'n1' to node 'n2'",
+        "1802 n1 FailoverClustering 1204 successfully brought the clustered role 'g' offline",
+        "1809 n2 FailoverClustering 1201 successfully brought the clustered role 'g' online",
+    ]);
+    let moved = &report.incidents[1];
+    assert_eq!(
+        (moved.class, moved.outages[0].seconds),
+        (Class::None, Some(7.0)),
+        "{report}"
+    );
+}
