@@ -108,6 +108,7 @@ def logs_are_explained(suite, page):
     drop(page, saved_by_powershell(suite, path))
     report = json.loads(suite.looksalive("why", path, "--format", "json"))
     page.sees("#incidents", report["incidents"][0]["summary"])
+    page.sees("#down", report["recovery"]["steps"][-1]["commands"][0])
     with zipfile.ZipFile(f"{suite.folder}/logs.zip", "w", zipfile.ZIP_DEFLATED) as archive:
         archive.write(path, "cluster.log")
     drop(page, archive.filename)

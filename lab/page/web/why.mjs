@@ -39,7 +39,7 @@ function StillDown({ overview, report: { recovery } }) {
 function Incidents({ report, headings, text }) {
   return html`<section id="incidents" aria-label="What happened"><h2>What happened</h2>
     <ol>${report.incidents.map((incident, at) =>
-      html`<${IncidentItem} incident=${incident} heading=${headings[at][0]} outages=${headings[at][1]} />`)}</ol>
+      html`<${IncidentItem} incident=${incident} heading=${`Incident ${at + 1}: ${headings[at][0]}`} outages=${headings[at][1]} />`)}</ol>
     ${report.notes.map((it) => html`<p class="small">${it}</p>`)}
     <details><summary>The whole report, with timelines and what was assumed</summary><pre tabindex="0">${text}</pre></details>
     <div class="options"><${Download} text=${text} file="why.txt" /></div>

@@ -260,8 +260,11 @@ impl<'a> Scene<'a> {
             }
             None => NO_QUORUM.to_owned(),
         };
+        let mut survivors = Vec::from_iter(losses.values().copied());
+        survivors.sort_by_key(|it| std::cmp::Reverse(it.at));
+        let survivors = survivors.iter().filter_map(|it| it.node.as_deref());
         Some(Down {
-            survivors: losses.keys().flatten().map(|it| (*it).to_owned()).collect(),
+            survivors: survivors.map(str::to_owned).collect(),
             ..self.down(first, DownKind::Cluster, None, &state)
         })
     }

@@ -70,7 +70,8 @@ pub struct Down {
     /// The resource of a volume or witness, or the node of a replica.
     #[serde(skip)]
     pub(crate) part: Option<String>,
-    /// For the cluster, the nodes that run without quorum.
+    /// For the cluster, the nodes that run without quorum. The first was a member last, and so has
+    /// the newest configuration.
     #[serde(skip)]
     pub(crate) survivors: Vec<String>,
 }

@@ -190,6 +190,15 @@ fn what_a_row_shows_back_is_not_down() {
 }
 
 #[test]
+fn quorum_is_forced_on_the_node_that_was_a_member_last() {
+    let report = report(&[QUORUM, &QUORUM.replace("920 n1", "990 n3")]);
+    assert_eq!(
+        steps(&report).last().unwrap().0,
+        "Start-ClusterNode -Name 'n3' -ForceQuorum"
+    );
+}
+
+#[test]
 fn names_stay_text_in_commands() {
     let report = report(&["5 [RHS] Online for resource a'; Stop-Cluster # failed."]);
     assert_eq!(
