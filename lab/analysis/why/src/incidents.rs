@@ -9,6 +9,7 @@ use logs::{Kind, Logs, Time};
 use crate::attribution::{self, Candidate};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
+use crate::objects::keeps_name_offline;
 use crate::replay::Setting;
 use crate::{Cause, Certainty, Class, Incident, Outage, Row, consequences, outages, timeline};
 
@@ -176,6 +177,7 @@ impl<'a> Chain<'a> {
             {
                 Harm::QuorumLost
             }
+            _ if self.root.rows().any(keeps_name_offline) => Harm::Failure,
             _ if self
                 .findings()
                 .all(|it| matches!(it.class, Class::Network | Class::Name | Class::Error)) =>

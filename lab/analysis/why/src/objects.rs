@@ -88,6 +88,11 @@ pub(crate) fn is_online(fact: &Fact) -> bool {
         ) && matches!(fact.detail.as_deref(), Some("Online" | "PRIMARY_NORMAL"))
 }
 
+/// Returns whether an error of a network name's account keeps that name offline. Most do not.
+pub(crate) fn keeps_name_offline(fact: &Fact) -> bool {
+    fact.kind == Kind::NameAccount && fact.text().contains("cannot be brought online")
+}
+
 /// Returns whether a row says that a whole role is online.
 pub(crate) fn is_role_online(fact: &Fact) -> bool {
     fact.kind == Kind::RoleState && is_online(fact)

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use logs::{Fact, Kind, Logs, Name, Time};
 
 use super::AFTERMATH;
+use crate::objects::keeps_name_offline;
 use crate::resources::is_sql_server;
 use crate::{Outage, Period};
 
@@ -50,6 +51,7 @@ pub(super) fn change(fact: &Fact) -> Option<Change<'_>> {
         (Kind::LeaseExpired | Kind::OnlineFailed | Kind::HostRestarted, _) => {
             Change::Down(resource)
         }
+        _ if keeps_name_offline(fact) => Change::Down(resource),
         (Kind::ThresholdReached, _) | (Kind::RoleState, "Offline") => Change::Down(None),
         _ => return None,
     })

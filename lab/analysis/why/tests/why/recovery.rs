@@ -182,6 +182,10 @@ fn what_a_row_shows_back_is_not_down() {
     );
     let quarantine = "5 n1 FailoverClustering 1672 The node 'n2' has been quarantined.";
     assert_eq!(kinds(&[quarantine]), [DownKind::QuarantinedNode]);
+    let name = "5 n1 FailoverClustering 1207 resource 'x' could not be updated in domain";
+    assert_eq!(kinds(&[name]), []);
+    let refusal = name.replace("could", "cannot be brought online. It could");
+    assert_eq!(kinds(&[&refusal]), [DownKind::Resource]);
     assert_eq!(kinds(&[FAILED]), [DownKind::Role]);
     assert_eq!(kinds(&[FAILED, BACK]), []);
     // The others run on without the node that lost quorum.
