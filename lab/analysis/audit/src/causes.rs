@@ -239,8 +239,8 @@ impl Harm<'_> {
     }
 
     fn members(&self) -> impl Iterator<Item = &String> {
-        let nodes = self.baseline.snapshot.iter().flat_map(|it| &it.nodes);
-        nodes.filter(|it| it.state.is_member()).map(|it| &it.name)
+        let members = self.baseline.snapshot.iter().flat_map(|it| it.members());
+        members.map(|it| &it.name)
     }
 
     fn is_down(&self, network: &String) -> bool {

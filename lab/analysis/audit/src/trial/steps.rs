@@ -73,8 +73,8 @@ pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -
         .ties(failure)
         .into_iter()
         .map(|it| (Some("a tie of votes is broken the wrong way"), it));
-    let is_race =
-        failure.has(&[Split, Network]) || (failure.has(&[Adapter]) && scene.members().count() == 2);
+    let is_race = failure.has(&[Split, Network])
+        || (failure.has(&[Adapter]) && scene.snapshot.members().count() == 2);
     let offsets = OFFSETS
         .iter()
         .filter(|_| is_race && snapshot.witness().is_some());
@@ -97,15 +97,12 @@ pub(crate) fn witness_fault(snapshot: &Snapshot) -> Option<Step> {
 }
 
 impl Scene<'_> {
-    fn members(&self) -> impl Iterator<Item = &admin::snapshot::NodeInfo> + Clone {
-        self.snapshot.nodes.iter().filter(|it| it.state.is_member())
-    }
-
     fn steps(&self, part: &Part) -> Vec<Step> {
         let (nodes, object) = (list(part.nodes.iter()), quote(&part.object));
         let others = || {
             list(
-                self.members()
+                self.snapshot
+                    .members()
                     .map(|it| &it.name)
                     .filter(|it| !part.nodes.contains(it)),
             )
@@ -194,7 +191,7 @@ impl Scene<'_> {
             return vec![(None, Vec::new())];
         };
         let in_node = |is_hit: bool| {
-            let mut nodes = self.members().map(|it| &it.name);
+            let mut nodes = self.snapshot.members().map(|it| &it.name);
             let node =
                 nodes.find(|it| failure.parts.iter().any(|p| p.nodes.contains(it)) == is_hit)?;
             let fault = format!("{{ array: {pool}, do: fail-drives, on: {node} }}");
@@ -229,6 +226,7 @@ impl Scene<'_> {
             return Vec::new();
         }
         let voters = self
+            .snapshot
             .members()
             .filter(|it| it.properties.get("NodeWeight") != Some(&Value::Number(0)));
         let side = |is_hit| {

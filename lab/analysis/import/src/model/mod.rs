@@ -206,7 +206,7 @@ impl Model {
 
     /// Returns the nodes that are up or paused.
     pub(crate) fn members(&self) -> impl Iterator<Item = &NodeInfo> + Clone {
-        self.snapshot.nodes.iter().filter(|it| it.state.is_member())
+        self.snapshot.members()
     }
 
     pub(crate) fn has_working_witness(&self) -> bool {

@@ -5,15 +5,6 @@ use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value}
 
 use super::{Down, DownKind, Evidence};
 
-/// Returns the names of the nodes that are up or paused.
-pub(crate) fn members(listing: &Snapshot) -> impl Iterator<Item = &String> {
-    listing
-        .nodes
-        .iter()
-        .filter(|it| it.state.is_member())
-        .map(|it| &it.name)
-}
-
 pub(crate) fn resources_of<'s>(
     listing: &'s Snapshot,
     role: &'s str,
@@ -31,12 +22,17 @@ fn is_stranded(listing: &Snapshot, role: &GroupInfo) -> bool {
         .properties
         .get("PersistentState")
         .and_then(Value::number);
-    let has_owner = || members(listing).any(|it| role.owner.as_ref() == Some(it));
+    let has_owner = || {
+        listing
+            .members()
+            .any(|it| role.owner.as_ref() == Some(&it.name))
+    };
     role.state == GroupState::Offline
         && is_meant_to_run.is_none_or(|it| it != 0)
         && (role.owner.is_some() && !has_owner()
-            || !members(listing)
-                .any(|node| resources_of(listing, &role.name).all(|it| it.allows(node))))
+            || !listing
+                .members()
+                .any(|node| resources_of(listing, &role.name).all(|it| it.allows(&node.name))))
 }
 
 /// Returns what is down in a listing. What an administrator has stopped is not, except for a node
@@ -64,12 +60,13 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
         };
         all.extend((!is_volume(&role.name)).then(|| down(DownKind::Role, &role.name, state)));
     }
+    let witness = listing.witness();
     for resource in &listing.resources {
         let (name, has_failed) = (&resource.name, resource.state == ResourceState::Failed);
         let is_of_role =
             |it: &Down| it.kind == DownKind::Role && it.name.as_ref() == Some(&resource.group);
         let kind = match () {
-            () if listing.witness() == Some(resource) => (has_failed
+            () if witness == Some(resource) => (has_failed
                 || resource.state == ResourceState::Offline)
                 .then_some(DownKind::Witness),
             () if resource.shared_volume => has_failed.then_some(DownKind::Volume),
@@ -88,7 +85,7 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
             );
             if is_stalled
                 && resource.state == ResourceState::Online
-                && members(listing).any(|it| *it == replica.node)
+                && listing.members().any(|it| it.name == replica.node)
             {
                 let state = format!("does not synchronize on {}", replica.node);
                 let down = down(DownKind::SuspendedReplica, &resource.group, &state);
@@ -165,7 +162,7 @@ pub(super) fn is_up(listing: &Snapshot, down: &Down) -> bool {
     match down.kind {
         DownKind::Cluster => true,
         DownKind::Node | DownKind::QuarantinedNode if down.name.is_none() => true,
-        DownKind::Node | DownKind::QuarantinedNode => members(listing).any(|it| it == name),
+        DownKind::Node | DownKind::QuarantinedNode => listing.members().any(|it| it.name == name),
         DownKind::Witness => listing.witness().is_none_or(|it| is_online(&it.name)),
         DownKind::Volume => down.part.as_deref().is_some_and(is_online),
         DownKind::Role => listing

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::Incident;
 
-pub(crate) use listed::{members, resources_of};
+pub(crate) use listed::resources_of;
 
 /// The kinds of objects that may be down, in the order in which they depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -9,7 +9,7 @@ use import::kind_of;
 use super::Step;
 use super::plan::{Plan, names, node_name};
 use crate::finding::and;
-use crate::present::{members, resources_of};
+use crate::present::resources_of;
 use crate::{Down, DownKind};
 
 impl<'a> Plan<'a> {
@@ -32,7 +32,8 @@ impl<'a> Plan<'a> {
         };
         self.listing
             .into_iter()
-            .flat_map(members)
+            .flat_map(admin::Snapshot::members)
+            .map(|it| &it.name)
             .filter(|it| !is_down(it))
             .collect()
     }

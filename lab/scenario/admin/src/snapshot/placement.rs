@@ -1,6 +1,6 @@
 //! Where nodes are, and where resources may run.
 
-use super::{ResourceInfo, Snapshot};
+use super::{NodeInfo, ResourceInfo, Snapshot};
 use crate::FaultDomainKind;
 
 impl ResourceInfo {
@@ -12,6 +12,11 @@ impl ResourceInfo {
 }
 
 impl Snapshot {
+    /// Returns the nodes that are up or paused.
+    pub fn members(&self) -> impl Iterator<Item = &NodeInfo> + Clone {
+        self.nodes.iter().filter(|it| it.state.is_member())
+    }
+
     /// Returns the name of the site, rack or chassis that contains a node.
     #[must_use]
     pub fn domain_of(&self, node: &str, kind: FaultDomainKind) -> Option<&String> {
