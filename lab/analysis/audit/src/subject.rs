@@ -186,6 +186,11 @@ impl Subject {
             .map_or(&resource.name, |it| it.real_resource(resource))
     }
 
+    /// Returns whether the lab's `name` of a node or group stands for `real`, in any case.
+    pub(crate) fn stands_for(&self, name: &str, real: &str) -> bool {
+        self.name(name).to_lowercase() == real.to_lowercase()
+    }
+
     /// Returns the name that a node, network, site or group of the lab has in the real cluster.
     #[must_use]
     pub fn name<'a>(&'a self, name: &'a str) -> &'a str {

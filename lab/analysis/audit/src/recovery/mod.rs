@@ -113,18 +113,14 @@ impl<'a> DamagedCopy<'a> {
         }
     }
 
-    fn is(&self, own: &str, real: &str) -> bool {
-        self.subject.name(own).to_lowercase() == real.to_lowercase()
-    }
-
     fn node(&self, real: &str) -> Option<&String> {
         let mut names = self.snapshot.nodes.iter().map(|it| &it.name);
-        names.find(|it| self.is(it, real))
+        names.find(|it| self.subject.stands_for(it, real))
     }
 
     fn role(&self, real: &str) -> Option<&String> {
         let mut names = self.snapshot.groups.iter().map(|it| &it.name);
-        names.find(|it| self.is(it, real))
+        names.find(|it| self.subject.stands_for(it, real))
     }
 
     fn resource(&self, real: &str) -> Option<&ResourceInfo> {

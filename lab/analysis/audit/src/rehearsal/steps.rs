@@ -84,7 +84,10 @@ impl<'a> Scene<'a> {
             Fault::Resource(name, fault) => vec![self.of_resource(name.as_deref(), *fault)?],
             Fault::Move(name) => {
                 let mut roles = self.baseline.roles.values().map(|role| &role.name);
-                let role = roles.find(|role| name.as_ref().is_none_or(|it| self.is(role, it)));
+                let role = roles.find(|role| {
+                    name.as_ref()
+                        .is_none_or(|it| self.subject.stands_for(role, it))
+                });
                 let role = quote(role.ok_or_else(|| lacks("such role"))?);
                 return Ok(vec![Step::Do(format!("{{ do: move, role: {role} }}"))]);
             }
@@ -127,7 +130,7 @@ impl<'a> Scene<'a> {
                     .incident
                     .roles
                     .iter()
-                    .any(|real| self.is(&role.name, real))
+                    .any(|real| self.subject.stands_for(&role.name, real))
         });
         let moves = Vec::from_iter(moved.map(|role| {
             let mut own = self
@@ -173,17 +176,13 @@ impl<'a> Scene<'a> {
         })))
     }
 
-    /// Returns whether the lab's `name` stands for the name `real` in the real cluster.
-    fn is(&self, name: &str, real: &str) -> bool {
-        self.subject.name(name).eq_ignore_ascii_case(real)
-    }
-
     /// Returns the nodes of the fault, and the other members.
     fn sides(&self) -> Result<(Vec<&'a NodeInfo>, Vec<&'a NodeInfo>), Error> {
         let find = |real: &String| {
             let mut nodes = self.snapshot.nodes.iter();
             let by_number = |node: &NodeInfo| *real == format!("node {}", node.id);
-            let found = nodes.find(|node| self.is(&node.name, real) || by_number(node));
+            let found =
+                nodes.find(|node| self.subject.stands_for(&node.name, real) || by_number(node));
             found.ok_or_else(|| lacks(&format!("node that the logs call {real}")))
         };
         let inside = self.incident.fault.nodes().iter().map(find);
