@@ -39,7 +39,7 @@ pub use accepted::Accepted;
 pub use copies::DataAtRisk;
 pub use failure::FailureKind;
 pub use pauses::StoragePause;
-pub use recovery::{Action, Attempt, DamagedCopy, Target};
+pub use recovery::{Action, Attempt, DamagedCopy, Replica, Target};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use remedy::string as powershell_string;
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};

@@ -88,7 +88,7 @@ impl Zones {
         subject: &Subject,
         snapshot: &Snapshot,
     ) -> Result<Location, Error> {
-        let is_it = |it: &str| subject.name(it).eq_ignore_ascii_case(name);
+        let is_it = |it: &str| subject.stands_for(it, name);
         let node = snapshot
             .nodes
             .iter()

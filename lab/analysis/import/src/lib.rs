@@ -38,7 +38,7 @@ pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::{INPUT_BYTES_MAX, Input, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
-pub use snapshot::replicas::SERVERS;
+pub use snapshot::replicas::server_of;
 pub use timers::StorageTimers;
 pub use unknown::{Fact, Unknown};
 pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};

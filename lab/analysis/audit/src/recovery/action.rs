@@ -1,6 +1,41 @@
 //! What an administrator does to bring a cluster back, and the objects that it brings back.
 
-use crate::remedy::string;
+use admin::Snapshot;
+use import::server_of;
+
+use crate::remedy::{group_path, string};
+
+/// The replica of an availability group on one node. Its names are those of the real cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replica {
+    /// The role of the availability group.
+    pub role: String,
+    /// The node.
+    pub node: String,
+    /// The path of the group under `SQLSERVER:`, on the instance of this replica.
+    path: String,
+    /// Whether the cluster is a lab, whose shell cannot list databases.
+    is_in_lab: bool,
+}
+
+impl Replica {
+    /// Returns the replicas that a listing shows on a node, which is named in any case.
+    pub fn on<'a>(listing: &'a Snapshot, node: &'a str) -> impl Iterator<Item = Self> + 'a {
+        let is_in_lab = !listing.lab.is_empty();
+        listing.resources.iter().filter_map(move |group| {
+            let mut nodes = group.replicas.iter().flatten().map(|it| &it.node);
+            let node = nodes.find(|it| it.to_lowercase() == node.to_lowercase())?;
+            // SQL Server names the resource after the group; a lab names the role so.
+            let name = if is_in_lab { &group.group } else { &group.name };
+            Some(Self {
+                role: group.group.clone(),
+                node: node.clone(),
+                path: group_path(server_of(group, node), name),
+                is_in_lab,
+            })
+        })
+    }
+}
 
 /// An object that may be down. Its names are those of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,6 +50,8 @@ pub enum Target {
     Role(String),
     /// A resource.
     Resource(String),
+    /// A secondary replica, which is down while it receives no changes.
+    Replica(Replica),
 }
 
 /// A command of an administrator. Its names are those of the real cluster.
@@ -34,31 +71,12 @@ pub enum Action {
     SetOwners(String, Vec<String>),
     /// Forms a cluster of one node, without enough votes.
     ForceQuorum(String),
-    /// Makes the replica of an availability group on a node its primary, even if it is behind.
-    ForceFailover {
-        /// The availability group.
-        role: String,
-        /// The node of the replica.
-        node: String,
-    },
-    /// Lets the suspended replica of an availability group catch up.
-    ResumeReplica {
-        /// The availability group.
-        role: String,
-        /// The node of the replica.
-        node: String,
-        /// Whether the cluster is a lab, whose shell cannot list databases.
-        is_in_lab: bool,
-    },
+    /// Makes a replica the primary, even if it is behind.
+    ForceFailover(Replica),
+    /// Lets a suspended replica catch up.
+    ResumeReplica(Replica),
     /// A line of PowerShell that the simulator cannot play.
     Other(String),
-}
-
-/// Returns the path of an availability group in the default instance of a node.
-fn sql_path(role: &str, node: &str, below: &str) -> String {
-    string(&format!(
-        r"SQLSERVER:\SQL\{node}\DEFAULT\AvailabilityGroups\{role}{below}"
-    ))
 }
 
 impl Action {
@@ -79,24 +97,17 @@ impl Action {
                 string(resource),
                 Vec::from_iter(nodes.iter().map(|it| string(it))).join(", ")
             ),
-            Self::ForceFailover { role, node } => {
-                let path = sql_path(role, node, "");
-                format!("Switch-SqlAvailabilityGroup -Path {path} -AllowDataLoss")
+            Self::ForceFailover(it) => format!(
+                "Switch-SqlAvailabilityGroup -Path {} -AllowDataLoss",
+                string(&it.path)
+            ),
+            Self::ResumeReplica(it) if it.is_in_lab => {
+                format!("Resume-SqlAvailabilityDatabase -Path {}", string(&it.path))
             }
-            Self::ResumeReplica {
-                role,
-                node,
-                is_in_lab: true,
-            } => {
-                format!(
-                    "Resume-SqlAvailabilityDatabase -Path {}",
-                    sql_path(role, node, "")
-                )
-            }
-            Self::ResumeReplica { role, node, .. } => {
-                let path = sql_path(role, node, r"\AvailabilityDatabases");
-                format!("Get-ChildItem {path} | Resume-SqlAvailabilityDatabase")
-            }
+            Self::ResumeReplica(it) => format!(
+                "Get-ChildItem {} | Resume-SqlAvailabilityDatabase",
+                string(&format!(r"{}\AvailabilityDatabases", it.path))
+            ),
             Self::Other(line) => line.clone(),
         }
     }

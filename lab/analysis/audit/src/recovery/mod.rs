@@ -1,23 +1,25 @@
 //! Plays an administrator's commands on a copy of a cluster of which some objects are down.
 
 mod action;
+mod steps;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use admin::Snapshot;
 use admin::snapshot::ResourceInfo;
 use base::{GroupId, ResourceId, ResourceState};
-use file::edit::quote;
+use file::model::ReplicaState;
 use play::{Backend, serving};
 use sim::Session;
 
 use crate::Error;
 use crate::baseline::Baseline;
-use crate::remedy::path;
 use crate::subject::Subject;
-use crate::trial::{Step, list, perform, witness_fault};
+use crate::trial::{Step, perform};
+use steps::power_off;
 
-pub use action::{Action, Target};
+pub use action::{Action, Replica, Target};
 
 /// The time in which the cluster notices the damage, and gives up waiting for votes.
 const DAMAGE_SHOWS: Duration = Duration::from_secs(180);
@@ -63,12 +65,20 @@ impl<'a> DamagedCopy<'a> {
             baseline,
         };
         copy.stopped = down.iter().filter_map(|it| copy.role_of(it)).collect();
+        let replicas = Vec::from_iter(down.iter().filter_map(|it| match it {
+            Target::Replica(replica) => Some(replica),
+            _ => None,
+        }));
+        let roles = BTreeSet::from_iter(replicas.iter().map(|it| &it.role));
+        let suspensions = roles.iter().filter_map(|it| copy.suspend(it, &replicas));
         let stops = down.iter().filter_map(|it| copy.stop(it));
         let nodes = down.iter().filter_map(|it| match it {
             Target::Node(node) => copy.node(node),
             _ => None,
         });
-        let steps = stops
+        let steps = suspensions
+            .flatten()
+            .chain(stops)
             .chain(Some(Step::Run(DAMAGE_SHOWS)))
             .chain(power_off(nodes));
         copy.damage(&Vec::from_iter(steps))?;
@@ -84,18 +94,6 @@ impl<'a> DamagedCopy<'a> {
         steps
             .try_for_each(|it| perform(&mut self.session, it).map(drop))
             .map_err(Error::Lab)
-    }
-
-    /// Returns the step that takes a witness, role or resource down.
-    fn stop(&self, target: &Target) -> Option<Step> {
-        let (key, name) = match target {
-            _ if self.is_up(&self.session, target) != Some(true) => return None,
-            Target::Cluster | Target::Node(_) => return None,
-            Target::Witness => return witness_fault(&self.snapshot),
-            Target::Role(role) => ("role", quote(self.role(role)?)),
-            Target::Resource(name) => ("resource", path(self.resource(name)?)),
-        };
-        Some(Step::Do(format!("{{ do: offline, {key}: {name} }}")))
     }
 
     /// Returns whether the copy has an object, and that is down.
@@ -126,6 +124,11 @@ impl<'a> DamagedCopy<'a> {
     fn resource(&self, real: &str) -> Option<&ResourceInfo> {
         let mut all = self.snapshot.resources.iter();
         all.find(|it| self.subject.resource_name(it).to_lowercase() == real.to_lowercase())
+    }
+
+    fn availability_group(&self, role: &str) -> Option<&ResourceInfo> {
+        let (role, mut all) = (self.role(role)?, self.snapshot.resources.iter());
+        all.find(|it| it.group == *role && it.replicas.is_some())
     }
 
     fn resource_id(&self, resource: &ResourceInfo) -> Option<ResourceId> {
@@ -165,64 +168,20 @@ impl<'a> DamagedCopy<'a> {
             Target::Witness => is_online(self.snapshot.witness()?)?,
             Target::Role(_) => serving::group(world, self.role_of(target)?).is_ok(),
             Target::Resource(name) => is_online(self.resource(name)?)?,
+            Target::Replica(replica) => {
+                let group = self.resource_id(self.availability_group(&replica.role)?)?;
+                let node = world.plan.names.node(self.node(&replica.node)?)?;
+                matches!(
+                    world
+                        .outside
+                        .products()
+                        .availability_group(group)?
+                        .state(node),
+                    ReplicaState::Synchronized | ReplicaState::Synchronizing
+                )
+            }
         })
     }
-
-    /// Returns the steps of a lab file for a command; `None` if the copy cannot play it.
-    fn steps(&self, action: &Action) -> Option<Vec<Step>> {
-        let act = |keys: String| Step::Do(format!("{{ do: {keys} }}"));
-        let start = |node: &str, option: &str| {
-            let node = quote(self.node(node)?);
-            let power = Step::Fault(format!("{{ node: {node}, do: power-on }}"));
-            Some(vec![power, act(format!("start, node: {node}{option}"))])
-        };
-        Some(vec![match action {
-            Action::StartNode(node) => return start(node, ""),
-            Action::ClearQuarantine(node) => return start(node, ", clear-quarantine: true"),
-            Action::ForceQuorum(node) => return start(node, ", force-quorum: true"),
-            Action::ResumeNode(node) => act(format!("resume, node: {}", quote(self.node(node)?))),
-            Action::StartRole(role) => act(format!("online, role: {}", quote(self.role(role)?))),
-            Action::StartResource(name) => {
-                let resource = self.resource(name)?;
-                let repair =
-                    (self.snapshot.witness() == Some(resource)).then(|| act("heal".into()));
-                let online = act(format!("online, resource: {}", path(resource)));
-                return Some(repair.into_iter().chain([online]).collect());
-            }
-            Action::SetOwners(name, nodes) => {
-                let nodes = nodes
-                    .iter()
-                    .map(|it| self.node(it))
-                    .collect::<Option<Vec<_>>>()?;
-                // The copy gives all resources of a role the owners that they have in common.
-                let group = &self.resource(name)?.group;
-                let own = self
-                    .snapshot
-                    .resources
-                    .iter()
-                    .filter(|it| it.group == *group);
-                let nodes = list(nodes.into_iter());
-                let allow = |it| act(format!("own, resource: {}, node: {nodes}", path(it)));
-                return Some(own.map(allow).collect());
-            }
-            Action::ForceFailover { role, node } => {
-                let (role, node) = (quote(self.role(role)?), quote(self.node(node)?));
-                act(format!(
-                    "failover, role: {role}, to: {node}, allow-data-loss: true"
-                ))
-            }
-            Action::ResumeReplica { .. } | Action::Other(_) => return None,
-        }])
-    }
-}
-
-fn power_off<'n>(nodes: impl Iterator<Item = &'n String>) -> Option<Step> {
-    let mut nodes = nodes.peekable();
-    nodes.peek()?;
-    Some(Step::Fault(format!(
-        "{{ node: {}, do: power-off }}",
-        list(nodes)
-    )))
 }
 
 impl Attempt<'_, '_> {

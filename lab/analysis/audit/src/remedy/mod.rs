@@ -17,6 +17,7 @@ use import::some_of;
 use crate::baseline::Baseline;
 use crate::subject::Subject;
 
+pub(crate) use replicas::group_path;
 pub(crate) use timers::Timer;
 
 /// A change, and the weakness that it removes.

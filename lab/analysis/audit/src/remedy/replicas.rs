@@ -1,10 +1,10 @@
 //! Remedies for availability groups. Automatic failover needs the primary and a secondary, its
 //! partner, to be synchronous and automatic, and the partner to be synchronized.
 
+use admin::ReplicaState;
 use admin::snapshot::{ReplicaInfo, ResourceInfo};
-use admin::{ReplicaState, Value};
 use file::edit::quote;
-use import::{SERVERS, kind_of, some_of};
+use import::{kind_of, server_of, some_of};
 
 use super::{Change, Remedy, Search, for_roles, string};
 
@@ -166,8 +166,10 @@ impl<'a> Search<'a> {
     fn lines(&self, partner: &Partner<'_>) -> Vec<String> {
         let group = partner.group;
         let line = |node: &String| {
-            let (group_path, replica) =
-                (self.group_path(group, partner.primary), server(group, node));
+            let (group_path, replica) = (
+                self.group_path(group, partner.primary),
+                server_of(group, node),
+            );
             let path = format!(
                 r"{group_path}\AvailabilityReplicas\{}",
                 replica.replace('\\', "%5C")
@@ -191,14 +193,8 @@ impl<'a> Search<'a> {
 
     /// Returns the PowerShell path of an availability group under `SQLSERVER:`, on the server of
     /// its primary replica.
-    fn group_path(&self, group: &ResourceInfo, primary: &String) -> String {
-        let (server, name) = (server(group, primary), self.subject.resource_name(group));
-        let instance = if server.contains('\\') {
-            ""
-        } else {
-            r"\DEFAULT"
-        };
-        format!(r"SQLSERVER:\SQL\{server}{instance}\AvailabilityGroups\{name}")
+    fn group_path(&self, group: &ResourceInfo, primary: &str) -> String {
+        group_path(server_of(group, primary), self.subject.resource_name(group))
     }
 
     /// Lowers the number of required secondaries to one less than a group's synchronous
@@ -239,17 +235,14 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Returns SQL Server's name for the replica on a node.
-fn server<'a>(group: &'a ResourceInfo, node: &'a String) -> &'a str {
-    let at = group
-        .replicas
-        .iter()
-        .flatten()
-        .position(|it| it.node == *node);
-    match (group.private.get(SERVERS), at) {
-        (Some(Value::Texts(servers)), Some(at)) => servers.get(at).unwrap_or(node),
-        _ => node,
-    }
+/// Returns the PowerShell path of an availability group on a server, which may name an instance.
+pub(crate) fn group_path(server: &str, group: &str) -> String {
+    let instance = if server.contains('\\') {
+        ""
+    } else {
+        r"\DEFAULT"
+    };
+    format!(r"SQLSERVER:\SQL\{server}{instance}\AvailabilityGroups\{group}")
 }
 
 fn replica<'a>(group: &'a ResourceInfo, node: &String) -> Option<&'a ReplicaInfo> {

@@ -4,6 +4,7 @@ use admin::snapshot::{GroupInfo, ReplicaInfo};
 use admin::{ReplicaRole, ReplicaState};
 
 use super::Model;
+use crate::snapshot::replicas::SERVERS;
 
 impl Model {
     /// Adapts the replicas of one availability group, and returns the possible owners to set on its
@@ -18,7 +19,7 @@ impl Model {
         let resource = &mut self.snapshot.resources[at];
         let partners = || possible.iter().map(|it| partner(it)).collect();
         let mut replicas = resource.replicas.take().unwrap_or_else(partners);
-        resource.private.remove(crate::SERVERS);
+        resource.private.remove(SERVERS);
         if let Some(owner) = group
             .owner
             .as_ref()

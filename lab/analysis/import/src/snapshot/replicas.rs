@@ -14,9 +14,23 @@ use crate::record::{Place, Problem, Record, USE_COLLECTOR, may_be_same};
 
 /// A private property that the import adds to an availability group: the server names of its
 /// replicas, in order, such as `oak\SALES`.
-pub const SERVERS: &str = "ReplicaServers";
+pub(crate) const SERVERS: &str = "ReplicaServers";
 /// A private property that marks an availability group with replicas whose modes are not listed.
 pub(crate) const MODES_UNLISTED: &str = "ReplicaModesUnlisted";
+
+/// Returns SQL Server's name for the replica that an availability `group` has on a node, such as
+/// `oak\SALES`. Without a listed name, that is the node's.
+#[must_use]
+pub fn server_of<'a>(group: &'a ResourceInfo, node: &'a str) -> &'a str {
+    let mut replicas = group.replicas.iter().flatten();
+    match (
+        group.private.get(SERVERS),
+        replicas.position(|it| it.node == node),
+    ) {
+        (Some(Value::Texts(servers)), Some(at)) => servers.get(at).map_or(node, String::as_str),
+        _ => node,
+    }
+}
 
 /// The columns that may name a replica's server, by priority. ComputerName is last, because in
 /// dbatools it is the server that was queried.

@@ -2,6 +2,7 @@
 
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
+use audit::Replica;
 
 use super::{Down, DownKind, Evidence};
 
@@ -88,7 +89,9 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
                 && listing.members().any(|it| it.name == replica.node)
             {
                 let state = format!("does not synchronize on {}", replica.node);
-                let down = down(DownKind::SuspendedReplica, &resource.group, &state);
+                let mut down = down(DownKind::SuspendedReplica, &resource.group, &state);
+                down.replica =
+                    Replica::on(listing, &replica.node).find(|it| it.role == resource.group);
                 all.push(down.with_part(Some(&replica.node)));
             }
         }
@@ -118,6 +121,11 @@ pub(super) fn identify(listing: &Snapshot, down: &mut Down) {
             .witness()
             .map(|it| it.name.clone())
             .or(down.part.take());
+    }
+    if let (DownKind::SuspendedReplica, Some(node)) = (down.kind, &down.part) {
+        // The rows name a database, and a listing does not say which group has it.
+        let mut replicas = Replica::on(listing, node);
+        down.replica = replicas.next().filter(|_| replicas.next().is_none());
     }
     let Some(name) = down.name.clone() else {
         return;

@@ -4,7 +4,7 @@ mod listed;
 mod logged;
 
 use admin::Snapshot;
-use audit::Target;
+use audit::{Replica, Target};
 use logs::{Logs, Time};
 use serde::Serialize;
 
@@ -74,6 +74,9 @@ pub struct Down {
     /// the newest configuration.
     #[serde(skip)]
     pub(crate) survivors: Vec<String>,
+    /// For a suspended replica or database, its replica in the listing.
+    #[serde(skip)]
+    pub(crate) replica: Option<Replica>,
 }
 
 impl Down {
@@ -87,6 +90,7 @@ impl Down {
             state: state.to_owned(),
             part: None,
             survivors: Vec::new(),
+            replica: None,
         }
     }
 
@@ -105,6 +109,7 @@ impl Down {
             DownKind::Volume => Target::Resource(self.part.clone()?),
             DownKind::Role => Target::Role(name?),
             DownKind::Resource => Target::Resource(name?),
+            DownKind::SuspendedReplica => Target::Replica(self.replica.clone()?),
             _ => return None,
         })
     }
@@ -119,7 +124,13 @@ impl Down {
                 kind => (kind, name),
             }
         };
-        key(self) == key(other)
+        match self.kind {
+            // The logs name each suspended database, and the listing their replica.
+            DownKind::SuspendedReplica => {
+                self.evidence == Evidence::Listing && self.replica == other.replica
+            }
+            _ => key(self) == key(other),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 //! lose something come last.
 
 use admin::ReplicaState;
-use audit::{Action, Target, powershell_string};
+use audit::{Action, Replica, Target, powershell_string};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
 
@@ -134,7 +134,8 @@ impl<'a> Plan<'a> {
         let best = candidates
             .filter(|it| is_primary_lost || Some(&it.node) != primary)
             .min_by_key(|it| (it.state != ReplicaState::Synchronized, !it.synchronous))?;
-        let (role, node) = (role.to_owned(), best.node.clone());
+        let replica = Replica::on(listing, &best.node).find(|it| it.role == role)?;
+        let (role, node) = (role.to_owned(), &best.node);
         let text =
             format!("Only if the primary of {role} cannot be started: force a failover to {node}.");
         let risk = format!(
@@ -144,10 +145,7 @@ impl<'a> Plan<'a> {
              them."
         );
         let actions = vec![
-            Action::ForceFailover {
-                role: role.clone(),
-                node,
-            },
+            Action::ForceFailover(replica),
             Action::StartRole(role.clone()),
         ];
         Some(Step::new(text, actions, vec![Target::Role(role)]).into_alternative(Some(risk)))

@@ -106,6 +106,7 @@ impl Step {
             Target::Cluster => "the cluster or a role",
             Target::Witness => "the witness",
             Target::Node(name) | Target::Role(name) | Target::Resource(name) => name,
+            Target::Replica(_) => "the replica",
         });
         match and(names) {
             _ if self.remark.is_some() => {}
@@ -160,7 +161,7 @@ impl Recovery {
         for (index, step) in self.steps.iter_mut().enumerate() {
             progress("playing the way back", index, count);
             match step.is_alternative {
-                _ if step.actions.is_empty() => {}
+                _ if step.trial == Trial::Outside => {}
                 true => step.play(&copy, &mut copy.attempt()),
                 false => step.play(&copy, &mut attempt),
             }

@@ -34,10 +34,7 @@ impl<'a> Plan<'a> {
         steps.extend(self.start_witness());
         steps.extend(self.start_volumes());
         steps.extend(self.start_roles());
-        steps.extend(
-            self.of_kind(DownKind::SuspendedReplica)
-                .map(|it| self.resume(it)),
-        );
+        steps.extend(self.of_kind(DownKind::SuspendedReplica).map(resume));
         steps.extend(self.last_resorts());
         steps
     }
@@ -195,40 +192,32 @@ impl<'a> Plan<'a> {
                 .name,
         )
     }
+}
 
-    fn resume(&self, replica: &Down) -> Step {
-        let name = replica.name.clone().unwrap_or_default();
-        let node = replica.part.clone().unwrap_or_else(|| "SERVER".to_owned());
-        let action = if replica.evidence == Evidence::Listing {
-            let is_in_lab = self.listing.is_some_and(|it| !it.lab.is_empty());
-            Action::ResumeReplica {
-                role: name.clone(),
-                node: node.clone(),
-                is_in_lab,
-            }
-        } else {
-            let query = format!(
-                "ALTER DATABASE [{}] SET HADR RESUME",
-                name.replace(']', "]]")
-            );
-            let [node, query] = [&node, &query].map(|it| powershell_string(it));
-            Action::Other(format!(
-                "Invoke-Sqlcmd -ServerInstance {node} -Query {query} -DisableVariables"
-            ))
-        };
-        Step {
-            risk: Some(format!(
-                "After a forced failover, this discards what only {node} has. If you need that, \
-                 take a snapshot of its databases first."
-            )),
-            ..Step::new(
-                format!(
-                    "Correct what suspended {name} on {node}, such as a full disk, and resume it. \
-                     The command is for the default instance."
-                ),
-                vec![action],
-                Vec::new(),
-            )
-        }
+/// Returns the step for a replica of the listing, or for a database of the logs.
+fn resume(down: &Down) -> Step {
+    let name = down.name.as_deref().unwrap_or_default();
+    let node = down.part.as_deref().unwrap_or("SERVER");
+    let text = format!(
+        "Correct what keeps {name} on {node} from synchronizing, such as a full disk or an \
+         endpoint that is not reached. Then resume it, if it is suspended."
+    );
+    let action = down.replica.clone().map(Action::ResumeReplica);
+    let mut step = Step::new(text, Vec::from_iter(action), Vec::from_iter(down.target()));
+    if down.evidence != Evidence::Listing {
+        let query = format!(
+            "ALTER DATABASE [{}] SET HADR RESUME",
+            name.replace(']', "]]")
+        );
+        let [node, query] = [node, &query].map(powershell_string);
+        step.text += " The command is for the default instance.";
+        step.commands = vec![format!(
+            "Invoke-Sqlcmd -ServerInstance {node} -Query {query} -DisableVariables"
+        )];
     }
+    step.risk = Some(format!(
+        "After a forced failover, this discards what only {node} has. If you need that, take a \
+         snapshot of its databases first."
+    ));
+    step
 }

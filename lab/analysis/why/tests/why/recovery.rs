@@ -64,7 +64,7 @@ const TICKETS: &[(u8, &[(&str, Trial)])] = &[
     (10, &[(
         concat!("Resume-SqlAvailabilityDatabase -Path ",
             r"'SQLSERVER:\SQL\SQL1\DEFAULT\AvailabilityGroups\AG1'"),
-        Trial::Untested)]),
+        Trial::Worked)]),
     (11, &[("Get-ADComputer -Identity 'HVCLU'", Trial::Outside),
         ("Start-ClusterResource -Name 'Cluster Name'", Trial::Worked)]),
     (12, &[("Start-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n2'; Start-ClusterNode -Name \
@@ -233,4 +233,62 @@ fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
             .starts_with("Repair the storage"),
         "{report}"
     );
+}
+
+/// Explains a listing of the fixtures after these replacements, together with some rows.
+fn explain_listing(name: &str, edits: &[(&str, &str)], rows: &str) -> Report {
+    let path = format!("{}/../../../fixtures/{name}", env!("CARGO_MANIFEST_DIR"));
+    let mut text = std::fs::read_to_string(path).unwrap();
+    for (old, new) in edits {
+        assert!(text.contains(old), "{old}");
+        text = text.replace(old, new);
+    }
+    let files = [("listing.txt", text), ("elm_ERRORLOG", rows.to_owned())];
+    replayed(&files.map(|(name, text)| (name.to_owned(), text.into_bytes())))
+}
+
+const SQL_STARTS: &str = "2026-03-01 10:00:00.00 Server      Server name is 'ELM'.
+2026-03-01 10:00:01.00 spid9s      Starting up database 'master'.
+2026-03-01 10:00:09.00 spid9s      Recovery is complete.\n";
+const STALLED: &str = "audit/partner-disconnected.txt";
+
+#[test]
+fn a_replica_is_resumed_on_its_own_instance() {
+    let named = [("orders  elm      ", r"orders  elm\SALES")];
+    let report = explain_listing(STALLED, &named, SQL_STARTS);
+    let path = r"'SQLSERVER:\SQL\elm\SALES\AvailabilityGroups\orders\AvailabilityDatabases'";
+    let command = format!("Get-ChildItem {path} | Resume-SqlAvailabilityDatabase");
+    assert_eq!(steps(&report), [(command, Trial::Worked)], "{report}");
+}
+
+#[test]
+fn a_replica_is_resumed_beside_a_primary_in_a_failover_cluster_instance() {
+    let stalled = [("SYNCHRONIZING", "NOT SYNCHRONIZING")];
+    let report = explain_listing("audit/instance-with-group-for-dr.txt", &stalled, SQL_STARTS);
+    assert_eq!(steps(&report)[0].1, Trial::Worked, "{report}");
+}
+
+#[test]
+fn suspended_databases_count_once_with_their_listed_replica_and_else_each() {
+    let rows = ["a", "b"].iter().fold(SQL_STARTS.to_owned(), |rows, it| {
+        format!(
+            "{rows}2026-03-01 11:00:00.00 spid31s     Always On Availability Groups data movement \
+             for database '{it}' has been suspended for the following reason: \"system\".\n"
+        )
+    });
+    let report = explain_listing(STALLED, &[], &rows);
+    assert_eq!(steps(&report).len(), 1, "{report}");
+    let healthy = [(
+        "DISCONNECTED         NOT_HEALTHY",
+        "CONNECTED            HEALTHY",
+    )];
+    let report = explain_listing(STALLED, &healthy, &rows);
+    let resume = |it| {
+        let query = format!("-Query 'ALTER DATABASE [{it}] SET HADR RESUME' -DisableVariables");
+        (
+            format!("Invoke-Sqlcmd -ServerInstance 'ELM' {query}"),
+            Trial::Worked,
+        )
+    };
+    assert_eq!(steps(&report), ["a", "b"].map(resume), "{report}");
 }
