@@ -1,6 +1,6 @@
 //! Says whether lost quorum took the whole cluster down, and which votes were missing.
 
-use logs::{Fact, Kind, Logs, Provider};
+use logs::{Fact, Kind, Logs, Provider, Time};
 
 use crate::finding::{Facts, Finding};
 use crate::links::MOMENT;
@@ -17,13 +17,9 @@ pub(crate) fn is_quorum_loss(fact: &Fact) -> bool {
     fact.kind == Kind::QuorumLost && fact.provider() != Provider::SqlServer
 }
 
-/// Returns the first row of a failure of the witness that had not ended when `finding` began.
-fn failed_witness<'a>(logs: &'a Logs, finding: &Finding<'a>) -> Option<&'a Fact> {
-    let rows = backwards(
-        logs,
-        finding.start.plus(-EARLIER_MAX),
-        finding.start.plus(-MOMENT),
-    );
+/// Returns the first row of a failure of the witness that had not ended at a time.
+fn failed_witness(logs: &Logs, at: Time) -> Option<&Fact> {
+    let rows = backwards(logs, at.plus(-EARLIER_MAX), at);
     rows.filter(|it| is_witness(logs, it) || it.kind == Kind::WitnessWon)
         .take_while(|it| !is_online(it) && it.kind != Kind::WitnessWon)
         .of(&[Kind::WitnessFailed, Kind::ResourceFailed])
@@ -33,11 +29,12 @@ fn failed_witness<'a>(logs: &'a Logs, finding: &Finding<'a>) -> Option<&'a Fact>
 /// Adds the nodes that lost quorum to a finding about lost nodes, and what that meant.
 pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
     let losses = Vec::from_iter(finding.facts.iter().copied().of(&[Kind::QuorumLost]));
-    let were_stopped = finding.certainty == Certainty::Proven
+    let seem_stopped = finding.certainty != Certainty::Unknown
         && matches!(
             finding.cause,
             Cause::NodeDown | Cause::ClusterServiceStopped
         );
+    let were_stopped = seem_stopped && finding.certainty == Certainty::Proven;
     let is_of_rest = |it: &&Fact| {
         is_quorum_loss(it)
             && it
@@ -48,8 +45,14 @@ pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
     if were_stopped && losses.iter().any(is_of_rest) {
         finding.summary += " The whole cluster went down, because the rest had too few votes.";
     }
-    if losses.iter().any(|it| is_quorum_loss(it))
-        && let Some(witness) = failed_witness(logs, finding)
+    // A node that runs on may take the witness, or the survivor may be the one that is cut off. A
+    // failure during the incident then says nothing about the witness.
+    let until = |loss: &&Fact| match seem_stopped {
+        true => loss.at,
+        false => finding.start.plus(-MOMENT),
+    };
+    if let Some(until) = losses.iter().find(|it| is_quorum_loss(it)).map(until)
+        && let Some(witness) = failed_witness(logs, until)
     {
         finding.summary += &format!(
             " The witness had failed at {}, and no row shows it back by then.",

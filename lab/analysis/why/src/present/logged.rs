@@ -385,8 +385,12 @@ impl<'a> Scene<'a> {
             .between(row.at.plus(-LINGERS), row.at.plus(4 * LINGERS))
             .iter()
             .any(|it| is_quorum_loss(it) && it.node == row.node);
+        let has_cost_quorum = self.incidents.iter().any(|it| {
+            let (first, last) = it.setting.window;
+            it.setting.lacks_witness && (first.plus(-4 * LINGERS)..=last).contains(&row.at)
+        });
         let name = row.subject.as_deref();
-        (!is_lost_race).then(|| {
+        (has_cost_quorum || !is_lost_race).then(|| {
             self.down(row, DownKind::Witness, name, "has failed")
                 .with_part(name)
         })

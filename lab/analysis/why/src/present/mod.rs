@@ -167,7 +167,7 @@ fn merge(listing: &Snapshot, logged: Vec<Down>, is_current: bool) -> Vec<Down> {
             None if !listed::is_up(listing, &down) => all.push(down),
             None if is_current => {}
             None => {
-                down.state += ", unless the listing, in which it runs, is newer than the logs";
+                down.state += "; in the listing, which may be older, it runs";
                 all.push(down);
             }
         }
