@@ -41,7 +41,7 @@ pub use failure::FailureKind;
 pub use pauses::StoragePause;
 pub use recovery::{Action, Attempt, DamagedCopy, Replica, Target};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
-pub use remedy::string as powershell_string;
+pub use remedy::{NewWitness, string as powershell_string};
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
 pub use subject::Subject;
 pub use text::OTHER_FINDINGS;

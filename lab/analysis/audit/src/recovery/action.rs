@@ -3,7 +3,7 @@
 use admin::Snapshot;
 use import::server_of;
 
-use crate::remedy::{group_path, string};
+use crate::remedy::{NewWitness, group_path, string};
 
 /// The replica of an availability group on one node. Its names are those of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +69,8 @@ pub enum Action {
     StartResource(String),
     /// Sets the possible owners of a resource.
     SetOwners(String, Vec<String>),
+    /// Replaces the witness.
+    SetWitness(NewWitness),
     /// Forms a cluster of one node, without enough votes.
     ForceQuorum(String),
     /// Makes a replica the primary, even if it is behind.
@@ -97,6 +99,7 @@ impl Action {
                 string(resource),
                 Vec::from_iter(nodes.iter().map(|it| string(it))).join(", ")
             ),
+            Self::SetWitness(witness) => witness.powershell(),
             Self::ForceFailover(it) => format!(
                 "Switch-SqlAvailabilityGroup -Path {} -AllowDataLoss",
                 string(&it.path)

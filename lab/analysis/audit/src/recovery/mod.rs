@@ -15,7 +15,8 @@ use sim::Session;
 
 use crate::Error;
 use crate::baseline::Baseline;
-use crate::subject::Subject;
+use crate::remedy::Remedy;
+use crate::subject::{Subject, extended};
 use crate::trial::{Step, perform};
 use steps::power_off;
 
@@ -50,12 +51,21 @@ pub struct Attempt<'c, 'a> {
 
 impl<'a> DamagedCopy<'a> {
     /// Forms the cluster, and takes these objects down unless they are down as listed. Nodes lose
-    /// their power.
+    /// their power. The copy gets the spare witness that one of the `planned` commands needs.
     ///
     /// # Errors
     /// The cluster does not form.
-    pub fn of(subject: &'a Subject, down: &[Target]) -> Result<Self, Error> {
-        let baseline = Baseline::form(subject, &[])?;
+    pub fn of<'p>(
+        subject: &'a Subject,
+        down: &[Target],
+        planned: impl IntoIterator<Item = &'p Action>,
+    ) -> Result<Self, Error> {
+        let spare = planned.into_iter().find_map(|it| match it {
+            Action::SetWitness(witness) => witness.keys(&extended(&subject.text, &[]).ok()?),
+            _ => None,
+        });
+        let spare = spare.map(Remedy::of_keys);
+        let baseline = Baseline::form(subject, &Vec::from_iter(&spare))?;
         let snapshot = baseline.snapshot.clone();
         let mut copy = Self {
             snapshot: snapshot.ok_or_else(|| Error::Lab("the copy has no quorum".to_owned()))?,
@@ -150,10 +160,7 @@ impl<'a> DamagedCopy<'a> {
     /// Returns whether an object works in a simulation; `None` if the copy lacks it.
     fn is_up(&self, session: &Session, target: &Target) -> Option<bool> {
         let (world, observer) = (session.world(), session.observer());
-        let is_online = |resource: &ResourceInfo| {
-            let state = observer.resource(self.resource_id(resource)?).state();
-            Some(state == Some(ResourceState::Online))
-        };
+        let is_online = |id| observer.resource(id).state() == Some(ResourceState::Online);
         Some(match target {
             Target::Cluster => {
                 let mut roles = self.baseline.roles.iter();
@@ -165,9 +172,9 @@ impl<'a> DamagedCopy<'a> {
                     .node(world.plan.names.node(self.node(node)?)?)
                     .quorate
             }
-            Target::Witness => is_online(self.snapshot.witness()?)?,
+            Target::Witness => is_online(world.plan.witness_resource?),
             Target::Role(_) => serving::group(world, self.role_of(target)?).is_ok(),
-            Target::Resource(name) => is_online(self.resource(name)?)?,
+            Target::Resource(name) => is_online(self.resource_id(self.resource(name)?)?),
             Target::Replica(replica) => {
                 let group = self.resource_id(self.availability_group(&replica.role)?)?;
                 let node = world.plan.names.node(self.node(&replica.node)?)?;

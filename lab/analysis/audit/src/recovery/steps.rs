@@ -82,6 +82,7 @@ impl DamagedCopy<'_> {
             }
             Action::ForceFailover(it) => force_failover(self.role(&it.role)?, self.node(&it.node)?),
             Action::ResumeReplica(it) => resume(self.role(&it.role)?, self.node(&it.node)?),
+            Action::SetWitness(witness) => Step::Do(witness.step()),
             Action::Other(_) => return None,
         }])
     }

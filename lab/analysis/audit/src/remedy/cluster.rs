@@ -1,23 +1,11 @@
 //! Remedies for the whole cluster: its nodes, votes, witness and networks.
 
-use std::collections::BTreeSet;
-use std::net::Ipv4Addr;
-
 use admin::{NodeState, ResourceState, Value};
-use file::model::NetworkRole;
 use import::{Location, RULE};
 
-use super::{Effect, Remedy, Search, is, path, remedy, string};
+use super::{Effect, NewWitness, Remedy, Search, is, path, remedy, string};
 use crate::causes::DISK_ONLY;
 use crate::trial::list;
-
-/// The name of the endpoint of a new witness.
-const NEW_WITNESS: &str = "new-witness";
-const SHARE_WITNESS: &str = concat!(
-    r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
-    "  # on a machine outside the cluster and its sites"
-);
-const CLOUD_WITNESS: &str = "Set-ClusterQuorum -CloudWitness -AccountName ACCOUNT -AccessKey KEY";
 
 impl Search<'_> {
     pub(super) fn start_nodes(&self) -> Option<Remedy> {
@@ -130,51 +118,19 @@ impl Search<'_> {
     fn witness_outside(&self, cause: &str) -> Option<Remedy> {
         let is_in_azure = self.subject.model().is_some_and(|it| it.is_in_azure);
         let is_disk = self.snapshot.witness().is_some_and(|it| it.disk.is_some());
-        // The lab's witness is a share outside the cluster, which fails as a cloud witness does.
-        let line = match (is_in_azure, is_disk) {
-            (false, _) => SHARE_WITNESS.to_owned(),
-            (true, false) => CLOUD_WITNESS.to_owned(),
-            (true, true) => format!(
-                "{CLOUD_WITNESS}  # Microsoft advises otherwise: a disk witness with shared disks"
-            ),
+        let witness = if is_in_azure {
+            NewWitness::Cloud
+        } else {
+            NewWitness::Share
         };
-        let step = format!("{{ do: quorum, witness: {{ share: {NEW_WITNESS} }} }}");
-        let mut remedy = remedy(cause, [line], [step]);
-        remedy.keys = format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
+        let mut line = witness.powershell();
+        if is_in_azure && is_disk {
+            line += "  # Microsoft advises otherwise: a disk witness with shared disks";
+        }
+        let mut remedy = remedy(cause, [line], [witness.step()]);
+        remedy.keys = witness.keys(&self.baseline.lab)?;
         remedy.effect = Effect::NewWitness;
         Some(remedy)
-    }
-
-    fn new_endpoint(&self) -> Option<String> {
-        let network = self
-            .baseline
-            .lab
-            .networks
-            .iter()
-            .find(|it| it.role == NetworkRole::ClusterAndClient)?;
-        let used: BTreeSet<Ipv4Addr> = self
-            .baseline
-            .lab
-            .text
-            .split(|c: char| c != '.' && !c.is_ascii_digit())
-            .filter_map(|it| it.parse().ok())
-            .collect();
-        let mut hosts = (u32::from(network.subnet.base) + 1..u32::from(network.subnet.broadcast()))
-            .map(Ipv4Addr::from);
-        let address = hosts.rfind(|it| !used.contains(it))?;
-        let router = self
-            .baseline
-            .lab
-            .routers
-            .iter()
-            .find(|it| it.joins.contains(&network.name));
-        let via = router
-            .map(|it| format!(", via: {}", it.name))
-            .unwrap_or_default();
-        Some(format!(
-            "{{ kind: smb-share, network: {}, address: {address}{via} }}",
-            network.name
-        ))
     }
 
     pub(super) fn use_networks(&self) -> Option<Remedy> {

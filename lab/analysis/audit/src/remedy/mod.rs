@@ -6,6 +6,7 @@ mod networking;
 mod replicas;
 mod roles;
 mod timers;
+mod witness;
 
 use std::collections::BTreeSet;
 
@@ -19,6 +20,7 @@ use crate::subject::Subject;
 
 pub(crate) use replicas::group_path;
 pub(crate) use timers::Timer;
+pub use witness::NewWitness;
 
 /// A change, and the weakness that it removes.
 #[derive(Clone, Debug)]
@@ -44,6 +46,14 @@ impl Remedy {
     /// file.
     pub(crate) fn overlay(&self) -> String {
         format!("{}+scenario:\n{}", self.keys, self.steps)
+    }
+
+    /// Returns a remedy that only adds these keys to the lab file.
+    pub(crate) fn of_keys(keys: String) -> Self {
+        Self {
+            keys,
+            ..remedy("", [], [])
+        }
     }
 
     /// Adds a sentence on what to change, for a remedy without commands.

@@ -2,7 +2,7 @@
 //! lose something come last.
 
 use admin::ReplicaState;
-use audit::{Action, Replica, Target, powershell_string};
+use audit::{Action, NewWitness, Replica, Target};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
 
@@ -49,21 +49,30 @@ impl<'a> Plan<'a> {
                     && listing.group(&it.group).is_some_and(|it| it.core)
             })
         });
-        let (what, command) = match spare {
-            Some(disk) => (
-                "an unused disk",
-                format!("-DiskWitness {}", powershell_string(&disk.name)),
-            ),
-            None => (
-                "a share outside the cluster",
-                r"-FileShareWitness \\SERVER\SHARE".to_owned(),
-            ),
+        let old = self.listing.and_then(admin::Snapshot::witness).map(kind_of);
+        let (what, witness) = match spare {
+            Some(disk) => ("an unused disk", NewWitness::Disk(disk.name.clone())),
+            None if old == Some(ResourceKind::CloudWitness) => {
+                ("another storage account", NewWitness::Cloud)
+            }
+            None => ("a share", NewWitness::Share),
         };
         let text = format!(
             "If the witness is gone for good, replace it with {what}. The cluster must run."
         );
-        let action = Action::Other(format!("Set-ClusterQuorum {command}"));
-        Some(Step::new(text, vec![action], Vec::new()).into_alternative(None))
+        let mut step = Step::new(
+            text,
+            vec![Action::SetWitness(witness)],
+            vec![Target::Witness],
+        );
+        if self.of_kind(DownKind::Cluster).next().is_some() {
+            let starts = self
+                .start_nodes()
+                .into_iter()
+                .chain(self.clear_quarantines());
+            step.prerequisites = starts.flat_map(|it| it.actions).collect();
+        }
+        Some(step.into_alternative(None))
     }
 
     /// Returns the step that lets a role run on a node that is not among its possible owners.

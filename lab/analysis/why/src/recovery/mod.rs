@@ -46,6 +46,9 @@ pub struct Step {
     pub remark: Option<String>,
     #[serde(skip)]
     actions: Vec<Action>,
+    /// For an alternative, the commands of earlier steps that it builds on.
+    #[serde(skip)]
+    prerequisites: Vec<Action>,
     /// The objects that it brings back.
     #[serde(skip)]
     restores: Vec<Target>,
@@ -70,6 +73,7 @@ impl Step {
             trial: Trial::Untested,
             remark: None,
             actions,
+            prerequisites: Vec::new(),
             restores,
         }
     }
@@ -91,7 +95,7 @@ impl Step {
     /// Plays the step, unless the copy does not have its objects down.
     fn play(&mut self, copy: &DamagedCopy<'_>, attempt: &mut Attempt<'_, '_>) {
         let mut refusal = None;
-        for action in &self.actions {
+        for action in self.prerequisites.iter().chain(&self.actions) {
             match attempt.act(action) {
                 Ok(reason) => refusal = refusal.or(reason),
                 Err(why) => self.remark = Some(why.to_string()),
@@ -153,6 +157,7 @@ impl Recovery {
         let copy = match DamagedCopy::of(
             cluster,
             &Vec::from_iter(down.iter().filter_map(Down::target)),
+            self.steps.iter().flat_map(|it| &it.actions),
         ) {
             Ok(copy) => copy,
             Err(why) => return self.testing = format!("These steps are untested: {why}."),

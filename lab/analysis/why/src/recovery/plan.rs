@@ -63,7 +63,7 @@ impl<'a> Plan<'a> {
         })
     }
 
-    fn start_nodes(&self) -> Option<Step> {
+    pub(super) fn start_nodes(&self) -> Option<Step> {
         let (nodes, cluster) = (
             self.of_kind(DownKind::Node),
             self.of_kind(DownKind::Cluster).next(),
@@ -106,7 +106,7 @@ impl<'a> Plan<'a> {
         Some(Step::new(text, actions, restores))
     }
 
-    fn clear_quarantines(&self) -> Option<Step> {
+    pub(super) fn clear_quarantines(&self) -> Option<Step> {
         let nodes = self.of_kind(DownKind::QuarantinedNode);
         let clear = |it: &Down| match it.name.as_deref().and_then(node_name) {
             Some(node) => Action::ClearQuarantine(node.to_owned()),

@@ -44,6 +44,11 @@ fn steps(report: &Report) -> Vec<(String, Trial)> {
     steps.map(|it| (it.commands.join("; "), it.trial)).collect()
 }
 
+const NEW_SHARE: &str = concat!(
+    r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
+    "  # on a machine outside the cluster and its sites"
+);
+
 #[rustfmt::skip]
 const TICKETS: &[(u8, &[(&str, Trial)])] = &[
     (1, &[("Start-ClusterNode -Name 'n1'", Trial::Worked),
@@ -53,7 +58,7 @@ const TICKETS: &[(u8, &[(&str, Trial)])] = &[
     (2, &[("", Trial::Outside), ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
     (3, &[]),
     (4, &[("Start-ClusterResource -Name 'Cluster Disk 1'", Trial::Worked),
-        (r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE", Trial::Untested)]),
+        (NEW_SHARE, Trial::Worked)]),
     (5, &[]),
     (6, &[("Start-ClusterNode -Name 'n2' -ClearQuarantine", Trial::Worked)]),
     (7, &[("Get-ADComputer -Identity 'FS1' | Enable-ADAccount", Trial::Outside),
@@ -291,4 +296,76 @@ fn suspended_databases_count_once_with_their_listed_replica_and_else_each() {
         )
     };
     assert_eq!(steps(&report), ["a", "b"].map(resume), "{report}");
+}
+
+#[test]
+fn a_failed_witness_is_replaced_on_the_copy_with_what_suits_the_cluster() {
+    const SHARE: &str = "File Share Witness Failed Cluster Group File Share Witness";
+    let cloud = [(
+        SHARE,
+        "Cloud Witness      Failed Cluster Group Cloud Witness",
+    )];
+    let spare = [
+        (
+            "Name          OwnerNode State\n----          ",
+            "Name              OwnerNode State\n----              ",
+        ),
+        (
+            "Cluster Group oak",
+            "Available Storage oak       Online\nCluster Group     oak",
+        ),
+        ("ledger        oak", "ledger            oak"),
+        ("OwnerGroup    ", "OwnerGroup        "),
+        ("----------    -", "----------        -"),
+        ("Online Cluster Group ", "Online Cluster Group     "),
+        ("Online ledger ", "Online ledger     "),
+        (
+            SHARE,
+            "Quorum             Failed Cluster Group     Physical Disk\n\
+             Spare              Online Available Storage Physical Disk",
+        ),
+    ];
+    let cases: [(&[_], _); 3] = [
+        (&[], NEW_SHARE),
+        (
+            &cloud,
+            "Set-ClusterQuorum -CloudWitness -AccountName ACCOUNT -AccessKey KEY",
+        ),
+        (&spare, "Set-ClusterQuorum -DiskWitness 'Spare'"),
+    ];
+    for (edits, command) in cases {
+        let report = explain_listing("listings/witness-failed.txt", edits, SQL_STARTS);
+        let steps = steps(&report);
+        assert_eq!(steps[0].1, Trial::Worked, "{report}");
+        assert_eq!(
+            steps[1..],
+            [(command.to_owned(), Trial::Worked)],
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn without_quorum_the_witness_is_replaced_after_the_nodes_have_started() {
+    let report = explain(file::check(
+        "votes.lab.yaml",
+        br"lab: 6
+name: votes
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-2]': { networks: [lan] } }
+cluster: { name: CLU1, address: 10.1.1.100, witness: { share: '\\files\witness' } }
+scenario:
+  - { run: 2m }
+  - { fault: { witness: all, do: unreachable }, run: 1s }
+  - { fault: { node: n2, do: power-off }, run: 5m }",
+    ));
+    let kinds = Vec::from_iter(report.down.iter().map(|it| it.kind));
+    assert_eq!(
+        kinds,
+        [DownKind::Cluster, DownKind::Node, DownKind::Witness]
+    );
+    let replay = &report.incidents[0].replays[0];
+    assert!(replay.fault.ends_with("loss of the witness"), "{report}");
+    let step = (NEW_SHARE.to_owned(), Trial::Worked);
+    assert!(steps(&report).contains(&step), "{report}");
 }
