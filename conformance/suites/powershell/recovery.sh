@@ -36,6 +36,7 @@ recovers() {
 for ticket in ticket-1 ticket-2 ticket-7 ticket-12; do
     recovers $ticket '{ role: FS1, is: online, within: 5m }'
 done
+recovers ticket-4 '{ witness: online, within: 2m }'
 recovers ticket-6 '{ node: all, is: up, within: 2m }'
 recovers ticket-10 '{ replica: AG1/ag, node: SQL1, is: synchronized, within: 2m }'
 recovers ticket-13 '{ node: n2, is: paused, within: 2m }'

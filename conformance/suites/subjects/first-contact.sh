@@ -5,7 +5,7 @@
 #
 #   one-node     the checks of the script for real Windows, and its refusal
 #   damaged      reports open with what is broken, and blame only the node that has a defect
-#   down         `why` gathers logs after a loss of quorum
+#   down         `why` gathers logs with a failed witness, and after a loss of quorum
 #   slow         the safe profile passes on a cluster with slow cmdlets; prints its duration
 #
 # Needs what subjects/stand-in.sh says.
@@ -61,6 +61,26 @@ damaged)
 down)
     stand_in 2 share 1
     workstation "$program"
+    "$program" fault '{ node: srv2, do: power-off }' >/dev/null
+    "$program" expect '{ node: srv2, is: down, within: 3m }' >/dev/null
+    "$program" fault '{ node: srv2, do: power-on }' >/dev/null
+    "$program" expect '{ node: all, is: up, within: 3m }' >/dev/null
+    "$program" fault '{ witness: share, do: unreachable }' >/dev/null
+    # The cluster has then given up restarting it.
+    "$program" expect '{ event: 1205, within: 3m }' >/dev/null
+    check "with quorum the listing decides" \
+        prints 0 '"evidence": *"listing"' why --cluster srv1 --format json --report "$folder/why"
+    cp "$folder/said" "$folder/report"
+    check "only the witness is down, and its steps work on the copy" python3 -c '
+import json, sys
+said = open(sys.argv[1]).read()
+report = json.JSONDecoder().raw_decode(said[said.index("{"):])[0]
+assert [it["kind"] for it in report["down"]] == ["witness"], report["down"]
+assert [it["trial"] for it in report["recovery"]["steps"]] == ["worked"] * 2, report["recovery"]
+' "$folder/report"
+    check "and so it does in the bundle" prints 0 'as the listing shows' why "$folder"/why/*.zip
+    "$program" heal >/dev/null
+    "$program" expect '{ witness: online, within: 3m }' >/dev/null
     "$program" fault '{ witness: share, do: unreachable }' >/dev/null
     "$program" fault '{ node: srv2, do: power-off }' >/dev/null
     "$program" expect '{ cluster: not-quorate, within: 3m }' >/dev/null

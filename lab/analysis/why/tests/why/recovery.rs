@@ -240,10 +240,14 @@ fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
     );
 }
 
+fn fixture(name: &str) -> String {
+    let path = format!("{}/../../../fixtures/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).unwrap()
+}
+
 /// Explains a listing of the fixtures after these replacements, together with some rows.
 fn explain_listing(name: &str, edits: &[(&str, &str)], rows: &str) -> Report {
-    let path = format!("{}/../../../fixtures/{name}", env!("CARGO_MANIFEST_DIR"));
-    let mut text = std::fs::read_to_string(path).unwrap();
+    let mut text = fixture(name);
     for (old, new) in edits {
         assert!(text.contains(old), "{old}");
         text = text.replace(old, new);
@@ -368,4 +372,29 @@ scenario:
     assert!(replay.fault.ends_with("loss of the witness"), "{report}");
     let step = (NEW_SHARE.to_owned(), Trial::Worked);
     assert!(steps(&report).contains(&step), "{report}");
+}
+
+#[test]
+fn a_listing_that_was_gathered_with_the_logs_overrules_them() {
+    let listing = fixture("listings/witness-failed.txt");
+    let rows = super::rows::log(&[&REMOVED.replace("n1", "oak").replace("n2", "elm")]);
+    let kinds = |is_gathered| {
+        let mut reader = logs::Reader::default();
+        if is_gathered {
+            reader.mark_as_gathered();
+        }
+        for (name, bytes) in [("listing.txt", listing.as_bytes()), ("log", &rows)] {
+            reader.read(name, std::io::Cursor::new(bytes)).unwrap();
+        }
+        let mut logs = reader.finish(logs::Options::default());
+        let cluster = why::listed_cluster(&mut logs);
+        Vec::from_iter(
+            Report::of(&logs, cluster.as_ref())
+                .down
+                .iter()
+                .map(|it| it.kind),
+        )
+    };
+    assert_eq!(kinds(false), [DownKind::Node, DownKind::Witness]);
+    assert_eq!(kinds(true), [DownKind::Witness]);
 }
