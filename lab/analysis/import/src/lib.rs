@@ -28,6 +28,7 @@ mod unknown;
 mod write;
 
 use admin::Snapshot;
+use kind::Kind;
 
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
@@ -66,6 +67,20 @@ impl Listed {
             program.private.retain(|name, _| name == "ServiceName");
         }
     }
+}
+
+/// Returns whether a file has nothing that describes a cluster, such as notes or a report that lie
+/// beside the listings. A damaged listing is not unrelated.
+#[must_use]
+pub fn is_unrelated(input: &Input) -> bool {
+    let notes = &mut Notes::default();
+    is_listing(input)
+        && matches!(read::snapshot(input), Ok(None))
+        && read::foreign(input, notes).is_none()
+        && read::listings(input, notes).is_ok_and(|all| {
+            all.iter()
+                .all(|it| matches!(Kind::of(it), None | Some(Kind::Unrelated)))
+        })
 }
 
 /// Reads files of any supported format, in any order.

@@ -9,10 +9,19 @@ use logs::Logs;
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
 /// If the files describe no cluster, a note in `logs` gives the reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
-    let (indices, bytes): (Vec<usize>, Vec<Vec<u8>>) =
-        std::mem::take(&mut logs.others).into_iter().unzip();
-    let names = indices.iter().map(|index| logs.files[*index].name.clone());
-    let inputs = Vec::from_iter(names.zip(bytes).map(|(name, bytes)| Input { name, bytes }));
+    let others = std::mem::take(&mut logs.others).into_iter();
+    let others = others.map(|(index, bytes)| {
+        let name = logs.files[index].name.clone();
+        (index, Input { name, bytes })
+    });
+    let (unrelated, others): (Vec<_>, Vec<_>) = others.partition(|it| import::is_unrelated(&it.1));
+    if !unrelated.is_empty() {
+        let names = import::some_of(&Vec::from_iter(unrelated.into_iter().map(|it| it.1.name)));
+        logs.notes.push(format!(
+            "Neither rows of a log nor a cluster's listing were found in {names}."
+        ));
+    }
+    let (indices, inputs): (Vec<usize>, Vec<Input>) = others.into_iter().unzip();
     let found = match inputs.as_slice() {
         [] => return None,
         [input] if !import::is_listing(input) => {
