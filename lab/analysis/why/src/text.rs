@@ -170,6 +170,9 @@ impl Replay {
     pub fn heading(&self) -> String {
         let is_compared = self.milestones.iter().filter(|it| it.is_in_logs).count() > 1;
         let verdict = match self.differences.len() {
+            0 if is_compared && self.milestones.iter().any(Milestone::is_shifted) => {
+                "has the same events as the logs, but not all at the same time".to_owned()
+            }
             0 if is_compared => "agrees with the logs".to_owned(),
             0 => "the logs have too few milestones to compare".to_owned(),
             count => counted(count, "difference"),

@@ -1,7 +1,7 @@
 //! The milestones of an incident: key events, such as a lost route, by whose times the real logs
 //! are compared with those of a replay in the simulator. A row is one entry of a log.
 
-use logs::{Fact, Kind};
+use logs::{Fact, Kind, Time};
 use serde::Serialize;
 
 use crate::finding::span;
@@ -26,9 +26,24 @@ pub struct Milestone {
     pub simulated: Option<f64>,
 }
 
+impl Milestone {
+    /// Returns whether logs and simulator have it at clearly different times.
+    pub(crate) fn is_shifted(&self) -> bool {
+        let times = self.real.zip(self.simulated);
+        times.is_some_and(|(real, simulated)| is_gap(real, simulated, TOLERANCE))
+    }
+}
+
+fn is_gap(real: f64, simulated: f64, tolerance: f64) -> bool {
+    (real - simulated).abs() > tolerance + real.abs() / 10.0
+}
+
 /// A milestone's description, the test for its row, and whether the cluster's timers decide its
 /// time.
 type Definition = (&'static str, fn(&Fact) -> bool, bool);
+
+/// The number of leading [`MILESTONES`] that are signs of a fault.
+const SIGNS: usize = 8;
 
 const MILESTONES: [Definition; 10] = [
     (
@@ -87,30 +102,39 @@ pub(super) fn has_side(real: &[Fact], incident: &audit::Incident, is_lost: bool)
     nodes.is_empty() || real.iter().any(|fact| is_of_lost(fact) == is_lost)
 }
 
+/// Returns the first row of each milestone. The cluster's response counts only from the first sign
+/// of the fault, since roles move and start at other times too.
+fn first_rows(facts: &[Fact]) -> [Option<&Fact>; MILESTONES.len()] {
+    let signs = &MILESTONES[..SIGNS];
+    let first = facts
+        .iter()
+        .position(|it| signs.iter().any(|(_, is_it, _)| is_it(it)));
+    let since = &facts[first.unwrap_or(0)..];
+    MILESTONES.map(|(_, is_it, _)| since.iter().find(|it| is_it(it)))
+}
+
 /// Returns the milestones of the real and the simulated rows, and their differences. A milestone
-/// that the real rows lack is a difference only if `is_whole` is set, which means that they are
-/// from a complete log and not an extract.
+/// that the real rows lack is a difference only if they are from a complete log and not an extract,
+/// and it lies before the time up to which they are, `whole_until`.
 pub(super) fn compare(
     real: &[Fact],
     simulated: &[Fact],
-    is_whole: bool,
+    whole_until: Option<Time>,
 ) -> (Vec<Milestone>, Vec<String>) {
-    let found = MILESTONES
-        .map(|(_, is_it, _)| [real, simulated].map(|facts| facts.iter().find(|it| is_it(it))));
+    let found = Vec::from_iter(first_rows(real).into_iter().zip(first_rows(simulated)));
     let timed = |fact: &&Fact| fact.resolution.is_some();
     let anchor = found
         .iter()
-        .find_map(|[real, simulated]| real.filter(timed).zip(*simulated));
+        .find_map(|(real, simulated)| real.filter(timed).zip(*simulated));
+    let origin = anchor.map(|it| it.0).or(real.first());
+    let covered = whole_until.zip(origin).map(|(end, it)| end.since(it.at));
     let (mut milestones, mut differences) = (Vec::new(), Vec::new());
-    for ((what, _, is_timed), [in_logs, played]) in MILESTONES.into_iter().zip(found) {
+    for ((what, _, is_timed), (in_logs, played)) in MILESTONES.into_iter().zip(found) {
         let since = |fact: Option<&Fact>, first: Option<&Fact>| Some(fact?.at.since(first?.at));
         let milestone = Milestone {
             what,
             is_in_logs: in_logs.is_some(),
-            real: since(
-                in_logs.filter(timed),
-                anchor.map(|it| it.0).or(real.first()),
-            ),
+            real: since(in_logs.filter(timed), origin),
             simulated: since(played, anchor.map(|it| it.1).or(simulated.first())),
         };
         let steps = in_logs
@@ -121,15 +145,15 @@ pub(super) fn compare(
         differences.extend(match (in_logs, milestone.real, milestone.simulated) {
             (None, _, None) => continue,
             (Some(_), _, None) => Some(format!("In the logs {what}, and in the simulator not.")),
-            (None, ..) => {
-                is_whole.then(|| format!("In the simulator {what}, and in the logs not."))
-            }
+            (None, _, Some(simulated)) => covered
+                .is_some_and(|it| simulated + tolerance <= it)
+                .then(|| format!("In the simulator {what}, and in the logs not.")),
             (_, Some(real), Some(simulated)) if is_timed && anchor.is_some() => {
                 let (gap, side) = (
                     (real - simulated).abs(),
                     if real > simulated { "later" } else { "earlier" },
                 );
-                (gap > tolerance + real.abs() / 10.0).then(|| {
+                is_gap(real, simulated, tolerance).then(|| {
                     format!(
                         "In the logs {what} {} {side} than in the simulator.",
                         span(gap)

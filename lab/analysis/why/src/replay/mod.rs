@@ -11,7 +11,8 @@ use logs::{Fact, Kind, Logs, Options, Reader, Time};
 use serde::Serialize;
 
 use crate::finding::Facts;
-use crate::{Incident, Report};
+use crate::links::MOMENT;
+use crate::{Class, Incident, Report};
 use assumed::Assumed;
 
 pub use milestones::Milestone;
@@ -59,14 +60,18 @@ impl Report {
         if let Some(cluster) = cluster {
             self.recovery.play(cluster, &self.down, progress);
         }
+        let failures = self.incidents.iter();
+        let failures = failures.filter(|it| !matches!(it.class, Class::None | Class::Error));
+        let failures = failures.filter_map(|it| Some((it.start?, it.setting.window.1)));
+        let failures = Vec::from_iter(failures);
         let incidents = self.incidents.iter_mut();
         let mut playable = Vec::from_iter(incidents.filter(|it| !it.setting.faults.is_empty()));
-        playable.sort_by_key(|it| (it.class == crate::Class::None, std::cmp::Reverse(it.start)));
+        playable.sort_by_key(|it| (it.class == Class::None, std::cmp::Reverse(it.start)));
         let count = playable.len().min(REPLAYED_MAX);
         for (index, incident) in playable.into_iter().enumerate() {
             if index < count {
                 progress("replaying incidents", index, count);
-                incident.replay(logs, cluster);
+                incident.replay(logs, cluster, &failures);
             } else {
                 let why = format!("Not replayed: only the newest {REPLAYED_MAX} incidents are.");
                 incident.assumptions.push(why);
@@ -76,8 +81,32 @@ impl Report {
 }
 
 impl Incident {
-    fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>) {
+    /// Returns the rows to compare with a replay: those of its time, without the end of an earlier
+    /// failure or the start of a later one. `failures` has the times of each. If the rows are from
+    /// a whole log, also returns the time up to which a missing row means something.
+    fn own_rows<'l>(
+        &self,
+        logs: &'l Logs,
+        failures: &[(Time, Time)],
+    ) -> (&'l [Fact], Option<Time>) {
+        let (mut first, last) = self.setting.window;
+        let mut end = logs.facts.last().map_or(last, |it| it.at);
+        for (from, to) in failures {
+            let Some(start) = self.start else { break };
+            if *from > start.plus(MOMENT) {
+                end = end.min(from.plus(-1));
+            } else if *from < start.plus(-MOMENT) && *to >= first {
+                first = first.max(start.plus(-1));
+            }
+        }
+        let rows = logs.between(first, last.min(end));
+        let is_whole = rows.iter().any(|fact| logs.files[fact.file].is_whole);
+        (rows, is_whole.then_some(end))
+    }
+
+    fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, failures: &[(Time, Time)]) {
         let real = logs.between(self.setting.window.0, self.setting.window.1);
+        let observed = self.own_rows(logs, failures);
         let moved = real
             .of(&[Kind::RoleMoved])
             .filter(|it| it.detail.as_deref() == Some("NodeDown"));
@@ -93,15 +122,10 @@ impl Incident {
                 lacks_witness: self.setting.lacks_witness,
             };
             let played = match cluster {
-                Some(cluster) => play(cluster, &incident, (logs, real), is_transient),
+                Some(cluster) => play(cluster, &incident, observed, is_transient),
                 None => Assumed::of(logs, real, &incident).and_then(|assumed| {
                     self.assume(assumed.words);
-                    play(
-                        &assumed.subject,
-                        &assumed.incident,
-                        (logs, real),
-                        is_transient,
-                    )
+                    play(&assumed.subject, &assumed.incident, observed, is_transient)
                 }),
             };
             match played {
@@ -141,7 +165,7 @@ impl Incident {
 fn play(
     cluster: &Subject,
     incident: &audit::Incident,
-    (logs, real): (&Logs, &[Fact]),
+    (real, whole_until): (&[Fact], Option<Time>),
     is_transient: bool,
 ) -> Result<Replay, String> {
     let rehearsals = Rehearsal::all(cluster, incident).map_err(|why| why.to_string())?;
@@ -165,8 +189,7 @@ fn play(
         }
         let simulated = reader.finish(Options::default());
         let since = simulated.between(Time(rehearsal.began.0.cast_signed()), Time(i64::MAX));
-        let is_whole = real.iter().any(|fact| logs.files[fact.file].is_whole);
-        (milestones::compare(real, since, is_whole), rehearsal)
+        (milestones::compare(real, since, whole_until), rehearsal)
     });
     let best = compared.min_by_key(|((milestones, differences), _)| {
         let missing = milestones

@@ -143,3 +143,69 @@ fn each_fault_that_fits_is_played_on_an_assumed_cluster_and_its_lab_runs() {
         );
     }
 }
+
+#[test]
+fn a_replay_is_compared_only_with_the_time_of_its_own_incident() {
+    let power_off = "{ fault: { node: sql2, do: power-off } }";
+    let crash = "{ fault: { resource: other/tool, do: fail, for: 6s } }";
+    let lab = format!(
+        "{LAB}    other:
+      PreferredOwners: [sql1]
+      resources: {{ tool: {{ type: Generic Application, command: sleep 9999 }} }}\n"
+    );
+    let lab = lab.replace(
+        "  roles:",
+        r"  witness: { share: '\\files\witness' }
+  roles:",
+    );
+    for steps in [
+        // The logs end before the resource of the witness fails.
+        "{ fault: { witness: all, do: unreachable }, run: 4s }".to_owned(),
+        format!("{power_off}, {{ run: 23s }}, {crash}, {{ run: 5m }}"),
+    ] {
+        let played = format!("{lab}scenario: [{{ run: 2m }}, {steps}]");
+        let mut files = files_of(&played, 5);
+        files.push(("real.lab.yaml".to_owned(), lab.as_bytes().to_vec()));
+        let report = replayed(&files);
+        let mut replays = report.incidents.iter().flat_map(|it| &it.replays);
+        assert!(replays.clone().next().is_some(), "{report}");
+        assert!(replays.all(|it| it.differences.is_empty()), "{report}");
+    }
+}
+
+#[test]
+fn the_start_of_a_role_before_the_fault_is_no_milestone() {
+    let lab = format!(
+        "{LAB}scenario: [{{ run: 3s }}, {{ fault: {{ node: sql2, do: power-off }}, run: 2m }}]"
+    );
+    let report = replayed(&files_of(&lab, 5));
+    let milestones = &report.incidents[0].replays[0].milestones;
+    assert!(milestones.iter().all(|it| it.real >= Some(0.0)), "{report}");
+}
+
+#[test]
+fn a_role_that_starts_later_than_in_the_simulator_is_not_called_agreement() {
+    let mut replay = replay_of(LAB, "{ node: sql2, do: power-off }", LAB);
+    assert!(replay.heading().ends_with("agrees with the logs"));
+    let online = replay.milestones.last_mut().unwrap();
+    online.real = online.real.map(|it| it + 60.0);
+    assert!(replay.heading().ends_with("not all at the same time"));
+}
+
+#[test]
+fn unrelated_files_do_not_hide_the_cluster() {
+    let files = [
+        ("log", log(&[WARNING, LOST])),
+        ("real.lab.yaml", LAB.into()),
+        ("notes.txt", b"Called the vendor.\n".to_vec()),
+        ("report.json", br#"{ "verdict": "passed" }"#.to_vec()),
+    ];
+    let mut logs = logs_of_files(&files.map(|(name, bytes)| (name.to_owned(), bytes)));
+    assert!(why::listed_cluster(&mut logs).is_some());
+    let notes = logs.notes.join("\n");
+    assert!(
+        notes.contains("listing were found in notes.txt, report.json."),
+        "{notes}"
+    );
+    assert!(notes.contains("is as real.lab.yaml describes"), "{notes}");
+}
