@@ -132,6 +132,10 @@ pub struct Logs {
     pub build: Option<u32>,
     /// The nodes that the tables and the rows name.
     pub nodes: Vec<Name>,
+    /// The name of each node whose number the rows or a listing give, by that number.
+    pub numbered: BTreeMap<u32, Name>,
+    /// The resource that a listing names as the witness.
+    pub witness: Option<Name>,
     /// The type of each resource for which a row or a table gives it.
     pub types: BTreeMap<Name, Name>,
     /// The contents of files that are not logs, such as listings, each with its index in `files`.

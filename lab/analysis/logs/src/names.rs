@@ -108,6 +108,13 @@ impl Names {
         insert(&mut self.types, resource, kind);
     }
 
+    /// Returns the name of each node whose number is known, by that number.
+    pub(crate) fn numbered(&mut self) -> BTreeMap<u32, Name> {
+        let numbers = Vec::from_iter(self.aliases.keys().filter_map(|it| it.parse::<u32>().ok()));
+        let named = |it: u32| (it, self.node(&it.to_string()));
+        numbers.into_iter().map(named).collect()
+    }
+
     /// Returns the best name of the node that a row calls `text`.
     fn node(&mut self, text: &str) -> Name {
         let (mut rank, mut text) = classify(text);

@@ -162,6 +162,8 @@ impl Reader {
             is_utc,
             build: store.build,
             nodes,
+            numbered: store.names.numbered(),
+            witness: None,
             types: store.names.types,
             others: self.others,
             is_gathered: self.is_gathered,

@@ -1,9 +1,14 @@
 //! Finds a description of the cluster among the input files that are not logs: listings (the saved
 //! output of commands that list a cluster's configuration) or a lab file.
 
+use std::collections::BTreeSet;
+
+use admin::Snapshot;
 use audit::Subject;
 use import::Input;
-use logs::Logs;
+use logs::{Kind, Logs};
+
+use crate::objects::member_numbers;
 
 /// Returns the cluster that the input files without any log entries describe, if those files are
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
@@ -37,9 +42,8 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
     };
     let names = import::some_of(&Vec::from_iter(inputs.into_iter().map(|input| input.name)));
     logs.notes.push(match &found {
-        Ok(_) => {
-            format!("The cluster is as {names} describes it, which may be later than the logs.")
-        }
+        Ok(_) if logs.is_gathered => format!("The cluster is as {names} describes it."),
+        Ok(_) => format!("The cluster is as {names} describes it, which may be of another time."),
         Err(why) => format!("{names} has no rows of a log, and describes no cluster either: {why}"),
     });
     for index in indices.into_iter().filter(|_| found.is_ok()) {
@@ -49,5 +53,32 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
             ..logs::File::default()
         };
     }
-    found.ok()
+    let subject = found.ok()?;
+    if let Some(listing) = subject.listing() {
+        learn(logs, listing);
+    }
+    Some(subject)
+}
+
+/// Adds the witness and the numbers of the nodes, which rows often leave open.
+fn learn(logs: &mut Logs, listing: &Snapshot) {
+    logs.witness = listing.witness().map(|it| it.name.as_str().into());
+    let mut unnumbered = Vec::new();
+    for node in &listing.nodes {
+        let mut logged = logs.nodes.iter();
+        let name = logged.find(|it| it.eq_ignore_ascii_case(&node.name));
+        let name = name.cloned().unwrap_or_else(|| node.name.as_str().into());
+        // A listing without the column Id has 0.
+        if node.id != 0 {
+            logs.numbered.entry(node.id).or_insert(name);
+        } else if logs.numbered.values().all(|it| *it != name) {
+            unnumbered.push(name);
+        }
+    }
+    let views = logs.facts.iter().filter(|it| it.kind == Kind::View);
+    let numbers = views.flat_map(member_numbers);
+    let unnamed = BTreeSet::from_iter(numbers.filter(|it| !logs.numbered.contains_key(it)));
+    if unnamed.len() == 1 && unnumbered.len() == 1 {
+        logs.numbered.extend(unnamed.into_iter().zip(unnumbered));
+    }
 }

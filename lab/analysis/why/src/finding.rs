@@ -56,6 +56,8 @@ pub(crate) struct Finding<'a> {
     pub(crate) is_transient: bool,
     /// Whether the witness had failed before, and no row shows it back.
     pub(crate) lacks_witness: bool,
+    /// Whether the lost nodes were off and the rest lost quorum, so that no role ran anywhere.
+    pub(crate) stops_cluster: bool,
     last: Time,
     /// When the problem began. For a node that fell silent, that is before the first row.
     pub(crate) start: Time,
@@ -91,6 +93,7 @@ impl<'a> Finding<'a> {
             is_notice: false,
             is_transient: false,
             lacks_witness: false,
+            stops_cluster: false,
             last: facts.iter().map(|it| it.at).max().unwrap_or_default(),
             start: facts.first().map(|fact| fact.at).unwrap_or_default(),
             summary,

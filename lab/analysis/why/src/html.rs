@@ -67,7 +67,7 @@ impl Report {
 impl Overview {
     fn html(&self, recovery: &Recovery) -> String {
         let mut html = format!("<h2>{}</h2>", self.heading.trim_end_matches([':', '.']));
-        html += &paragraphs(self.down.iter().chain(&self.caveat.map(str::to_owned)));
+        html += &paragraphs(self.down.iter().chain(&self.caveat));
         if recovery.steps.is_empty() {
             return html;
         }

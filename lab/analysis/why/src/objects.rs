@@ -79,6 +79,12 @@ pub(crate) fn may_share_node(one: &Fact, other: &Fact) -> bool {
         .is_none_or(|(a, b)| a == b || a.starts_with("node ") != b.starts_with("node "))
 }
 
+/// Returns the numbers of the nodes in a row about a membership view.
+pub(crate) fn member_numbers(view: &Fact) -> impl Iterator<Item = u32> {
+    let words = view.detail.iter().flat_map(|it| it.split_whitespace());
+    words.filter_map(|it| it.parse().ok())
+}
+
 /// Returns whether a row says that a resource or role is online.
 pub(crate) fn is_online(fact: &Fact) -> bool {
     fact.kind == Kind::ResourceOnline

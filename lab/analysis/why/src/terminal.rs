@@ -81,7 +81,7 @@ impl Terminal<'_, '_> {
         self.line("", overview.heading)?;
         let sentences = overview.down.iter().map(String::as_str);
         sentences
-            .chain(overview.caveat)
+            .chain(overview.caveat.as_deref())
             .try_for_each(|it| self.line("  ", it))?;
         if !recovery.steps.is_empty() {
             writeln!(self.0, "\nThe way back, the safest step first:")?;

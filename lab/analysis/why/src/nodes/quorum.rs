@@ -34,7 +34,6 @@ pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
             finding.cause,
             Cause::NodeDown | Cause::ClusterServiceStopped
         );
-    let were_stopped = seem_stopped && finding.certainty == Certainty::Proven;
     let is_of_rest = |it: &&Fact| {
         is_quorum_loss(it)
             && it
@@ -42,7 +41,8 @@ pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
                 .as_deref()
                 .is_some_and(|it| !finding.nodes.contains(it))
     };
-    if were_stopped && losses.iter().any(is_of_rest) {
+    finding.stops_cluster = seem_stopped && losses.iter().any(is_of_rest);
+    if finding.stops_cluster && finding.certainty == Certainty::Proven {
         finding.summary += " The whole cluster went down, because the rest had too few votes.";
     }
     // A node that runs on may take the witness, or the survivor may be the one that is cut off. A

@@ -10,7 +10,7 @@ use logs::{Fact, Kind, Logs, Name, Time};
 use crate::finding::{Facts, Finding};
 use crate::links::MOMENT;
 use crate::nodes::{LOSSES, is_quorum_loss};
-use crate::objects::{Category, objects, stem};
+use crate::objects::{Category, is_role_online, objects, stem};
 use crate::resources::is_witness;
 use crate::{Cause, Class, Outage, Period};
 use role::{Change, Role, change, was_online};
@@ -20,6 +20,8 @@ const SEARCH_MAX: usize = 50_000;
 /// A role that goes down more than this many seconds after an incident's last row is not part of
 /// that incident.
 const AFTERMATH: i64 = 60;
+/// The seconds after its first role in which a cluster that has formed again starts the others.
+const RESTART: i64 = 300;
 
 /// Returns the total length of `periods`; `None` if there is none, or one has no end.
 pub(crate) fn milliseconds(periods: &[Period]) -> Option<i64> {
@@ -126,6 +128,25 @@ fn stranded<'a>(
     roles
 }
 
+/// Returns the roles that start with a cluster that `root` has stopped, each with the time of its
+/// loss of quorum. They were down since, even if no row shows them stop.
+fn restarted<'a>(logs: &'a Logs, root: &Finding<'a>) -> Vec<(&'a Name, Time)> {
+    let losses = root
+        .facts
+        .iter()
+        .filter(|it| root.stops_cluster && is_quorum_loss(it));
+    let Some(loss) = losses.map(|it| it.at).min() else {
+        return Vec::new();
+    };
+    let later = logs.between(loss, Time(i64::MAX)).iter().take(SEARCH_MAX);
+    let starts = Vec::from_iter(later.filter(|it| is_role_online(it)));
+    let is_with_cluster = |it: &&&Fact| it.at <= starts[0].at.plus(RESTART);
+    let starts = starts.iter().take_while(is_with_cluster);
+    starts
+        .filter_map(|it| Some((it.role.as_ref()?, loss)))
+        .collect()
+}
+
 /// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
 /// [`AFTERMATH`] later. They are those of its `own` resources and roles, and of the nodes that it
 /// took away.
@@ -136,7 +157,9 @@ pub(crate) fn of<'a>(
     (first, last): (Time, Time),
 ) -> Vec<Outage> {
     let (mut silence, mut ended) = (silence(logs, root), BTreeSet::new());
-    let stranded = stranded(logs, root, silence).into_iter();
+    let stranded = restarted(logs, root)
+        .into_iter()
+        .chain(stranded(logs, root, silence));
     let mut roles = BTreeMap::from_iter(stranded.map(|(name, at)| (name, Role::orphaned(at))));
     for fact in logs.between(first, Time(i64::MAX)).iter().take(SEARCH_MAX) {
         let (Some(change), Some(name)) =

@@ -179,6 +179,8 @@ impl<'a> Role<'a> {
             .is_some_and(|back| back.node.is_some() && back.node != fact.node);
         match *change {
             Change::Down(_) | Change::Orphaned if is_stale => {}
+            // It came online before the loss of quorum that begins this period.
+            Change::Up(_) | Change::Moved if Some(fact.at) < self.from => {}
             Change::Down(part) => self.go_down(part, fact),
             Change::Orphaned => self.go_down(None, fact),
             Change::Starting(part) => {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Provider, Time};
 
+use super::membership::{LINGERS, Membership, is_of_member};
 use super::{Down, DownKind, Evidence};
 use crate::finding::{Facts, and};
 use crate::nodes::{is_quorum_loss, subjects};
@@ -15,8 +16,6 @@ use crate::{Cause, Certainty, Class, Incident, Outage};
 /// Events and extracts need not show a return. What went down longer than this before their end, in
 /// seconds, is taken to be back.
 const REMEMBERED: i64 = 24 * 3_600;
-/// The seconds after its loss in which a node may still log what only a member does.
-const LINGERS: i64 = 30;
 const NO_QUORUM: &str = "has no quorum, so every role is down";
 /// The most nodes that a cluster can have.
 const NODES_MAX: usize = 64;
@@ -25,14 +24,15 @@ const NODES_MAX: usize = 64;
 struct Scene<'a> {
     logs: &'a Logs,
     incidents: &'a [Incident],
-    /// When each node last logged what only a member does, or was seen to join.
-    active: BTreeMap<Option<&'a str>, Time>,
-    /// When each node last joined.
-    joined: BTreeMap<Option<&'a str>, Time>,
+    members: &'a Membership<'a>,
 }
 
-pub(super) fn of(logs: &Logs, incidents: &[Incident]) -> Vec<Down> {
-    let scene = Scene::of(logs, incidents);
+pub(super) fn of(logs: &Logs, incidents: &[Incident], members: &Membership<'_>) -> Vec<Down> {
+    let scene = Scene {
+        logs,
+        incidents,
+        members,
+    };
     let mut all = scene.nodes();
     let cluster = scene.cluster(&mut all);
     // Without quorum everything is offline, and comes back with it.
@@ -59,16 +59,6 @@ pub(super) fn of(logs: &Logs, incidents: &[Incident]) -> Vec<Down> {
     all
 }
 
-/// Returns whether only a member of a cluster with quorum writes such a row. A node that has won
-/// the witness may still lack votes.
-fn is_of_member(fact: &Fact) -> bool {
-    use Kind::{FailoverStarted, ResourceFailed, RoleFailed, RoleMoved, ThresholdReached};
-    fact.provider() != Provider::SqlServer && is_online(fact)
-        || matches!(fact.kind, RoleMoved | FailoverStarted)
-        || matches!(fact.kind, ResourceFailed | RoleFailed | ThresholdReached)
-            && fact.role.as_deref() != Some(CORE_GROUP)
-}
-
 impl Incident {
     /// Returns whether it was going on at that time, and a node is among those that were lost.
     fn has_lost(&self, node: &str, at: Time) -> bool {
@@ -78,51 +68,6 @@ impl Incident {
 }
 
 impl<'a> Scene<'a> {
-    fn of(logs: &'a Logs, incidents: &'a [Incident]) -> Self {
-        let (mut active, mut joined) = (BTreeMap::new(), BTreeMap::new());
-        let mut views = BTreeMap::<_, &Fact>::new();
-        for fact in &logs.facts {
-            let writer = fact.node.as_deref();
-            if matches!(
-                fact.kind,
-                Kind::NodeJoined | Kind::SqlSeesQuorum | Kind::Reconnected
-            ) {
-                joined.insert(fact.subject.as_deref().or(writer), fact.at);
-            } else if is_of_member(fact) {
-                active.insert(writer, fact.at);
-                active.extend(subjects(fact).map(|it| (Some(it), fact.at)));
-            } else {
-                views.extend((fact.kind == Kind::View).then_some((writer, fact)));
-                continue;
-            }
-            // Before 2016 nodes that form a cluster log only their view. It has quorum if one of
-            // them acts as a member.
-            if let Some(own) = views.remove(&writer) {
-                let is_same =
-                    |it: &Fact| it.detail == own.detail && it.at.since(own.at).abs() < 5.0;
-                let others = views.extract_if(.., |_, it| is_same(it)).map(|it| it.0);
-                for node in others.chain([writer]) {
-                    let last = joined.entry(node).or_insert(own.at);
-                    *last = own.at.max(*last);
-                }
-            }
-        }
-        Self {
-            logs,
-            incidents,
-            active,
-            joined,
-        }
-    }
-
-    fn is_member_after(&self, node: Option<&str>, at: Time) -> bool {
-        self.joined.get(&node).is_some_and(|it| *it >= at)
-            || self
-                .active
-                .get(&node)
-                .is_some_and(|it| *it > at.plus(LINGERS))
-    }
-
     /// Returns an object that a row has shown to go down.
     fn down(&self, row: &Fact, kind: DownKind, name: Option<&str>, state: &str) -> Down {
         let is_whole = self.logs.files[row.file].is_whole;
@@ -180,7 +125,7 @@ impl<'a> Scene<'a> {
         if last.len() > 1 {
             last.remove(&None);
         }
-        last.retain(|node, row| !self.is_member_after(*node, row.at));
+        last.retain(|node, row| !self.members.has_after(*node, row.at));
         let mut last = Vec::from_iter(last);
         last.sort_by_key(|(_, row)| row.at);
         last.drain(..last.len().saturating_sub(NODES_MAX));
@@ -218,7 +163,7 @@ impl<'a> Scene<'a> {
             .rev()
             .of(&[Kind::NodeQuarantined, Kind::JoinRefused]);
         rows.find(is_own)
-            .filter(|it| !self.is_member_after(node, it.at))
+            .filter(|it| !self.members.has_after(node, it.at))
     }
 
     /// Returns the cluster if a node has lost quorum, and none has had it since. Takes the nodes
@@ -228,7 +173,7 @@ impl<'a> Scene<'a> {
         for loss in self.logs.facts.iter().filter(|it| is_quorum_loss(it)) {
             losses.insert(loss.node.as_deref(), loss);
         }
-        losses.retain(|node, it| !self.is_member_after(*node, it.at));
+        losses.retain(|node, it| !self.members.has_after(*node, it.at));
         let first = *losses.values().min_by_key(|it| it.at)?;
         let is_out = |node: Option<&str>| {
             losses.contains_key(&node) || nodes.iter().any(|it| it.name.as_deref() == node)
@@ -240,7 +185,7 @@ impl<'a> Scene<'a> {
         let mut signs = since
             .iter()
             .filter(|it| it.kind == Kind::NodeRemoved || is_of_member(it));
-        let has_joined = self.joined.values().any(|it| *it > first.at);
+        let has_joined = self.members.last_join() > Some(first.at);
         if has_joined || signs.any(|it| it.node.is_some() && !is_out(it.node.as_deref())) {
             return None;
         }
@@ -471,7 +416,8 @@ impl<'a> Scene<'a> {
             all.extend(is_own_incident.then_some(down));
         }
         for (name, row) in suspended {
-            let down = self.down(row, DownKind::SuspendedReplica, name, "is suspended");
+            let state = format!("is suspended{}", crate::objects::on(row.node.as_deref()));
+            let down = self.down(row, DownKind::SuspendedReplica, name, &state);
             all.push(down.with_part(row.node.as_deref()));
         }
         all

@@ -2,6 +2,7 @@
 
 mod listed;
 mod logged;
+mod membership;
 
 use admin::Snapshot;
 use audit::{Replica, Target};
@@ -9,6 +10,7 @@ use logs::{Logs, Time};
 use serde::Serialize;
 
 use crate::Incident;
+use membership::Membership;
 
 pub(crate) use listed::resources_of;
 
@@ -67,6 +69,8 @@ pub struct Down {
     pub incident: Option<usize>,
     /// Its state, as a clause after its name, such as `is quarantined`.
     pub state: String,
+    /// Whether either the logs or a listing of unknown age show it running, and the other not.
+    pub is_disputed: bool,
     /// The resource of a volume or witness, or the node of a replica.
     #[serde(skip)]
     pub(crate) part: Option<String>,
@@ -88,6 +92,7 @@ impl Down {
             evidence,
             incident: None,
             state: state.to_owned(),
+            is_disputed: false,
             part: None,
             survivors: Vec::new(),
             replica: None,
@@ -111,6 +116,25 @@ impl Down {
             DownKind::Resource => Target::Resource(name?),
             DownKind::SuspendedReplica => Target::Replica(self.replica.clone()?),
             _ => return None,
+        })
+    }
+
+    /// Returns whether the logs show this node or role of a listing go down and come back.
+    fn has_returned(&self, incidents: &[Incident], members: &Membership<'_>) -> bool {
+        let Some(name) = self
+            .name
+            .as_deref()
+            .filter(|_| self.evidence == Evidence::Listing)
+        else {
+            return false;
+        };
+        let is_it = |it: &String| it.to_lowercase() == name.to_lowercase();
+        incidents.iter().any(|it| match self.kind {
+            DownKind::Node | DownKind::QuarantinedNode => {
+                it.nodes.iter().any(is_it) && members.joined(name) > it.start
+            }
+            DownKind::Role => it.outages.iter().any(|it| is_it(&it.role) && it.is_over),
+            _ => false,
         })
     }
 
@@ -139,13 +163,21 @@ impl Down {
 /// A listing that is known to be no older than the logs overrules them. Any other may be from
 /// before the incident, since a cluster that is down cannot be listed.
 pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>) -> Vec<Down> {
-    let logged = logged::of(logs, incidents);
+    let members = Membership::of(logs);
+    let logged = logged::of(logs, incidents, &members);
     let mut all = match listing {
         None => logged,
         Some(listing) => {
             let end = logs.facts.last().map_or(0, |it| it.at.0);
             let is_current = logs.is_gathered || listing.time_ms.cast_signed() >= end.max(1);
-            merge(listing, logged, is_current)
+            let mut all = merge(listing, logged, is_current);
+            for down in all
+                .iter_mut()
+                .filter(|it| !is_current && it.incident.is_none())
+            {
+                down.is_disputed |= down.has_returned(incidents, &members);
+            }
+            all
         }
     };
     all.sort_by_key(|it| it.kind);
@@ -166,10 +198,10 @@ fn merge(listing: &Snapshot, logged: Vec<Down>, is_current: bool) -> Vec<Down> {
             }
             None if !listed::is_up(listing, &down) => all.push(down),
             None if is_current => {}
-            None => {
-                down.state += "; in the listing, which may be older, it runs";
-                all.push(down);
-            }
+            None => all.push(Down {
+                is_disputed: true,
+                ..down
+            }),
         }
     }
     all

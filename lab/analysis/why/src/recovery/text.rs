@@ -16,7 +16,7 @@ pub struct Overview {
     /// A sentence for each object, or for several of one kind, state and incident.
     pub down: Vec<String>,
     /// What the sentences rest on, if they may be out of date.
-    pub caveat: Option<&'static str>,
+    pub caveat: Option<String>,
     /// For each step of the recovery, its text with the result of its trial.
     pub steps: Vec<String>,
 }
@@ -47,7 +47,8 @@ fn sentence(alike: &[&Down]) -> String {
         DownKind::SqlInstance => "SQL Server instance",
         DownKind::Database => "database",
         DownKind::DisconnectedReplica => "replica on",
-        DownKind::SuspendedReplica => "replica of",
+        DownKind::SuspendedReplica if first.evidence == Evidence::Listing => "replica of",
+        DownKind::SuspendedReplica => "database",
     };
     let names = and(alike.iter().filter_map(|it| it.name.as_deref()));
     let state = &first.state;
@@ -68,6 +69,35 @@ fn sentence(alike: &[&Down]) -> String {
     let facts = Vec::from_iter(facts.into_iter().flatten());
     text.extend((!facts.is_empty()).then(|| format!(" ({})", facts.join(", "))));
     text + "."
+}
+
+/// Returns why some objects may be back.
+fn caveat(down: &[Down]) -> Option<String> {
+    let disputed = |is_listed: bool| {
+        let all = down.iter().filter(|it| it.is_disputed);
+        let all = all.filter(|it| (it.evidence == Evidence::Listing) == is_listed);
+        and(all.map(|it| match it.kind {
+            DownKind::Cluster => "the cluster",
+            DownKind::Witness => "the witness",
+            _ => it.name.as_deref().unwrap_or("a node"),
+        }))
+    };
+    let is_extract = down.iter().any(|it| it.evidence == Evidence::Extract);
+    let sentences = [
+        is_extract.then(|| {
+            "No row shows a return, but events and extracts need not have one.".to_owned()
+        }),
+        disputed(false)
+            .map(|it| format!("The listing shows {it} running, but may be older than the logs.")),
+        disputed(true).map(|it| {
+            format!(
+                "Only the listing shows {it} down, \
+ and may be older than the return in the logs."
+            )
+        }),
+    ];
+    let sentences = Vec::from_iter(sentences.into_iter().flatten());
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 impl Report {
@@ -93,13 +123,11 @@ impl Report {
             }
             () => "Still down at the end of the logs:",
         };
-        let is_extract = self.down.iter().any(|it| it.evidence == Evidence::Extract);
         let is_played = self.recovery.steps.iter().any(|it| it.remark.is_some());
         Some(Overview {
             heading,
             down: alike.values().map(|it| sentence(it)).collect(),
-            caveat: is_extract
-                .then_some("No row shows a return, but events and extracts need not have one."),
+            caveat: caveat(&self.down),
             steps: self
                 .recovery
                 .steps

@@ -10,6 +10,8 @@ mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use base::restype::ResourceKind;
+use file::model::core::CORE_GROUP;
 use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
@@ -73,7 +75,13 @@ pub(crate) fn is_witness(logs: &Logs, fact: &Fact) -> bool {
     let mut names = [kind, fact.subject.as_ref(), fact.detail.as_ref()]
         .into_iter()
         .flatten();
-    fact.kind == Kind::WitnessFailed || names.any(|name| name.ends_with(" Witness"))
+    // The core group has no other disk.
+    let is_core_disk = fact.role.as_deref() == Some(CORE_GROUP)
+        && kind.is_some_and(|it| **it == *ResourceKind::PhysicalDisk.label());
+    fact.kind == Kind::WitnessFailed
+        || is_core_disk
+        || fact.subject.is_some() && fact.subject == logs.witness
+        || names.any(|name| name.ends_with(" Witness"))
 }
 
 /// Returns whether a change of state is that of a resource that fails while it is online.

@@ -10,6 +10,7 @@ mod present;
 mod reasons;
 mod recovery;
 mod replays;
+mod returns;
 mod rows;
 mod several;
 mod unknown;

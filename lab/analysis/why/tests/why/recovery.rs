@@ -240,7 +240,7 @@ fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
     );
 }
 
-fn fixture(name: &str) -> String {
+pub(super) fn fixture(name: &str) -> String {
     let path = format!("{}/../../../fixtures/{name}", env!("CARGO_MANIFEST_DIR"));
     std::fs::read_to_string(path).unwrap()
 }

@@ -1,0 +1,117 @@
+//! Finds when each node was last a member of a cluster with quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use file::model::core::CORE_GROUP;
+use logs::{Fact, Kind, Logs, Provider, Time};
+
+use crate::nodes::{is_quorum_loss, subjects};
+use crate::objects::{is_online, member_numbers};
+
+/// The seconds after its loss in which a node may still log what only a member does.
+pub(super) const LINGERS: i64 = 30;
+
+/// What the rows show of each node; `None` is a writer without a name.
+#[derive(Default)]
+pub(super) struct Membership<'a> {
+    /// When each node last logged what only a member does.
+    active: BTreeMap<Option<&'a str>, Time>,
+    /// When each node last joined.
+    joined: BTreeMap<Option<&'a str>, Time>,
+}
+
+/// Returns whether only a member of a cluster with quorum writes such a row. A node that has won
+/// the witness may still lack votes.
+pub(super) fn is_of_member(fact: &Fact) -> bool {
+    use Kind::{FailoverStarted, ResourceFailed, RoleFailed, RoleMoved, ThresholdReached};
+    fact.provider() != Provider::SqlServer && is_online(fact)
+        || matches!(fact.kind, RoleMoved | FailoverStarted)
+        || matches!(fact.kind, ResourceFailed | RoleFailed | ThresholdReached)
+            && fact.role.as_deref() != Some(CORE_GROUP)
+}
+
+/// Returns whether the writer of a row is no member after it.
+fn is_exit(fact: &Fact) -> bool {
+    use Kind::{ServiceCrashed, ServiceHalted, ServiceRestarted, ServiceStopped};
+    is_quorum_loss(fact)
+        || [
+            ServiceCrashed,
+            ServiceHalted,
+            ServiceRestarted,
+            ServiceStopped,
+        ]
+        .contains(&fact.kind)
+}
+
+/// Returns the nodes of a view whose names are known.
+fn members<'a>(logs: &'a Logs, view: &'a Fact) -> impl Iterator<Item = Option<&'a str>> {
+    member_numbers(view).filter_map(|it| Some(Some(&**logs.numbered.get(&it)?)))
+}
+
+impl<'a> Membership<'a> {
+    pub(super) fn of(logs: &'a Logs) -> Self {
+        let (mut all, mut out) = (Self::default(), BTreeSet::new());
+        let mut views = BTreeMap::<_, &Fact>::new();
+        for fact in &logs.facts {
+            let writer = fact.node.as_deref();
+            match fact.kind {
+                Kind::NodeJoined | Kind::SqlSeesQuorum | Kind::Reconnected => {
+                    all.join([fact.subject.as_deref().or(writer)], fact.at);
+                }
+                _ if is_of_member(fact) => {
+                    let nodes = subjects(fact).map(Some).chain([writer]);
+                    all.active.extend(nodes.map(|it| (it, fact.at)));
+                }
+                Kind::View => {
+                    views.insert(writer, fact);
+                    if !out.contains(&writer) {
+                        all.join(members(logs, fact).filter(|it| *it != writer), fact.at);
+                    }
+                    continue;
+                }
+                _ => {
+                    out.extend(is_exit(fact).then_some(writer));
+                    continue;
+                }
+            }
+            out.remove(&writer);
+            // Before 2016 nodes that form a cluster log only their view. It has quorum if one of
+            // them acts as a member.
+            if let Some(own) = views.remove(&writer) {
+                let is_same =
+                    |it: &Fact| it.detail == own.detail && it.at.since(own.at).abs() < 5.0;
+                let others = views.extract_if(.., |_, it| is_same(it)).map(|it| it.0);
+                all.join(others.chain([writer]).chain(members(logs, own)), own.at);
+            }
+        }
+        all
+    }
+
+    fn join(&mut self, nodes: impl IntoIterator<Item = Option<&'a str>>, at: Time) {
+        for node in nodes {
+            let last = self.joined.entry(node).or_insert(at);
+            *last = at.max(*last);
+        }
+    }
+
+    /// Returns whether a node that was lost at a time has been a member since.
+    pub(super) fn has_after(&self, node: Option<&str>, at: Time) -> bool {
+        let is_active = |it: &Time| *it > at.plus(LINGERS);
+        self.joined.get(&node).is_some_and(|it| *it >= at)
+            || self.active.get(&node).is_some_and(is_active)
+    }
+
+    /// Returns when any node last joined.
+    pub(super) fn last_join(&self) -> Option<Time> {
+        self.joined.values().max().copied()
+    }
+
+    /// Returns when a node last joined.
+    pub(super) fn joined(&self, node: &str) -> Option<Time> {
+        let mut all = self.joined.iter();
+        Some(
+            *all.find(|it| it.0.is_some_and(|it| it.eq_ignore_ascii_case(node)))?
+                .1,
+        )
+    }
+}
