@@ -1,5 +1,7 @@
 //! What an administrator does to bring a cluster back, and the objects that it brings back.
 
+use std::fmt;
+
 use admin::Snapshot;
 use import::server_of;
 
@@ -52,6 +54,17 @@ pub enum Target {
     Resource(String),
     /// A secondary replica, which is down while it receives no changes.
     Replica(Replica),
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Cluster => f.write_str("the cluster"),
+            Self::Witness => f.write_str("the witness"),
+            Self::Node(name) | Self::Role(name) | Self::Resource(name) => f.write_str(name),
+            Self::Replica(it) => write!(f, "the replica of {} on {}", it.role, it.node),
+        }
+    }
 }
 
 /// A command of an administrator. Its names are those of the real cluster.

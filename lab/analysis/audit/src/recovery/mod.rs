@@ -47,6 +47,8 @@ pub struct DamagedCopy<'a> {
 pub struct Attempt<'c, 'a> {
     copy: &'c DamagedCopy<'a>,
     session: Session,
+    /// Whether quorum was forced, after which availability groups wait for a forced failover.
+    is_forced: bool,
 }
 
 impl<'a> DamagedCopy<'a> {
@@ -92,7 +94,7 @@ impl<'a> DamagedCopy<'a> {
             .chain(Some(Step::Run(DAMAGE_SHOWS)))
             .chain(power_off(nodes));
         copy.damage(&Vec::from_iter(steps))?;
-        if down.contains(&Target::Cluster) && !copy.session.observer().quorate().is_empty() {
+        if down.contains(&Target::Cluster) && copy.has_quorum() {
             let all = power_off(copy.snapshot.nodes.iter().map(|it| &it.name));
             copy.damage(&Vec::from_iter(all))?;
         }
@@ -112,12 +114,19 @@ impl<'a> DamagedCopy<'a> {
         self.is_up(&self.session, target) == Some(false)
     }
 
+    /// Returns whether the copy has quorum in spite of the damage.
+    #[must_use]
+    pub fn has_quorum(&self) -> bool {
+        !self.session.observer().quorate().is_empty()
+    }
+
     /// Begins an attempt, which leaves the copy as it is.
     #[must_use]
     pub fn attempt(&self) -> Attempt<'_, 'a> {
         Attempt {
             copy: self,
             session: self.session.clone(),
+            is_forced: false,
         }
     }
 
@@ -162,11 +171,7 @@ impl<'a> DamagedCopy<'a> {
         let (world, observer) = (session.world(), session.observer());
         let is_online = |id| observer.resource(id).state() == Some(ResourceState::Online);
         Some(match target {
-            Target::Cluster => {
-                let mut roles = self.baseline.roles.iter();
-                !observer.quorate().is_empty()
-                    && roles.all(|(id, it)| self.stopped.contains(id) || it.is_up(*id, world))
-            }
+            Target::Cluster => !observer.quorate().is_empty(),
             Target::Node(node) => {
                 observer
                     .node(world.plan.names.node(self.node(node)?)?)
@@ -202,24 +207,47 @@ impl Attempt<'_, '_> {
         for step in &self.copy.steps(action).ok_or_else(unplayable)? {
             refusal = refusal.or(perform(&mut self.session, step).map_err(|_| unplayable())?);
         }
+        self.is_forced |= matches!(action, Action::ForceQuorum(_));
         if !matches!(action, Action::StartRole(_)) {
             self.run(COMMAND_TAKES);
         }
         Ok(refusal)
     }
 
-    /// Waits until these objects are back; returns those that stay down.
-    pub fn wait_for<'t>(&mut self, targets: &'t [Target]) -> Vec<&'t Target> {
-        let (end, mut down) = (
-            self.session.world().now() + RETURN_MAX,
-            Vec::from_iter(targets),
-        );
-        while !down.is_empty() && self.session.world().now() < end {
+    /// Waits until these objects are back, and returns the real names of those that stay down. The
+    /// cluster counts with its roles.
+    pub fn wait_for(&mut self, targets: &[Target]) -> Vec<String> {
+        let end = self.session.world().now() + RETURN_MAX;
+        loop {
             self.run(INTERVAL);
-            let is_down = |it: &&Target| self.copy.is_up(&self.session, it) == Some(false);
-            down = targets.iter().filter(is_down).collect();
+            let down = Vec::from_iter(targets.iter().flat_map(|it| self.still_down(it)));
+            if down.is_empty() || self.session.world().now() >= end {
+                return down;
+            }
         }
-        down
+    }
+
+    fn still_down(&self, target: &Target) -> Vec<String> {
+        let copy = self.copy;
+        if copy.is_up(&self.session, target) == Some(false) {
+            return vec![target.to_string()];
+        }
+        let roles = copy.baseline.roles.iter();
+        let roles = roles.filter(|(id, role)| {
+            let waits = || {
+                self.is_forced
+                    && copy
+                        .availability_group(copy.subject.name(&role.name))
+                        .is_some()
+            };
+            *target == Target::Cluster
+                && !copy.stopped.contains(id)
+                && !role.is_up(**id, self.session.world())
+                && !waits()
+        });
+        roles
+            .map(|it| copy.subject.name(&it.1.name).to_owned())
+            .collect()
     }
 
     fn run(&mut self, time: Duration) {

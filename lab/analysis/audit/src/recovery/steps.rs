@@ -55,7 +55,13 @@ impl DamagedCopy<'_> {
         Some(vec![match action {
             Action::StartNode(node) => return start(node, ""),
             Action::ClearQuarantine(node) => return start(node, ", clear-quarantine: true"),
-            Action::ForceQuorum(node) => return start(node, ", force-quorum: true"),
+            Action::ForceQuorum(node) => {
+                let mut steps = start(node, ", force-quorum: true")?;
+                // A machine that is still booting would start its service without the option.
+                let boot = self.session.world().plan.times.boot;
+                steps.insert(1, Step::Run(boot + COMMAND_TAKES));
+                return Some(steps);
+            }
             Action::ResumeNode(node) => act(&format!("resume, node: {}", quote(self.node(node)?))),
             Action::StartRole(role) => act(&format!("online, role: {}", quote(self.role(role)?))),
             Action::StartResource(name) => {

@@ -29,7 +29,8 @@ pub(super) const ADVICE: &[(&str, &str, &str)] = &[
         "the status code in the event, such as `looksalive explain c000020c`"),
     ("witness",
         "the witness's server or network is down, or the cluster's account lacks rights on it",
-        "that every node reaches the witness, and the rights of the cluster's computer account"),
+        "that every node reaches the witness, and the rights of the cluster's computer account \
+         on a share, or the key of a cloud witness"),
     ("account",
         "no domain controller, a disabled or deleted account, missing rights, or an old password",
         "the computer object in Active Directory, and the cluster account's rights there"),

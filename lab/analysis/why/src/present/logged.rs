@@ -77,10 +77,10 @@ impl<'a> Scene<'a> {
             Evidence::Extract
         };
         let file = &self.logs.files[row.file].name;
+        // A later incident may quote the row as evidence.
         let has_row = |it: &Incident| {
-            it.timeline
-                .iter()
-                .any(|it| it.line == row.line && it.file == *file)
+            let mut rows = it.timeline.iter();
+            it.setting.window.0 <= row.at && rows.any(|it| it.line == row.line && it.file == *file)
         };
         let node = name.or(row.node.as_deref()).unwrap_or_default();
         let mut incidents = self.incidents.iter();

@@ -1,7 +1,8 @@
 //! Chooses the steps for the case that a node or the witness does not come back. Those that can
 //! lose something come last.
 
-use admin::ReplicaState;
+use admin::snapshot::GroupInfo;
+use admin::{GroupState, ReplicaState};
 use audit::{Action, NewWitness, Replica, Target};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
@@ -17,8 +18,18 @@ impl<'a> Plan<'a> {
         let roles = self.of_kind(DownKind::Role);
         let mut steps = Vec::from_iter(self.replace_witness());
         steps.extend(roles.clone().filter_map(|it| self.add_owner(it)));
-        steps.extend(self.force_quorum());
-        steps.extend(roles.filter_map(|it| self.force_failover(it)));
+        let quorum = self.force_quorum();
+        let forced = quorum.as_ref().map(|it| it.actions.clone());
+        steps.extend(quorum);
+        // Forced quorum starts no availability group, so then all that ran need a forced failover.
+        let groups = self.listing.into_iter().flat_map(|it| &it.groups);
+        let groups = groups.filter(|group| {
+            forced.is_some() && group.state != GroupState::Offline
+                || roles
+                    .clone()
+                    .any(|it| it.name.as_ref() == Some(&group.name))
+        });
+        steps.extend(groups.filter_map(|it| self.force_failover(it, forced.as_deref())));
         steps
     }
 
@@ -52,26 +63,25 @@ impl<'a> Plan<'a> {
         let old = self.listing.and_then(admin::Snapshot::witness).map(kind_of);
         let (what, witness) = match spare {
             Some(disk) => ("an unused disk", NewWitness::Disk(disk.name.clone())),
-            None if old == Some(ResourceKind::CloudWitness) => {
-                ("another storage account", NewWitness::Cloud)
-            }
+            None if old == Some(ResourceKind::CloudWitness) => (
+                "another storage account, or the same with its new key",
+                NewWitness::Cloud,
+            ),
             None => ("a share", NewWitness::Share),
         };
         let text = format!(
-            "If the witness is gone for good, replace it with {what}. The cluster must run."
+            "If the witness cannot be repaired, replace it with {what}. The cluster must run."
         );
         let mut step = Step::new(
             text,
             vec![Action::SetWitness(witness)],
             vec![Target::Witness],
         );
-        if self.of_kind(DownKind::Cluster).next().is_some() {
-            let starts = self
-                .start_nodes()
-                .into_iter()
-                .chain(self.clear_quarantines());
-            step.prerequisites = starts.flat_map(|it| it.actions).collect();
-        }
+        let starts = self
+            .start_nodes()
+            .into_iter()
+            .chain(self.clear_quarantines());
+        step.prerequisites = starts.flat_map(|it| it.actions).collect();
         Some(step.into_alternative(None))
     }
 
@@ -115,48 +125,70 @@ impl<'a> Plan<'a> {
         );
         let lost =
             names(self.of_kind(DownKind::Node)).unwrap_or_else(|| "the missing nodes".to_owned());
-        let text = format!(
+        let mut text = format!(
             "Only if too few nodes can be started: force quorum on {}, and on no other node.",
             node.unwrap_or("the node that was a member last")
         );
-        let others = and(survivors.skip(1)).map(|it| format!(" Then start {it} as usual."));
+        let others = survivors.skip(1);
+        text.extend(and(others.clone()).map(|it| format!(" Then start {it} as usual.")));
+        if self.listing.is_none() {
+            text += " An availability group then needs a forced failover too.";
+        }
+        let starts = others.map(|it| Action::StartNode(it.to_owned()));
         let risk = format!(
             "Check first that no cluster runs on {lost}, and that none can start there: two \
              clusters can destroy data. Changes of the configuration that this node has missed are \
              lost. Start the missing nodes later with Start-ClusterNode -PreventQuorum."
         );
         let step = Step::new(
-            text + &others.unwrap_or_default(),
-            vec![action],
+            text,
+            [action].into_iter().chain(starts).collect(),
             vec![Target::Cluster],
         );
         Some(step.into_alternative(Some(risk)))
     }
 
-    /// Returns the step that makes a replica the primary although it may be behind.
-    fn force_failover(&self, down: &'a Down) -> Option<Step> {
-        let (listing, role, running) = (self.listing?, down.name.as_deref()?, self.running());
-        let primary = listing.group(role)?.owner.as_ref();
-        let replicas = resources_of(listing, role).find_map(|it| it.replicas.as_ref())?;
+    /// Returns the step that makes a replica the primary although it may be behind. It follows the
+    /// commands that force `quorum`, if there are any.
+    fn force_failover(&self, group: &GroupInfo, quorum: Option<&[Action]>) -> Option<Step> {
+        let (listing, role, running) = (self.listing?, group.name.clone(), self.running());
+        let replicas = resources_of(listing, &group.name).find_map(|it| it.replicas.as_ref())?;
         let candidates = replicas.iter().filter(|it| running.contains(&&it.node));
-        let is_primary_lost = replicas.iter().any(|it| !running.contains(&&it.node));
+        let is_any_lost = replicas.iter().any(|it| !running.contains(&&it.node));
+        let is_primary = |node: &String| Some(node) == group.owner.as_ref();
         let best = candidates
-            .filter(|it| is_primary_lost || Some(&it.node) != primary)
-            .min_by_key(|it| (it.state != ReplicaState::Synchronized, !it.synchronous))?;
-        let replica = Replica::on(listing, &best.node).find(|it| it.role == role)?;
-        let (role, node) = (role.to_owned(), &best.node);
-        let text =
-            format!("Only if the primary of {role} cannot be started: force a failover to {node}.");
+            .filter(|it| quorum.is_some() || is_any_lost || !is_primary(&it.node))
+            .min_by_key(|it| {
+                let is_ready = it.state == ReplicaState::Synchronized;
+                (
+                    quorum.is_some() && !is_primary(&it.node),
+                    !is_ready,
+                    !it.synchronous,
+                )
+            })?;
+        let node = &best.node;
+        let replica = Replica::on(listing, node).find(|it| it.role == role)?;
+        let text = match quorum {
+            Some(_) => format!(
+                "Only after forcing quorum: {role} stays offline until you force a failover to \
+                 {node}."
+            ),
+            None => format!(
+                "Only if the primary of {role} cannot be started: force a failover to {node}."
+            ),
+        };
         let risk = format!(
-            "Transactions that {node} has not received are lost. Check first that the old primary \
-             is off, and read is_failover_ready in sys.dm_hadr_database_replica_cluster_states on \
-             {node}: with 1 nothing is lost. The other replicas are suspended until you resume \
-             them."
+            "Transactions that {node} has not received are lost. Check first that no other \
+             replica is primary, and read is_failover_ready in \
+             sys.dm_hadr_database_replica_cluster_states on {node}: with 1 nothing is lost. The \
+             other replicas are suspended until you resume them."
         );
         let actions = vec![
             Action::ForceFailover(replica),
             Action::StartRole(role.clone()),
         ];
-        Some(Step::new(text, actions, vec![Target::Role(role)]).into_alternative(Some(risk)))
+        let mut step = Step::new(text, actions, vec![Target::Role(role)]);
+        step.prerequisites = quorum.unwrap_or_default().to_vec();
+        Some(step.into_alternative(Some(risk)))
     }
 }

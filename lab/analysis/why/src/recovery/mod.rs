@@ -46,7 +46,7 @@ pub struct Step {
     pub remark: Option<String>,
     #[serde(skip)]
     actions: Vec<Action>,
-    /// For an alternative, the commands of earlier steps that it builds on.
+    /// For an alternative, the commands of earlier steps that give it quorum if there is none.
     #[serde(skip)]
     prerequisites: Vec<Action>,
     /// The objects that it brings back.
@@ -95,7 +95,8 @@ impl Step {
     /// Plays the step, unless the copy does not have its objects down.
     fn play(&mut self, copy: &DamagedCopy<'_>, attempt: &mut Attempt<'_, '_>) {
         let mut refusal = None;
-        for action in self.prerequisites.iter().chain(&self.actions) {
+        let prerequisites = self.prerequisites.iter().filter(|_| !copy.has_quorum());
+        for action in prerequisites.chain(&self.actions) {
             match attempt.act(action) {
                 Ok(reason) => refusal = refusal.or(reason),
                 Err(why) => self.remark = Some(why.to_string()),
@@ -106,13 +107,7 @@ impl Step {
                 .get_or_insert("the copy does not reproduce that state".to_owned());
         }
         let down = attempt.wait_for(&self.restores);
-        let names = down.iter().map(|it| match it {
-            Target::Cluster => "the cluster or a role",
-            Target::Witness => "the witness",
-            Target::Node(name) | Target::Role(name) | Target::Resource(name) => name,
-            Target::Replica(_) => "the replica",
-        });
-        match and(names) {
+        match and(down.iter().map(String::as_str)) {
             _ if self.remark.is_some() => {}
             None => self.trial = Trial::Worked,
             Some(names) => {
@@ -151,6 +146,9 @@ impl Recovery {
     pub(crate) fn play(&mut self, cluster: &Subject, down: &[Down], progress: Progress<'_>) {
         let count = self.steps.len();
         if self.steps.iter().all(|it| it.actions.is_empty()) {
+            if count > 0 {
+                self.testing = "These steps are untested: a copy cannot play them.".to_owned();
+            }
             return;
         }
         progress("playing the way back", 0, count);

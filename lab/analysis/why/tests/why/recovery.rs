@@ -203,7 +203,7 @@ fn quorum_is_forced_on_the_node_that_was_a_member_last() {
     let report = report(&[QUORUM, &QUORUM.replace("920 n1", "990 n3")]);
     assert_eq!(
         steps(&report).last().unwrap().0,
-        "Start-ClusterNode -Name 'n3' -ForceQuorum"
+        "Start-ClusterNode -Name 'n3' -ForceQuorum; Start-ClusterNode -Name 'n1'"
     );
 }
 
@@ -397,4 +397,41 @@ fn a_listing_that_was_gathered_with_the_logs_overrules_them() {
     };
     assert_eq!(kinds(false), [DownKind::Node, DownKind::Witness]);
     assert_eq!(kinds(true), [DownKind::Witness]);
+}
+
+#[test]
+fn forced_quorum_is_followed_by_a_forced_failover_of_each_availability_group() {
+    for (lost, survivor) in [("[n1, n2]", "n3"), ("[n2, n3]", "n1")] {
+        let lab = format!(
+            "lab: 6
+name: sites
+networks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
+cluster:
+  name: CLU1
+  address: 10.1.1.100
+  roles:
+    tool:
+      owners: {{ possible: [n1, n2] }}
+      resources: {{ prog: {{ type: Generic Application, command: sleep 9999 }} }}
+    orders:
+      resources:
+        ag:
+          type: SQL Server Availability Group
+          replicas:
+            n1: {{ commit: synchronous }}
+            n2: {{ commit: synchronous }}
+            n3: {{ commit: asynchronous }}
+scenario: [{{ run: 2m }}, {{ fault: {{ node: {lost}, do: power-off }}, run: 5m }}]"
+        );
+        let report = explain(file::check("sites.lab.yaml", lab.as_bytes()));
+        let [.., quorum, failover] = &report.recovery.steps[..] else {
+            panic!("{report}")
+        };
+        assert!(quorum.commands[0].ends_with(&format!("'{survivor}' -ForceQuorum")));
+        let stranded = (survivor == "n3").then_some("tool stayed down");
+        assert_eq!(quorum.remark.as_deref(), stranded, "{report}");
+        assert!(failover.commands[0].contains(survivor), "{report}");
+        assert_eq!(failover.trial, Trial::Worked, "{report}");
+    }
 }

@@ -74,12 +74,13 @@ fn a_role_that_starts_with_the_cluster_was_down_since_quorum_was_lost() {
 
 #[test]
 fn a_disk_of_the_core_group_is_the_witness() {
-    let report = report(&[
+    let rows = [
         "1 oak FailoverClustering 1069 resource 'Q' of type 'Physical Disk' in clustered role \
          'Cluster Group' failed",
         "900 oak FailoverClustering 1135 The node 'elm' was removed from the active list",
         &QUORUM.replace("21 ", "901 "),
-    ]);
+    ];
+    let report = report(&rows);
     assert_eq!(
         kinds(&report),
         [DownKind::Cluster, DownKind::Node, DownKind::Witness]
@@ -88,4 +89,9 @@ fn a_disk_of_the_core_group_is_the_witness() {
         report.incidents[0].summary.contains("witness had failed"),
         "{report}"
     );
+    assert_eq!(report.down[2].incident, Some(2), "{report}");
+    // The copy keeps quorum by its dynamic votes, so all its machines are turned off.
+    let report = with_listing(&rows, "Up");
+    let forced = report.recovery.steps.last().unwrap();
+    assert_eq!(forced.trial, why::Trial::Worked, "{report}");
 }
