@@ -1,12 +1,12 @@
 //! Finds a description of the cluster among the input files that are not logs: listings (the saved
 //! output of commands that list a cluster's configuration) or a lab file.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Snapshot;
 use audit::Subject;
 use import::Input;
-use logs::{Kind, Logs};
+use logs::{Kind, Logs, Name};
 
 use crate::objects::member_numbers;
 
@@ -60,9 +60,30 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
     Some(subject)
 }
 
-/// Adds the witness and the numbers of the nodes, which rows often leave open.
+/// Adds what rows often leave open: the witness, the roles of resources, and the numbers of nodes.
 fn learn(logs: &mut Logs, listing: &Snapshot) {
     logs.witness = listing.witness().map(|it| it.name.as_str().into());
+    // The group of a shared volume is named by a GUID.
+    let resources = listing.resources.iter().filter(|it| !it.shared_volume);
+    let roles = resources.map(|it| (it.name.as_str(), Name::from(it.group.as_str())));
+    let mut unique = BTreeMap::new();
+    for (resource, role) in roles {
+        // Resources of a lab may share a name.
+        unique
+            .entry(resource)
+            .and_modify(|it| *it = None)
+            .or_insert(Some(role));
+    }
+    let unplaced = logs
+        .facts
+        .iter_mut()
+        .filter(|it| it.role.is_none() && !it.kind.is_about_node());
+    for fact in unplaced {
+        fact.role = fact
+            .subject
+            .as_deref()
+            .and_then(|it| unique.get(it)?.clone());
+    }
     let mut unnumbered = Vec::new();
     for node in &listing.nodes {
         let mut logged = logs.nodes.iter();

@@ -1,6 +1,7 @@
 //! Findings about nodes, networks and quorum: splits the rows (log entries) about them into bursts
 //! of rows that follow each other closely, and explains each burst.
 
+mod blackout;
 mod burst;
 mod episodes;
 mod quorum;
@@ -37,6 +38,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
         findings.extend(Burst::new(logs, rest).map(|burst| silence::explain(&burst)));
     }
     findings.iter_mut().for_each(|it| quorum::explain(logs, it));
+    blackout::add(logs, &mut findings);
     (findings, skipped)
 }
 

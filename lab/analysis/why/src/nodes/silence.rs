@@ -8,6 +8,7 @@ use std::time::Duration;
 use audit::Fault;
 use logs::{Fact, Kind, Time};
 
+use super::blackout::last_row_before;
 use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
 use super::restarts::{
     add_stop_codes, crash, halted, hardware_check, quarantined, service_crash, terminated,
@@ -293,7 +294,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         .later()
         .find(|it| it.kind == Kind::ServiceRestarted && burst.is_by_silent(it));
     let last_row = match restart {
-        Some(restart) => Time(restart.at.0 - restart.detail.as_ref()?.parse::<i64>().ok()?),
+        Some(restart) => last_row_before(restart)?,
         None => own_log_end(burst)?,
     };
     let warned = burst.all().of(&ROUTES).next().unwrap_or(loss);

@@ -5,6 +5,7 @@ use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value}
 use audit::Replica;
 
 use super::{Down, DownKind, Evidence};
+use crate::finding::and;
 
 pub(crate) fn resources_of<'s>(
     listing: &'s Snapshot,
@@ -54,8 +55,11 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
     }
     let is_volume = |role: &str| resources_of(listing, role).any(|it| it.shared_volume);
     for role in listing.groups.iter().filter(|it| !it.core) {
-        let state = match role.state {
-            GroupState::Failed => "has failed",
+        let failed =
+            resources_of(listing, &role.name).filter(|it| it.state == ResourceState::Failed);
+        let state = match (role.state, and(failed.map(|it| it.name.as_str()))) {
+            (GroupState::Failed, Some(names)) => &format!("has failed with {names}"),
+            (GroupState::Failed, None) => "has failed",
             _ if is_stranded(listing, role) => "is offline, and has no node to run on",
             _ => continue,
         };

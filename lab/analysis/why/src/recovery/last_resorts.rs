@@ -132,7 +132,7 @@ impl<'a> Plan<'a> {
         let others = survivors.skip(1);
         text.extend(and(others.clone()).map(|it| format!(" Then start {it} as usual.")));
         if self.listing.is_none() {
-            text += " An availability group then needs a forced failover too.";
+            text += " If you have availability groups, they then need a forced failover.";
         }
         let starts = others.map(|it| Action::StartNode(it.to_owned()));
         let risk = format!(

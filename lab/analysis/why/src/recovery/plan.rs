@@ -98,10 +98,10 @@ impl<'a> Plan<'a> {
                 "See that {lost} can run and reach the network, and start the cluster service."
             ),
         };
-        text.extend(
-            cluster
-                .map(|_| " With enough votes the cluster forms, and starts its roles by itself."),
-        );
+        text.extend(cluster.map(|_| {
+            " It may have ended on the other nodes too. With enough votes the \
+                 cluster forms, and starts its roles by itself."
+        }));
         let restores = nodes.chain(cluster).filter_map(Down::target).collect();
         Some(Step::new(text, actions, restores))
     }

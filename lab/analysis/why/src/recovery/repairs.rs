@@ -22,6 +22,8 @@ enum Lack {
     Account,
     /// The cause that this incident names.
     Other(usize),
+    /// The listing shows a failure that the logs do not.
+    Unknown,
 }
 
 impl<'a> Plan<'a> {
@@ -40,23 +42,35 @@ impl<'a> Plan<'a> {
                 Step::outside(text, [])
             }));
         }
+        steps.extend(names(lacking(Lack::Unknown)).map(|names| {
+            let text = format!(
+                "No row shows when or why {names} failed. Run `why` with the logs of all nodes \
+                 for a longer time, and correct the cause."
+            );
+            Step::outside(text, ["Get-ClusterLog -Destination .".to_owned()])
+        }));
         steps.extend(self.down.iter().filter_map(sql_server));
         steps
     }
 
-    /// Returns the failed resources of a type that an object has in the listing.
-    fn failed(&self, down: &'a Down, kind: ResourceKind) -> Vec<&'a ResourceInfo> {
+    /// Returns the failed resources that an object has in the listing.
+    fn all_failed(&self, down: &'a Down) -> Vec<&'a ResourceInfo> {
         let (Some(listing), Some(name)) = (self.listing, down.part.as_ref().or(down.name.as_ref()))
         else {
             return Vec::new();
         };
-        let own = match down.kind {
+        let mut own = match down.kind {
             DownKind::Role => Vec::from_iter(resources_of(listing, name)),
             _ => Vec::from_iter(listing.resources.iter().filter(|it| it.name == *name)),
         };
-        own.into_iter()
-            .filter(|it| it.state == ResourceState::Failed && kind_of(it) == kind)
-            .collect()
+        own.retain(|it| it.state == ResourceState::Failed);
+        own
+    }
+
+    /// Returns those of one type.
+    fn failed(&self, down: &'a Down, kind: ResourceKind) -> Vec<&'a ResourceInfo> {
+        let all = self.all_failed(down).into_iter();
+        all.filter(|it| kind_of(it) == kind).collect()
     }
 
     fn lack(&self, down: &'a Down) -> Option<Lack> {
@@ -78,6 +92,7 @@ impl<'a> Plan<'a> {
             }
             Some((Class::Storage, _) | (_, Cause::StorageLost)) => Lack::Storage,
             Some((Class::Name, _)) => Lack::Account,
+            None if !self.all_failed(down).is_empty() => Lack::Unknown,
             Some((Class::NodeLost | Class::ServiceEnded | Class::Quorum, _)) | None => return None,
             Some(_) => Lack::Other(down.incident?),
         })

@@ -1,7 +1,8 @@
 //! What counts as down, and as back, in logs that show only a part.
 
-use why::{DownKind, Report};
+use why::{Cause, Certainty, DownKind, Report};
 
+use super::labs::files_of;
 use super::recovery::fixture;
 use super::replays::replayed;
 use super::rows::{log, report};
@@ -94,4 +95,78 @@ fn a_disk_of_the_core_group_is_the_witness() {
     let report = with_listing(&rows, "Up");
     let forced = report.recovery.steps.last().unwrap();
     assert_eq!(forced.trial, why::Trial::Worked, "{report}");
+}
+
+#[test]
+fn a_loss_of_all_nodes_at_once_is_an_outage_although_no_node_logs_it() {
+    let lab = "lab: 6
+name: dark
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster:
+  name: CLU1
+  address: 10.1.1.100
+  roles: { app: { resources: { prog: { type: Generic Application, command: sleep 9999 } } } }
+scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run: 10m }]";
+    let mut files = files_of(lab, 5);
+    let report = replayed(&files);
+    let [incident] = &report.incidents[..] else {
+        panic!("{report}")
+    };
+    assert_eq!(
+        (incident.cause, incident.certainty),
+        (Cause::NodeDown, Certainty::Likely)
+    );
+    let app = incident.outages.iter().find(|it| it.role == "app").unwrap();
+    assert!((330.0..340.0).contains(&app.seconds.unwrap()), "{report}");
+    assert_eq!(kinds(&report), []);
+
+    // The others may have run on.
+    let report = replayed(&files[..1]);
+    let incident = &report.incidents[0];
+    assert!(incident.possible.contains(&Cause::NodeDown), "{report}");
+    assert!(
+        incident.outages.is_empty() && report.down.is_empty(),
+        "{report}"
+    );
+
+    let boot =
+        |node| format!("2026-01-01 00:05:00 Error n{node}.example Kernel-Power 41 It starts\n");
+    files.push((
+        "events".to_owned(),
+        String::from_iter((1..=3).map(boot)).into_bytes(),
+    ));
+    let report = replayed(&files);
+    let [incident] = &report.incidents[..] else {
+        panic!("{report}")
+    };
+    assert_eq!(incident.certainty, Certainty::Proven, "{report}");
+}
+
+#[test]
+fn the_listing_gives_a_resource_its_role_and_shows_failures_that_the_logs_lack() {
+    let listing = fixture("listings/witness-failed.txt")
+        .replace("Witness Failed", "Witness Online")
+        .replace("ledger             Online", "Ledger Service     Failed")
+        .replace(
+            "ledger        oak       Online",
+            "ledger        oak       Failed",
+        );
+    let explain = |row| {
+        let files = [
+            ("log", log(&[row])),
+            ("listing.txt", listing.clone().into_bytes()),
+        ];
+        replayed(&files.map(|(name, bytes)| (name.to_owned(), bytes)))
+    };
+    let report = explain("5 [RHS] Resource Ledger Service IsAlive has indicated failure.");
+    assert_eq!(report.incidents[0].outages[0].role, "ledger", "{report}");
+    let report = explain(VIEW);
+    assert_eq!(report.down[0].state, "has failed with Ledger Service");
+    assert!(
+        report.recovery.steps[0]
+            .text
+            .starts_with("No row shows when or why ledger"),
+        "{report}"
+    );
 }
