@@ -45,6 +45,18 @@ pub struct Rehearsal {
     has_failed_over: bool,
 }
 
+/// Returns a cluster a minute after these steps.
+fn continued(subject: &Subject, steps: &[String]) -> Result<Subject, Error> {
+    let lines = String::from_iter(steps.iter().map(|step| format!("  - {step}\n")));
+    let mut subject = subject.clone();
+    subject.text = extended(
+        &subject.text,
+        &[format!("+scenario:\n{lines}  - run: 1m\n")],
+    )?
+    .text;
+    Ok(subject)
+}
+
 impl Rehearsal {
     /// Plays an incident in each variant that the logs leave open: which side has the witness or
     /// the deciding vote.
@@ -52,20 +64,16 @@ impl Rehearsal {
     /// # Errors
     /// The cluster does not form, or lacks the object that the fault affects.
     pub fn all(subject: &Subject, incident: &Incident) -> Result<Vec<Self>, Error> {
-        let baseline = Baseline::form(subject, &[])?;
-        let scene = steps::Scene::of(subject, &baseline, incident)?;
+        let (mut subject, mut baseline) = (subject.clone(), Baseline::form(subject, &[])?);
+        // A listing from after the incident has its nodes down.
+        if let Some(start) = steps::Scene::of(&subject, &baseline, incident)?.start()? {
+            subject = continued(&subject, &[start])?;
+            baseline = Baseline::form(&subject, &[])?;
+        }
+        let scene = steps::Scene::of(&subject, &baseline, incident)?;
         let (steps, mut all) = (scene.fault()?, Vec::new());
         for placement in scene.placements()? {
-            let lines: String = placement
-                .iter()
-                .map(|step| format!("  - {step}\n"))
-                .collect();
-            let mut subject = subject.clone();
-            subject.text = extended(
-                &subject.text,
-                &[format!("+scenario:\n{lines}  - run: 1m\n")],
-            )?
-            .text;
+            let mut subject = continued(&subject, &placement)?;
             subject.keeps_log = true;
             all.push(Self::play(subject, incident, &steps)?);
         }

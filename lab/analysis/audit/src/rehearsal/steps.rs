@@ -47,6 +47,14 @@ impl<'a> Scene<'a> {
         })
     }
 
+    /// Returns the step that starts the nodes of the fault that are no members; `None` if all are.
+    pub(super) fn start(&self) -> Result<Option<String>, Error> {
+        let mut nodes = self.sides()?.0;
+        nodes.retain(|it| !it.state.is_member());
+        let names = list(nodes.iter().map(|it| &it.name));
+        Ok((!nodes.is_empty()).then(|| format!("{{ do: start, node: {names} }}")))
+    }
+
     /// Returns the steps of the fault.
     pub(super) fn fault(&self) -> Result<Vec<Step>, Error> {
         let (inside, outside) = self.sides()?;

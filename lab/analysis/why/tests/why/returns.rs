@@ -170,3 +170,16 @@ fn the_listing_gives_a_resource_its_role_and_shows_failures_that_the_logs_lack()
         "{report}"
     );
 }
+
+#[test]
+fn the_loss_of_a_node_is_replayed_although_the_listing_has_it_down() {
+    let report = with_listing(
+        &[super::rows::WARNING.replace("n2", "elm").as_str(), LOST],
+        "Down",
+    );
+    let replay = report.incidents[0].replays.first().expect("a replay");
+    assert!(
+        replay.milestones.iter().all(|it| it.simulated.is_some()),
+        "{report}"
+    );
+}
