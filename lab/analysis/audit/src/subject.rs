@@ -186,6 +186,12 @@ impl Subject {
             .map_or(&resource.name, |it| it.real_resource(resource))
     }
 
+    /// Returns the resource of the lab that stands for `real`, in any case.
+    pub(crate) fn resource<'s>(&self, lab: &'s Snapshot, real: &str) -> Option<&'s ResourceInfo> {
+        let mut all = lab.resources.iter();
+        all.find(|it| self.resource_name(it).to_lowercase() == real.to_lowercase())
+    }
+
     /// Returns whether the lab's `name` of a node or group stands for `real`, in any case.
     pub(crate) fn stands_for(&self, name: &str, real: &str) -> bool {
         self.name(name).to_lowercase() == real.to_lowercase()

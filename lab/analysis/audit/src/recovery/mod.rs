@@ -141,8 +141,7 @@ impl<'a> DamagedCopy<'a> {
     }
 
     fn resource(&self, real: &str) -> Option<&ResourceInfo> {
-        let mut all = self.snapshot.resources.iter();
-        all.find(|it| self.subject.resource_name(it).to_lowercase() == real.to_lowercase())
+        self.subject.resource(&self.snapshot, real)
     }
 
     fn availability_group(&self, role: &str) -> Option<&ResourceInfo> {

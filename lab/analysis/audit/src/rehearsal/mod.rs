@@ -65,9 +65,9 @@ impl Rehearsal {
     /// The cluster does not form, or lacks the object that the fault affects.
     pub fn all(subject: &Subject, incident: &Incident) -> Result<Vec<Self>, Error> {
         let (mut subject, mut baseline) = (subject.clone(), Baseline::form(subject, &[])?);
-        // A listing from after the incident has its nodes down.
-        if let Some(start) = steps::Scene::of(&subject, &baseline, incident)?.start()? {
-            subject = continued(&subject, &[start])?;
+        let starts = steps::Scene::of(&subject, &baseline, incident)?.starts()?;
+        if !starts.is_empty() {
+            subject = continued(&subject, &starts)?;
             baseline = Baseline::form(&subject, &[])?;
         }
         let scene = steps::Scene::of(&subject, &baseline, incident)?;

@@ -47,12 +47,34 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Returns the step that starts the nodes of the fault that are no members; `None` if all are.
-    pub(super) fn start(&self) -> Result<Option<String>, Error> {
-        let mut nodes = self.sides()?.0;
-        nodes.retain(|it| !it.state.is_member());
-        let names = list(nodes.iter().map(|it| &it.name));
-        Ok((!nodes.is_empty()).then(|| format!("{{ do: start, node: {names} }}")))
+    /// Returns the steps that start the object of the fault, which a listing from after the
+    /// incident may have down.
+    pub(super) fn starts(&self) -> Result<Vec<String>, Error> {
+        let is_down = |it: &&ResourceInfo| it.state != ResourceState::Online;
+        let mut steps = Vec::new();
+        match &self.incident.fault {
+            Fault::Witness => {
+                if let Some(witness) = self.snapshot.witness().filter(is_down) {
+                    steps.push("{ do: heal }".to_owned());
+                    steps.push(format!("{{ do: online, resource: {} }}", path(witness)));
+                }
+            }
+            Fault::Resource(Some(real), _) => {
+                let found = self.subject.resource(self.snapshot, real).filter(is_down);
+                steps.extend(
+                    found.map(|it| format!("{{ do: online, role: {} }}", quote(&it.group))),
+                );
+            }
+            _ => {
+                let nodes = self
+                    .sides()?
+                    .0
+                    .into_iter()
+                    .filter(|it| !it.state.is_member());
+                steps.extend(nodes.map(|it| format!("{{ do: start, node: {} }}", it.name)));
+            }
+        }
+        Ok(steps)
     }
 
     /// Returns the steps of the fault.

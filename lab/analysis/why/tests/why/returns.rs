@@ -161,6 +161,7 @@ fn the_listing_gives_a_resource_its_role_and_shows_failures_that_the_logs_lack()
     };
     let report = explain("5 [RHS] Resource Ledger Service IsAlive has indicated failure.");
     assert_eq!(report.incidents[0].outages[0].role, "ledger", "{report}");
+    assert_eq!(report.incidents[0].replays.len(), 1, "{report}");
     let report = explain(VIEW);
     assert_eq!(report.down[0].state, "has failed with Ledger Service");
     assert!(
@@ -180,6 +181,20 @@ fn the_loss_of_a_node_is_replayed_although_the_listing_has_it_down() {
     let replay = report.incidents[0].replays.first().expect("a replay");
     assert!(
         replay.milestones.iter().all(|it| it.simulated.is_some()),
+        "{report}"
+    );
+}
+
+#[test]
+fn the_loss_of_the_witness_is_replayed_although_the_listing_has_it_failed() {
+    let row = "5 oak FailoverClustering 1069 resource 'File Share Witness' of type 'File Share \
+               Witness' in clustered role 'Cluster Group' failed";
+    let check = "1 [RHS] Resource File Share Witness IsAlive has indicated failure.";
+    let listing = fixture("listings/witness-failed.txt").into_bytes();
+    let files = [("log", log(&[check, row])), ("listing.txt", listing)];
+    let report = replayed(&files.map(|(name, bytes)| (name.to_owned(), bytes)));
+    assert!(
+        report.incidents[0].replays[0].differences.is_empty(),
         "{report}"
     );
 }
