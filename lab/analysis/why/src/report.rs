@@ -260,6 +260,9 @@ impl Report {
         coverage::admit(logs, &mut incidents);
         let listing = cluster.and_then(Subject::listing);
         let down = present::of(logs, &incidents, listing);
+        // A lab file shows no state, but it has the owners and replicas that the steps need.
+        let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
+        let design = design.and_then(Subject::formed);
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
@@ -268,7 +271,7 @@ impl Report {
         let is_untimed = |it: &Incident| it.start.is_none() && it.class != Class::None;
         notes.extend(incidents.iter().any(is_untimed).then(|| GATHER.to_owned()));
         Self {
-            recovery: Recovery::of(&down, &incidents, listing),
+            recovery: Recovery::of(&down, &incidents, listing.or(design.as_ref())),
             down,
             incidents,
             background: logs.background.clone(),

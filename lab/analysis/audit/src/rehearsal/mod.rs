@@ -87,7 +87,15 @@ impl Rehearsal {
                 "the roles cannot be placed as they were: {trouble}"
             )));
         }
-        let before = baseline.session().world().now();
+        let mut before = baseline.session().world().now();
+        if incident.lacks_witness
+            && baseline
+                .snapshot
+                .as_ref()
+                .is_some_and(|it| it.witness().is_some())
+        {
+            before = before + steps::WITNESS_FAILS;
+        }
         let (outcome, session) = trial::of_steps(&baseline, steps)?;
         let world: &dyn Backend = session.world();
         let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());

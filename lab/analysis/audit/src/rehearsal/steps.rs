@@ -19,7 +19,7 @@ use crate::trial::{Step, list, witness_fault};
 const DEADLOCK: Duration = Duration::from_secs(390);
 
 /// How long the loss of a witness takes to show, with its restarts.
-const WITNESS_FAILS: Duration = Duration::from_secs(300);
+pub(super) const WITNESS_FAILS: Duration = Duration::from_secs(300);
 
 /// An incident, and the cluster that it happens to.
 pub(super) struct Scene<'a> {
@@ -113,11 +113,11 @@ impl<'a> Scene<'a> {
             }
             Fault::Resource(name, fault) => vec![self.of_resource(name.as_deref(), *fault)?],
             Fault::Move(name) => {
-                let mut roles = self.baseline.roles.values().map(|role| &role.name);
-                let role = roles.find(|role| {
-                    name.as_ref()
-                        .is_none_or(|it| self.subject.stands_for(role, it))
-                });
+                let mut groups = self.snapshot.groups.iter().map(|group| &group.name);
+                let role = match name {
+                    Some(real) => groups.find(|it| self.subject.stands_for(it, real)),
+                    None => self.baseline.roles.values().map(|it| &it.name).next(),
+                };
                 let role = quote(role.ok_or_else(|| lacks("such role"))?);
                 return Ok(vec![Step::Do(format!("{{ do: move, role: {role} }}"))]);
             }

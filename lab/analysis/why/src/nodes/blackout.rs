@@ -113,7 +113,8 @@ fn explain<'a>(logs: &'a Logs, restarts: &[&'a Fact], boots: Vec<Finding<'a>>) -
         summary,
     );
     let mut rows = boots.iter().flat_map(Finding::rows).peekable();
-    (finding.start, finding.reason) = (last, rows.peek().copied());
+    // The nodes still ran when they wrote the last row.
+    (finding.start, finding.reason) = (Time(last.0 + 1), rows.peek().copied());
     finding.evidence.extend(rows);
     finding
         .details

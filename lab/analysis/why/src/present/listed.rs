@@ -3,6 +3,7 @@
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
 use audit::Replica;
+use logs::{Logs, Time};
 
 use super::{Down, DownKind, Evidence};
 use crate::finding::and;
@@ -197,4 +198,18 @@ pub(super) fn is_part(listing: &Snapshot, listed: &Down, logged: &Down) -> bool 
         && role.is_some_and(|role| {
             resources_of(listing, role).any(|it| listed.part.as_ref() == Some(&it.name))
         })
+}
+
+/// Returns whether the listing has failed resources of a role, none of which the logs name in its
+/// `logged` outage. The listing is then from another outage.
+pub(super) fn is_other_failure(logs: &Logs, listing: &Snapshot, logged: &Down) -> bool {
+    let (DownKind::Role, Some(role), Some(since)) = (logged.kind, &logged.name, logged.since)
+    else {
+        return false;
+    };
+    let failed = resources_of(listing, role).filter(|it| it.state == ResourceState::Failed);
+    let failed = Vec::from_iter(failed.map(|it| it.name.as_str()));
+    let rows = logs.between(since, Time(i64::MAX)).iter();
+    let mut named = rows.filter_map(|it| it.subject.as_deref());
+    !failed.is_empty() && !named.any(|it| failed.contains(&it))
 }

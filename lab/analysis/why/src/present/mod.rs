@@ -170,29 +170,38 @@ pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>
         Some(listing) => {
             let end = logs.facts.last().map_or(0, |it| it.at.0);
             let is_current = logs.is_gathered || listing.time_ms.cast_signed() >= end.max(1);
-            let mut all = merge(listing, logged, is_current);
-            for down in all
-                .iter_mut()
-                .filter(|it| !is_current && it.incident.is_none())
-            {
-                down.is_disputed |= down.has_returned(incidents, &members);
+            let mut listed = listed::of(listing);
+            for down in listed.iter_mut().filter(|_| !is_current) {
+                down.is_disputed = down.has_returned(incidents, &members);
             }
-            all
+            merge(logs, listing, (listed, logged), is_current)
         }
     };
     all.sort_by_key(|it| it.kind);
     all
 }
 
-fn merge(listing: &Snapshot, logged: Vec<Down>, is_current: bool) -> Vec<Down> {
-    let mut all = listed::of(listing);
+fn merge(
+    logs: &Logs,
+    listing: &Snapshot,
+    (mut all, logged): (Vec<Down>, Vec<Down>),
+    is_current: bool,
+) -> Vec<Down> {
     for mut down in logged {
         listed::identify(listing, &mut down);
         match all
             .iter_mut()
             .find(|it| it.is_same(&down) || listed::is_part(listing, it, &down))
         {
+            Some(known)
+                if known.is_disputed
+                    && known.evidence == Evidence::Listing
+                    && listed::is_other_failure(logs, listing, &down) =>
+            {
+                *known = down;
+            }
             Some(known) => {
+                known.is_disputed &= known.evidence != Evidence::Listing;
                 known.since = known.since.or(down.since);
                 known.incident = known.incident.or(down.incident);
             }

@@ -10,7 +10,7 @@ use super::Step;
 use super::plan::{Plan, names};
 use crate::finding::and;
 use crate::present::resources_of;
-use crate::{Cause, Class, Down, DownKind};
+use crate::{Cause, Class, Down, DownKind, Evidence};
 
 /// ERROR_ACCOUNT_DISABLED.
 const ACCOUNT_DISABLED: u64 = 1331;
@@ -55,7 +55,8 @@ impl<'a> Plan<'a> {
 
     /// Returns the failed resources that an object has in the listing.
     fn all_failed(&self, down: &'a Down) -> Vec<&'a ResourceInfo> {
-        let (Some(listing), Some(name)) = (self.listing, down.part.as_ref().or(down.name.as_ref()))
+        let listing = self.listing.filter(|_| down.evidence == Evidence::Listing);
+        let (Some(listing), Some(name)) = (listing, down.part.as_ref().or(down.name.as_ref()))
         else {
             return Vec::new();
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use play::cluster_log::windows_file;
 use why::{DownKind, Report, Trial};
 
-use super::labs::logs_of_session;
+use super::labs::{files_of, logs_of_session};
 use super::replays::replayed;
 use super::rows::report;
 
@@ -93,9 +93,7 @@ fn each_ticket_gets_the_steps_that_bring_back_what_is_down() {
 
 #[test]
 fn a_forced_failover_comes_last_and_says_what_it_can_lose() {
-    let report = explain(file::check(
-        "ag.lab.yaml",
-        b"lab: 6
+    let lab = "lab: 6
 name: ag
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -108,8 +106,11 @@ cluster:
         ag:
           type: SQL Server Availability Group
           replicas: { n1: { commit: synchronous }, n2: { commit: asynchronous } }
-scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]",
-    ));
+scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]";
+    let report = explain(file::check("ag.lab.yaml", lab.as_bytes()));
+    let mut files = files_of(lab, 1);
+    files.push(("ag.lab.yaml".to_owned(), lab.into()));
+    assert_eq!(steps(&replayed(&files)), steps(&report));
     let last = report.recovery.steps.last().unwrap();
     assert!(
         last.commands[0].ends_with(r"n2\DEFAULT\AvailabilityGroups\orders' -AllowDataLoss"),

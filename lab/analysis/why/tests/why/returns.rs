@@ -106,7 +106,13 @@ nodes: { 'n[1-3]': { networks: [lan] } }
 cluster:
   name: CLU1
   address: 10.1.1.100
-  roles: { app: { resources: { prog: { type: Generic Application, command: sleep 9999 } } } }
+  roles:
+    app: { resources: { prog: { type: Generic Application, command: sleep 9999 } } }
+    files:
+      resources:
+        ip: { type: IP Address, address: 10.1.1.101 }
+        name: { type: Network Name, name: FS1, depends: ip }
+        server: { type: Generic Application, command: sleep 9999, depends: name }
 scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run: 10m }]";
     let mut files = files_of(lab, 5);
     let report = replayed(&files);
@@ -117,8 +123,12 @@ scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run:
         (incident.cause, incident.certainty),
         (Cause::NodeDown, Certainty::Likely)
     );
-    let app = incident.outages.iter().find(|it| it.role == "app").unwrap();
-    assert!((330.0..340.0).contains(&app.seconds.unwrap()), "{report}");
+    let is_right = |it: &&why::Outage| (330.0..340.0).contains(&it.seconds.unwrap());
+    assert_eq!(
+        incident.outages.iter().filter(is_right).count(),
+        3,
+        "{report}"
+    );
     assert_eq!(kinds(&report), []);
 
     // The others may have run on.
@@ -197,4 +207,43 @@ fn the_loss_of_the_witness_is_replayed_although_the_listing_has_it_failed() {
         report.incidents[0].replays[0].differences.is_empty(),
         "{report}"
     );
+}
+
+#[test]
+fn a_listing_from_an_earlier_outage_does_not_choose_the_repair() {
+    let listing = fixture("listings/witness-failed.txt")
+        .replace("Witness Failed", "Witness Online")
+        .replace(
+            "ledger        oak       Online",
+            "ledger        oak       Failed",
+        )
+        .replace(
+            "ledger             Online",
+            "Data               Failed ledger        Physical Disk\nprog               Online",
+        );
+    let failed = |at, name, kind| {
+        format!(
+            "{at} oak FailoverClustering 1069 resource '{name}' of type '{kind}' in \
+             clustered role 'ledger' failed"
+        )
+    };
+    for (name, kind, repair) in [
+        ("prog", "Generic Application", "Correct the cause"),
+        ("Data", "Physical Disk", "Repair the storage of Data"),
+    ] {
+        let rows = log(&[
+            &failed(5, "Data", "Physical Disk"),
+            ONLINE,
+            &failed(3000, name, kind),
+        ]);
+        let files = [("log", rows), ("listing.txt", listing.clone().into_bytes())];
+        let report = replayed(&files.map(|(name, bytes)| (name.to_owned(), bytes)));
+        let mut repairs = report
+            .recovery
+            .steps
+            .iter()
+            .filter(|it| !it.text.starts_with("Look"));
+        assert!(repairs.next().unwrap().text.starts_with(repair), "{report}");
+        assert!(!report.down[0].is_disputed);
+    }
 }
