@@ -9,11 +9,15 @@ use crate::links::MOMENT;
 use crate::objects::{objects, stem};
 use crate::{Class, Outage, Period};
 
+/// The seconds before an exceeded failover threshold in which its role's outage may have begun.
+const RESTARTS_TAKE: i64 = 900;
+
 /// The outages near one incident, and the times at which it could have caused them.
 pub(crate) struct Candidate<'a> {
     outages: Vec<Outage>,
     start: Time,
     is_planned: bool,
+    is_threshold: bool,
     /// The times of its failures and requests for each resource and role, in order.
     triggers: BTreeMap<&'a str, Vec<Time>>,
 }
@@ -35,6 +39,7 @@ impl<'a> Candidate<'a> {
             outages,
             start: root.start,
             is_planned: root.class == Class::None,
+            is_threshold: root.class == Class::Threshold,
             triggers,
         }
     }
@@ -74,6 +79,19 @@ pub(crate) fn outages(candidates: &[Candidate<'_>]) -> Vec<Vec<Outage>> {
             let mut rivals = by_end[&(outage.role.as_str(), period.to)].iter();
             !rivals.any(|(rank, from)| *rank < own && *from <= period.from.plus(MOMENT))
         });
+        // A role that stays down has not gone down again when its threshold is exceeded.
+        for period in periods
+            .iter_mut()
+            .filter(|it| candidate.is_threshold && it.to.is_none())
+        {
+            let starts = by_end[&(outage.role.as_str(), period.to)]
+                .iter()
+                .map(|it| it.1);
+            let earliest = period.from.plus(-RESTARTS_TAKE);
+            period.from = starts
+                .filter(|it| *it >= earliest)
+                .fold(period.from, Time::min);
+        }
         let to = periods.last()?.to;
         Some(Outage::new(&outage.role, periods, to))
     };

@@ -233,6 +233,12 @@ fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
             .ends_with(":05.000"),
         "{report}"
     );
+    let starts = report.incidents.iter().map(|it| it.outages[0].from);
+    assert_eq!(
+        Vec::from_iter(starts),
+        [report.down[0].since; 2],
+        "{report}"
+    );
     assert!(
         report.recovery.steps[1]
             .text
