@@ -95,7 +95,12 @@ impl Reader {
         input.take(room as u64 + 1).read_to_end(&mut start)?;
         let mut text = TextReader::new(&mut self.store);
         let mut whole = start.as_slice().chain(input);
-        let mut each = |number, line: &str| text.read(number, line);
+        // After a final line break comes one more line, which is empty.
+        let mut is_cut = false;
+        let mut each = |number, line: &str| {
+            is_cut = line.contains(char::is_alphanumeric);
+            text.read(number, line);
+        };
         // A browser has no threads.
         let is_large = start.len() > room.min(PARALLEL_BYTES_MIN);
         let code_page = if is_large && !cfg!(target_family = "wasm") {
@@ -104,6 +109,15 @@ impl Reader {
             lines::for_each(&mut whole, &mut each)?
         };
         text.flush();
+        let file = &mut self.store.input().file;
+        if is_cut && std::mem::take(&mut file.is_whole) {
+            let note = format!(
+                "{} ends inside a row, so it may be cut off, and counts as an extract. Copy it \
+                 again.",
+                file.name
+            );
+            self.store.notes.push(note);
+        }
         if let Some(code_page) = code_page.filter(|it| *it != "windows-1252") {
             let name = self.store.input().file.name.clone();
             self.store.notes.push(format!(

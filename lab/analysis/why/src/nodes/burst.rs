@@ -285,7 +285,12 @@ impl<'a> Burst<'a> {
             );
         }
         if let Some(left) = rows().find_map(|fact| fact.detail.as_deref()) {
-            text += &format!(", with these node numbers left: {left}");
+            let name = |it: &str| Some(&**self.logs.numbered.get(&it.parse().ok()?)?);
+            let names: Option<Vec<_>> = left.split_whitespace().map(name).collect();
+            text += &match names.and_then(and) {
+                Some(names) => format!(", with {names} left"),
+                None => format!(", with these node numbers left: {left}"),
+            };
         }
         if self
             .members_left()

@@ -200,7 +200,7 @@ impl<'a> Scene<'a> {
         let unsure = nodes.iter().filter(|it| !is_sure(it));
         let state = match and(unsure.filter_map(|it| it.name.as_deref())) {
             Some(others) => {
-                format!("{NO_QUORUM}, unless it goes on beyond a lost network, on {others}")
+                format!("{NO_QUORUM}, unless {others} kept quorum")
             }
             None if nodes.is_empty() && losses.len() == 1 => {
                 format!("{NO_QUORUM}, unless it runs on nodes whose logs are missing")

@@ -247,3 +247,22 @@ fn a_listing_from_an_earlier_outage_does_not_choose_the_repair() {
         assert!(!report.down[0].is_disputed);
     }
 }
+
+#[test]
+fn a_log_that_is_cut_off_does_not_show_that_its_node_fell_silent() {
+    let lab = "lab: 6
+name: cut
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster: { name: CLU1, address: 10.1.1.100 }
+scenario: [{ run: 1m }, { fault: { node: n1, do: power-off }, run: 1m }]";
+    let mut files = files_of(lab, 5);
+    let report = replayed(&files);
+    assert!(report.notes.is_empty(), "{report}");
+    assert_eq!(report.incidents[0].certainty, Certainty::Likely);
+    let length = files[0].1.len();
+    files[0].1.truncate(length - 21);
+    let report = replayed(&files);
+    assert!(report.notes[0].contains("may be cut off"), "{report}");
+    assert_eq!(report.incidents[0].certainty, Certainty::Unknown);
+}
