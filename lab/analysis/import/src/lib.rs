@@ -74,8 +74,10 @@ impl Listed {
 #[must_use]
 pub fn is_unrelated(input: &Input) -> bool {
     let notes = &mut Notes::default();
-    is_listing(input)
-        && matches!(read::snapshot(input), Ok(None))
+    if !is_listing(input) {
+        return read::is_run_report(input);
+    }
+    matches!(read::snapshot(input), Ok(None))
         && read::foreign(input, notes).is_none()
         && read::listings(input, notes).is_ok_and(|all| {
             all.iter()

@@ -41,6 +41,12 @@ pub fn is_listing(input: &Input) -> bool {
     text.contains("\"told-by\"") || !text.lines().any(is_lab_key)
 }
 
+/// Returns whether a file is the JSON report of a run. It has a key `lab`, as a lab file does.
+pub(crate) fn is_run_report(input: &Input) -> bool {
+    let json = serde_json::from_str::<serde_json::Value>(&decode(&input.bytes).0);
+    json.is_ok_and(|it| it.get("verdict").is_some())
+}
+
 /// Parses the output of `looksalive cluster snapshot`; returns `None` for other files.
 pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
     let text = decode(&input.bytes).0;

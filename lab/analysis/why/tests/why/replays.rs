@@ -198,7 +198,10 @@ fn unrelated_files_do_not_hide_the_cluster() {
         ("log", log(&[WARNING, LOST])),
         ("real.lab.yaml", LAB.into()),
         ("notes.txt", b"Called the vendor.\n".to_vec()),
-        ("report.json", br#"{ "verdict": "passed" }"#.to_vec()),
+        (
+            "report.json",
+            br#"{ "lab": "real", "verdict": "passed" }"#.to_vec(),
+        ),
     ];
     let mut logs = logs_of_files(&files.map(|(name, bytes)| (name.to_owned(), bytes)));
     assert!(why::listed_cluster(&mut logs).is_some());
