@@ -1,5 +1,19 @@
 //! From logs to incidents. The rows are our own, in the forms that Windows writes.
 
+/// Returns a lab file with these nodes on one network. `rest` continues the key `cluster`.
+macro_rules! lab_of {
+    ($version:literal, $nodes:literal, $rest:literal) => {
+        concat!(
+            "lab: ",
+            $version,
+            "\nname: lan\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\nnodes: { '",
+            $nodes,
+            "': { networks: [lan] } }\ncluster:\n  name: CLU1\n  address: 10.1.1.100\n",
+            $rest
+        )
+    };
+}
+
 mod damaged;
 mod downtime;
 mod labs;

@@ -49,20 +49,17 @@ fn a_resource_serves_between_two_failures_but_not_between_two_attempts() {
     assert_eq!((outage.periods.len(), outage.seconds), (2, Some(12.0)));
 }
 
-const LAB: &str = "lab: 5
-name: twice
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-5]': { networks: [lan] } }
-cluster:
-  name: CLU1
-  address: 10.1.1.100
-  roles:
+const LAB: &str = lab_of!(
+    5,
+    "n[1-5]",
+    "  roles:
     app:
       PreferredOwners: [n1, n2, n3]
       resources:
         ip: { type: IP Address, address: 10.1.1.101 }
         name: { type: Network Name, name: APP, depends: ip }
-";
+"
+);
 
 /// Continues [`LAB`] with a disk for its role.
 const DISK: &str = "        disk: { type: Physical Disk, lun: san/data }

@@ -93,20 +93,17 @@ fn each_ticket_gets_the_steps_that_bring_back_what_is_down() {
 
 #[test]
 fn a_forced_failover_comes_last_and_says_what_it_can_lose() {
-    let lab = "lab: 6
-name: ag
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
-cluster:
-  name: CLU1
-  address: 10.1.1.100
-  roles:
+    let lab = lab_of!(
+        6,
+        "n[1-3]",
+        "  roles:
     orders:
       resources:
         ag:
           type: SQL Server Availability Group
           replicas: { n1: { commit: synchronous }, n2: { commit: asynchronous } }
-scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]";
+scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]"
+    );
     let report = explain(file::check("ag.lab.yaml", lab.as_bytes()));
     let mut files = files_of(lab, 1);
     files.push(("ag.lab.yaml".to_owned(), lab.into()));
@@ -358,18 +355,16 @@ fn a_failed_witness_is_replaced_on_the_copy_with_what_suits_the_cluster() {
 
 #[test]
 fn without_quorum_the_witness_is_replaced_after_the_nodes_have_started() {
-    let report = explain(file::check(
-        "votes.lab.yaml",
-        br"lab: 6
-name: votes
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-2]': { networks: [lan] } }
-cluster: { name: CLU1, address: 10.1.1.100, witness: { share: '\\files\witness' } }
+    let lab = lab_of!(
+        6,
+        "n[1-2]",
+        r"  witness: { share: '\\files\witness' }
 scenario:
   - { run: 2m }
   - { fault: { witness: all, do: unreachable }, run: 1s }
-  - { fault: { node: n2, do: power-off }, run: 5m }",
-    ));
+  - { fault: { node: n2, do: power-off }, run: 5m }"
+    );
+    let report = explain(file::check("votes.lab.yaml", lab.as_bytes()));
     let kinds = Vec::from_iter(report.down.iter().map(|it| it.kind));
     assert_eq!(
         kinds,
@@ -409,28 +404,24 @@ fn a_listing_that_was_gathered_with_the_logs_overrules_them() {
 #[test]
 fn forced_quorum_is_followed_by_a_forced_failover_of_each_availability_group() {
     for (lost, survivor) in [("[n1, n2]", "n3"), ("[n2, n3]", "n1")] {
-        let lab = format!(
-            "lab: 6
-name: sites
-networks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
-nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
-cluster:
-  name: CLU1
-  address: 10.1.1.100
-  roles:
+        let lab = lab_of!(
+            6,
+            "n[1-3]",
+            "  roles:
     tool:
-      owners: {{ possible: [n1, n2] }}
-      resources: {{ prog: {{ type: Generic Application, command: sleep 9999 }} }}
+      owners: { possible: [n1, n2] }
+      resources: { prog: { type: Generic Application, command: sleep 9999 } }
     orders:
       resources:
         ag:
           type: SQL Server Availability Group
           replicas:
-            n1: {{ commit: synchronous }}
-            n2: {{ commit: synchronous }}
-            n3: {{ commit: asynchronous }}
-scenario: [{{ run: 2m }}, {{ fault: {{ node: {lost}, do: power-off }}, run: 5m }}]"
-        );
+            n1: { commit: synchronous }
+            n2: { commit: synchronous }
+            n3: { commit: asynchronous }
+scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
+        )
+        .replace("LOST", lost);
         let report = explain(file::check("sites.lab.yaml", lab.as_bytes()));
         let [.., quorum, failover] = &report.recovery.steps[..] else {
             panic!("{report}")

@@ -6,18 +6,15 @@ use super::labs::{files_of, logs_of};
 use super::logs_of_files;
 use super::rows::{LOST, WARNING, log};
 
-const LAB: &str = "lab: 4
-name: real
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'sql[1-3]': { networks: [lan] } }
-cluster:
-  name: CLU1
-  address: 10.1.1.100
-  roles:
+const LAB: &str = lab_of!(
+    4,
+    "sql[1-3]",
+    "  roles:
     app:
       PreferredOwners: [sql2]
       resources: { prog: { type: Generic Application, command: sleep 9999 } }
-";
+"
+);
 
 pub(super) fn replayed(files: &[(String, Vec<u8>)]) -> Report {
     let mut logs = logs_of_files(files);

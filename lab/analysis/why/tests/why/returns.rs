@@ -99,21 +99,18 @@ fn a_disk_of_the_core_group_is_the_witness() {
 
 #[test]
 fn a_loss_of_all_nodes_at_once_is_an_outage_although_no_node_logs_it() {
-    let lab = "lab: 6
-name: dark
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
-cluster:
-  name: CLU1
-  address: 10.1.1.100
-  roles:
+    let lab = lab_of!(
+        6,
+        "n[1-3]",
+        "  roles:
     app: { resources: { prog: { type: Generic Application, command: sleep 9999 } } }
     files:
       resources:
         ip: { type: IP Address, address: 10.1.1.101 }
         name: { type: Network Name, name: FS1, depends: ip }
         server: { type: Generic Application, command: sleep 9999, depends: name }
-scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run: 10m }]";
+scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run: 10m }]"
+    );
     let mut files = files_of(lab, 5);
     let report = replayed(&files);
     let [incident] = &report.incidents[..] else {
@@ -250,12 +247,11 @@ fn a_listing_from_an_earlier_outage_does_not_choose_the_repair() {
 
 #[test]
 fn a_log_that_is_cut_off_does_not_show_that_its_node_fell_silent() {
-    let lab = "lab: 6
-name: cut
-networks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
-cluster: { name: CLU1, address: 10.1.1.100 }
-scenario: [{ run: 1m }, { fault: { node: n1, do: power-off }, run: 1m }]";
+    let lab = lab_of!(
+        6,
+        "n[1-3]",
+        "scenario: [{ run: 1m }, { fault: { node: n1, do: power-off }, run: 1m }]"
+    );
     let mut files = files_of(lab, 5);
     let report = replayed(&files);
     assert!(report.notes.is_empty(), "{report}");
