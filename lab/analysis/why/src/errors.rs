@@ -210,6 +210,18 @@ fn activity(fact: &Fact) -> Option<String> {
     })
 }
 
+/// Describes the cluster services that have stopped or restarted in an extract that lacks the rows
+/// before.
+fn unexplained_ends(logs: &Logs) -> Option<Finding<'_>> {
+    let ends = [Kind::ServiceStopped, Kind::ServiceRestarted];
+    let ends = Vec::from_iter(logs.facts.of(&ends));
+    let nodes = ends.iter().map(|it| it.node.as_deref().unwrap_or("a node"));
+    let nodes = and(nodes)?;
+    let summary = format!("The cluster service on {nodes} has ended, and no row shows why.");
+    let check = "Take the whole cluster logs and the System logs of all nodes for that time.";
+    Some(Finding::unknown(&ends, Class::ServiceEnded, summary).check(check))
+}
+
 /// Describes logs in which nothing has failed. `no-fault` takes a row of success, and no
 /// unexplained error of the cluster.
 fn without_failure<'a>(
@@ -254,6 +266,11 @@ fn without_failure<'a>(
         )
         .check(MORE_LOGS),
         _ if logs.is_empty() => return None,
+        None if errors.is_empty()
+            && let Some(finding) = unexplained_ends(logs) =>
+        {
+            finding
+        }
         done => {
             let mut finding = match errors.is_empty() || done.is_some() && !is_doubtful {
                 true => Finding::unknown(

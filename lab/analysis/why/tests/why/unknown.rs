@@ -3,7 +3,8 @@
 use why::{Cause, Certainty};
 
 use super::pasted::read;
-use super::rows::report;
+use super::report_of_files;
+use super::rows::{log, report};
 
 #[test]
 fn no_failure_is_found_only_in_rows_that_were_understood() {
@@ -162,5 +163,18 @@ fn guests_that_lose_their_volume_are_one_incident() {
             overview.starts_with("The volume V1 is down") && overview.contains("8 roles"),
             "{report}"
         );
+    }
+}
+
+#[test]
+fn a_service_that_has_ended_in_an_extract_is_not_called_free_of_failures() {
+    let stopped = log(&["1 [GUM] All is quiet.", "2 [CS] Service Stopped"]);
+    let restarted = String::from_utf8(log(&["1 [GUM] All is quiet.", "900 [GUM] Still quiet."]));
+    let restarted = restarted.unwrap().replacen("0a10", "0c30", 1);
+    for rows in [stopped, restarted.into_bytes()] {
+        let report = report_of_files(&[("oak_cluster.log".to_owned(), rows)]);
+        let incident = &report.incidents[0];
+        assert!(incident.heading().starts_with("cause unknown"), "{report}");
+        assert!(incident.summary.contains("on oak has ended"), "{report}");
     }
 }
