@@ -56,7 +56,7 @@ pub(crate) struct Finding<'a> {
     pub(crate) is_transient: bool,
     /// Whether the witness had failed before, and no row shows it back.
     pub(crate) lacks_witness: bool,
-    /// Whether the lost nodes were off and the rest lost quorum, so that no role ran anywhere.
+    /// Whether no role ran anywhere: all nodes were off, or some were and the rest lost quorum.
     pub(crate) stops_cluster: bool,
     last: Time,
     /// When the problem began. For a node that fell silent, that is before the first row.

@@ -170,6 +170,7 @@ impl<'a> Chain<'a> {
         match self.root.class {
             _ if self.root.is_notice => Harm::Notice,
             Class::None => Harm::None,
+            _ if self.root.stops_cluster => Harm::QuorumLost,
             _ if self
                 .findings()
                 .flat_map(Finding::rows)

@@ -1,13 +1,13 @@
 //! Finds nodes that went down with no other node left to log their loss, as when a room loses
 //! power. Their cluster logs break off, and go on with a new process.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use logs::{Fact, Kind, Logs, Time};
 
 use super::burst::{LOSSES, ROUTES};
 use super::restarts::hardware_check;
-use crate::finding::{Facts, Finding, and};
+use crate::finding::{Facts, Finding, and, limit};
 use crate::objects::{backwards, member_numbers};
 use crate::{Cause, Certainty, Class};
 
@@ -15,8 +15,6 @@ use crate::{Cause, Certainty, Class};
 const MARGIN: i64 = 300;
 /// Nodes that start within this many seconds of each other return from one outage.
 const BOOTS_TAKE: i64 = 900;
-/// The number of the newest restarts that are examined.
-const RESTARTS_MAX: usize = 128;
 /// The rows with which a node tells of the end of its service.
 const ENDS: [Kind; 9] = [
     Kind::ShutdownRequested,
@@ -36,32 +34,38 @@ pub(super) fn last_row_before(restart: &Fact) -> Option<Time> {
     Some(Time(restart.at.0 - silence))
 }
 
-/// Returns whether a row of a node or of its peers shows how its service ended before a restart.
-fn is_explained(logs: &Logs, restart: &Fact) -> bool {
-    let last = last_row_before(restart).unwrap_or(restart.at);
-    logs.between(last.plus(-MARGIN), restart.at)
-        .iter()
-        .any(|it| {
-            LOSSES.contains(&it.kind)
-                || ROUTES.contains(&it.kind)
-                || ENDS.contains(&it.kind) && it.node == restart.node
-        })
+/// Returns the restarts in whole logs before which no row of the node or of its peers shows how the
+/// service ended. An extract may have left that row out.
+fn unexplained_restarts(logs: &Logs) -> Vec<&Fact> {
+    let (mut loss, mut ends, mut restarts) = (None, BTreeMap::new(), Vec::new());
+    // A row with the time of a restart may stand after it.
+    for rows in logs.facts.chunk_by(|one, next| one.at == next.at) {
+        for row in rows {
+            if LOSSES.contains(&row.kind) || ROUTES.contains(&row.kind) {
+                loss = Some(row.at);
+            } else if ENDS.contains(&row.kind) {
+                ends.insert(&row.node, row.at);
+            }
+        }
+        restarts.extend(rows.of(&[Kind::ServiceRestarted]).filter(|it| {
+            let since = last_row_before(it).unwrap_or(it.at).plus(-MARGIN);
+            logs.files[it.file].is_whole && loss.max(ends.get(&it.node).copied()) < Some(since)
+        }));
+    }
+    restarts
 }
 
 /// Adds a finding for each group of restarts that nothing explains. It replaces the findings that
-/// have only the unclean shutdowns of those nodes.
-pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<Finding<'a>>) {
-    let restarts = logs.facts.iter().rev().of(&[Kind::ServiceRestarted]);
-    // An extract may have left the end of the service out.
-    let restarts = restarts.filter(|it| logs.files[it.file].is_whole);
-    let restarts = restarts.take(RESTARTS_MAX);
-    let mut restarts = Vec::from_iter(restarts.filter(|it| !is_explained(logs, it)));
-    restarts.reverse();
+/// have only the unclean shutdowns of those nodes. Returns how many groups were too many.
+pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<Finding<'a>>) -> usize {
+    let restarts = unexplained_restarts(logs);
     // A node that ran when another one started again has not gone down with it.
     let is_together = |one: &&Fact, next: &&Fact| {
         next.at <= one.at.plus(BOOTS_TAKE) && last_row_before(next) < Some(one.at)
     };
-    for group in restarts.chunk_by(is_together) {
+    let mut groups = Vec::from_iter(restarts.chunk_by(is_together));
+    let skipped = limit(&mut groups, |it| it.len());
+    for group in groups {
         let is_boot = |row: &&Fact| {
             let is_near =
                 |it: &&Fact| it.node == row.node && it.at.since(row.at).abs() <= MARGIN as f64;
@@ -71,6 +75,7 @@ pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<Finding<'a>>) {
         let boots = Vec::from_iter(boots);
         findings.extend(explain(logs, group, boots));
     }
+    skipped
 }
 
 /// Returns the findings for a group of restarts, given those about its unclean shutdowns.
@@ -120,6 +125,7 @@ fn explain<'a>(logs: &'a Logs, restarts: &[&'a Fact], boots: Vec<Finding<'a>>) -
         .details
         .extend(boots.iter().map(|it| it.summary.clone()));
     finding.nodes.extend(&nodes);
+    finding.stops_cluster = true;
     let late = "No row shows when. The downtime counts from the last row before, so it \
                 may have been shorter.";
     vec![

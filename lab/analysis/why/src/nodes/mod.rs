@@ -38,8 +38,8 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
         findings.extend(Burst::new(logs, rest).map(|burst| silence::explain(&burst)));
     }
     findings.iter_mut().for_each(|it| quorum::explain(logs, it));
-    blackout::add(logs, &mut findings);
-    (findings, skipped)
+    let skipped_restarts = blackout::add(logs, &mut findings);
+    (findings, skipped + skipped_restarts)
 }
 
 /// Returns the node that a request to stop is about.

@@ -1,10 +1,12 @@
 //! What counts as down, and as back, in logs that show only a part.
 
+use play::cluster_log::windows_file;
 use why::{Cause, Certainty, DownKind, Report};
 
 use super::labs::files_of;
 use super::recovery::fixture;
 use super::replays::replayed;
+use super::report_of_files;
 use super::rows::{log, report};
 
 const LOST: &str = "20 [NETWORK] Lost connection to node elm";
@@ -261,4 +263,33 @@ fn a_log_that_is_cut_off_does_not_show_that_its_node_fell_silent() {
     let report = replayed(&files);
     assert!(report.notes[0].contains("may be cut off"), "{report}");
     assert_eq!(report.incidents[0].certainty, Certainty::Unknown);
+}
+
+#[test]
+fn a_node_that_restarts_often_does_not_hide_an_earlier_loss_of_all_nodes() {
+    let row = |process: u32, second: u32, text: &str| {
+        let (hour, minute) = (second / 3_600, second / 60 % 60);
+        let time = format!("2025/03/24-{hour:02}:{minute:02}:{:02}.000", second % 60);
+        format!("{process:08x}.00000b24::{time} INFO  {text}\n")
+    };
+    let runs = |process, second| row(process, second, "[DM] Paxos tag updated");
+    let dark = [runs(1, 0), runs(1, 600), runs(2, 1_800)].concat();
+    for (end, restarts) in [("[CS] Service Stopped", 300), ("[DM] Checkpoint", 3_100)] {
+        let cycle = |count: u32| {
+            let second = 9_000 + 20 * count;
+            row(2 + count, second, end) + &runs(3 + count, second + 10)
+        };
+        let cycles = String::from_iter((0..restarts).map(cycle));
+        let logs = [("oak", dark.clone() + &cycles), ("elm", dark.clone())];
+        let whole = |node, log| windows_file(node, &format!("Current node: name ({node})\n{log}"));
+        let report = report_of_files(&logs.map(|(node, log)| whole(node, log)));
+        let mut summaries = report.incidents.iter().map(|it| &it.summary);
+        let notes = report.notes.join("\n");
+        assert!(
+            summaries.any(|it| it.starts_with("The whole cluster went down, as elm and oak")),
+            "{end}: {notes}"
+        );
+        let omitted = format!("{} older incidents are left out", 3_101 - 200);
+        assert_eq!(notes.contains(&omitted), restarts == 3_100, "{notes}");
+    }
 }
