@@ -194,10 +194,15 @@ impl Subject {
             .map_or(&resource.name, |it| it.real_resource(resource))
     }
 
-    /// Returns the resource of the lab that stands for `real`, in any case.
-    pub(crate) fn resource<'s>(&self, lab: &'s Snapshot, real: &str) -> Option<&'s ResourceInfo> {
-        let mut all = lab.resources.iter();
-        all.find(|it| self.resource_name(it).to_lowercase() == real.to_lowercase())
+    /// Returns the resources of the lab that stand for `real`, in any case. Only in a lab file may
+    /// there be several.
+    pub(crate) fn resources<'s>(
+        &self,
+        lab: &'s Snapshot,
+        real: &str,
+    ) -> impl Iterator<Item = &'s ResourceInfo> {
+        let (all, real) = (lab.resources.iter(), real.to_lowercase());
+        all.filter(move |it| self.resource_name(it).to_lowercase() == real)
     }
 
     /// Returns whether the lab's `name` of a node or group stands for `real`, in any case.

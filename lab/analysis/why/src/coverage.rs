@@ -3,7 +3,7 @@
 
 use logs::{File, Logs};
 
-use crate::{Certainty, Class, Incident};
+use crate::{Certainty, Incident};
 
 /// The maximum number of rows that are quoted, and of the bytes of each.
 const QUOTED_MAX: usize = 4;
@@ -39,9 +39,7 @@ pub(crate) fn admission(logs: &Logs) -> String {
 /// Marks the incidents without a failure if little was understood, and quotes the rows that look
 /// worst in the first of them.
 pub(crate) fn admit(logs: &Logs, incidents: &mut [Incident]) {
-    let is_open = |it: &Incident| {
-        matches!(it.class, Class::None | Class::Error) && it.certainty == Certainty::Unknown
-    };
+    let is_open = |it: &Incident| !it.class.is_failure() && it.certainty == Certainty::Unknown;
     if !is_mostly_unread(logs) || !incidents.iter().all(is_open) {
         return;
     }

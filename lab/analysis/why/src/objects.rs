@@ -79,9 +79,9 @@ pub(crate) fn may_share_node(one: &Fact, other: &Fact) -> bool {
         .is_none_or(|(a, b)| a == b || a.starts_with("node ") != b.starts_with("node "))
 }
 
-/// Returns the numbers of the nodes in a row about a membership view.
-pub(crate) fn member_numbers(view: &Fact) -> impl Iterator<Item = u32> {
-    let words = view.detail.iter().flat_map(|it| it.split_whitespace());
+/// Returns the numbers of the nodes in a row about a membership view, or about lost quorum.
+pub(crate) fn member_numbers(row: &Fact) -> impl Iterator<Item = u32> {
+    let words = row.detail.iter().flat_map(|it| it.split_whitespace());
     words.filter_map(|it| it.parse().ok())
 }
 

@@ -134,6 +134,13 @@ words! {
     }
 }
 
+impl Class {
+    /// Returns whether a row shows that something has failed.
+    pub(crate) fn is_failure(self) -> bool {
+        !matches!(self, Self::None | Self::Error)
+    }
+}
+
 /// A row of a timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Row {

@@ -141,7 +141,7 @@ impl<'a> DamagedCopy<'a> {
     }
 
     fn resource(&self, real: &str) -> Option<&ResourceInfo> {
-        self.subject.resource(&self.snapshot, real)
+        self.subject.resources(&self.snapshot, real).next()
     }
 
     fn availability_group(&self, role: &str) -> Option<&ResourceInfo> {

@@ -3,6 +3,8 @@
 mod incident;
 mod steps;
 
+use std::time::Duration;
+
 use base::{Notice, ResourceState, WallTime};
 use play::{Backend, cluster_log};
 
@@ -45,15 +47,12 @@ pub struct Rehearsal {
     has_failed_over: bool,
 }
 
-/// Returns a cluster a minute after these steps.
-fn continued(subject: &Subject, steps: &[String]) -> Result<Subject, Error> {
-    let lines = String::from_iter(steps.iter().map(|step| format!("  - {step}\n")));
+/// Returns a cluster a minute after these actions.
+fn continued(subject: &Subject, actions: Vec<String>) -> Result<Subject, Error> {
+    let wait = Step::Run(Duration::from_secs(60));
+    let steps = Vec::from_iter(actions.into_iter().map(Step::Do).chain([wait]));
     let mut subject = subject.clone();
-    subject.text = extended(
-        &subject.text,
-        &[format!("+scenario:\n{lines}  - run: 1m\n")],
-    )?
-    .text;
+    subject.text = extended(&subject.text, &[Step::overlay(&steps)])?.text;
     Ok(subject)
 }
 
@@ -67,13 +66,13 @@ impl Rehearsal {
         let (mut subject, mut baseline) = (subject.clone(), Baseline::form(subject, &[])?);
         let starts = steps::Scene::of(&subject, &baseline, incident)?.starts()?;
         if !starts.is_empty() {
-            subject = continued(&subject, &starts)?;
+            subject = continued(&subject, starts)?;
             baseline = Baseline::form(&subject, &[])?;
         }
         let scene = steps::Scene::of(&subject, &baseline, incident)?;
         let (steps, mut all) = (scene.fault()?, Vec::new());
         for placement in scene.placements()? {
-            let mut subject = continued(&subject, &placement)?;
+            let mut subject = continued(&subject, placement)?;
             subject.keeps_log = true;
             all.push(Self::play(subject, incident, &steps)?);
         }

@@ -60,7 +60,11 @@ impl<'a> Scene<'a> {
                 }
             }
             Fault::Resource(Some(real), _) => {
-                let found = self.subject.resource(self.snapshot, real).filter(is_down);
+                let found = self
+                    .subject
+                    .resources(self.snapshot, real)
+                    .next()
+                    .filter(is_down);
                 steps.extend(
                     found.map(|it| format!("{{ do: online, role: {} }}", quote(&it.group))),
                 );
@@ -234,12 +238,14 @@ impl<'a> Scene<'a> {
             F::Fails | F::StaysBroken | F::Hangs => real.is_some() || !resource.core,
             _ => matches!(kind_of(resource).runner(), Runner::SqlServer { .. }),
         };
-        let is_named = |resource: &&ResourceInfo| {
-            let name = self.subject.resource_name(resource);
-            resource.state == ResourceState::Online
-                && real.is_none_or(|real| name.eq_ignore_ascii_case(real))
+        let named = match real {
+            Some(real) => Vec::from_iter(self.subject.resources(self.snapshot, real)),
+            None => Vec::from_iter(&self.snapshot.resources),
         };
-        let found = self.snapshot.resources.iter().filter(fits).find(is_named);
+        let found = named
+            .into_iter()
+            .filter(fits)
+            .find(|it| it.state == ResourceState::Online);
         let found =
             found.ok_or_else(|| lacks(&format!("resource {}", real.unwrap_or("of that type"))))?;
         let (path, disk) = (path(found), found.disk.as_deref().unwrap_or_default());

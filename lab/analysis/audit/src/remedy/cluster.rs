@@ -101,7 +101,7 @@ impl Search<'_> {
         }
         let mut both = self.witness_outside(&cause)?;
         both.fix.extend(votes.fix);
-        both.steps += &votes.steps;
+        both.steps.extend(votes.steps);
         Some(both)
     }
 

@@ -9,6 +9,7 @@ mod timers;
 mod witness;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use admin::snapshot::{NodeInfo, ResourceInfo};
 use admin::{Properties, Snapshot, Value};
@@ -17,10 +18,14 @@ use import::some_of;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;
+use crate::trial::Step;
 
 pub(crate) use replicas::group_path;
 pub(crate) use timers::Timer;
 pub use witness::NewWitness;
+
+/// The time that the cluster gets to act on a change.
+const SETTLING: Duration = Duration::from_secs(180);
 
 /// A change, and the weakness that it removes.
 #[derive(Clone, Debug)]
@@ -34,8 +39,8 @@ pub(crate) struct Remedy {
     pub(crate) change: String,
     /// The keys of a lab file that make the change, as YAML lines.
     keys: String,
-    /// The scenario steps that make the change, as YAML lines.
-    steps: String,
+    /// The scenario steps that make the change.
+    steps: Vec<Step>,
     pub(crate) effect: Effect,
     /// The roles that the remedy is for; `None` if it is for the whole cluster.
     pub(crate) roles: Option<BTreeSet<String>>,
@@ -45,7 +50,7 @@ impl Remedy {
     /// Returns an overlay: a lab file that makes the change when merged into the cluster's lab
     /// file.
     pub(crate) fn overlay(&self) -> String {
-        format!("{}+scenario:\n{}", self.keys, self.steps)
+        self.keys.clone() + &Step::overlay(&self.steps)
     }
 
     /// Returns a remedy that only adds these keys to the lab file.
@@ -199,14 +204,13 @@ pub fn string(text: &str) -> String {
     }
 }
 
-/// Builds a remedy. Its steps run after the lab's own, followed by three minutes for the cluster to
-/// act.
+/// Builds a remedy. Its steps run after the lab's own, followed by [`SETTLING`].
 pub(crate) fn remedy(
     cause: &str,
     lines: impl IntoIterator<Item = String>,
     steps: impl IntoIterator<Item = String>,
 ) -> Remedy {
-    let steps: String = steps.into_iter().map(|it| format!("  - {it}\n")).collect();
+    let steps = steps.into_iter().map(Step::Do);
     Remedy {
         cause: cause.to_owned(),
         fix: lines
@@ -215,7 +219,7 @@ pub(crate) fn remedy(
             .collect(),
         change: String::new(),
         keys: String::new(),
-        steps: steps + "  - run: 3m\n",
+        steps: steps.chain([Step::Run(SETTLING)]).collect(),
         effect: Effect::None,
         roles: None,
     }

@@ -176,11 +176,8 @@ pub(crate) fn lab_of_steps(
     steps: &[Step],
     drained: Option<&String>,
 ) -> Result<String, Error> {
-    let mut scenario: String = steps
-        .iter()
-        .chain([&Step::Run(horizon(baseline) - STABLE)])
-        .map(Step::line)
-        .collect();
+    let wait = Step::Run(horizon(baseline) - STABLE);
+    let mut scenario = Step::overlay(steps.iter().chain([&wait]));
     scenario += "  - expect:\n      - { cluster: quorate, within: 1m }\n";
     for (state, word) in [
         (GroupState::Online, "online"),
@@ -213,11 +210,7 @@ pub(crate) fn lab_of_steps(
         );
     }
     let about = file::edit::quote(about);
-    Ok(extended(
-        &baseline.lab.text,
-        &[format!("about: {about}\n+scenario:\n{scenario}")],
-    )?
-    .text)
+    Ok(extended(&baseline.lab.text, &[format!("about: {about}\n{scenario}")])?.text)
 }
 
 /// Plays a step; returns the cluster's reason if it refuses a command.

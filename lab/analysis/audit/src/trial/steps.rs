@@ -29,7 +29,13 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    pub(crate) fn line(&self) -> String {
+    /// Returns an overlay of a lab file that adds `steps` to its scenario. More lines may follow.
+    pub(crate) fn overlay<'s>(steps: impl IntoIterator<Item = &'s Self>) -> String {
+        let lines = String::from_iter(steps.into_iter().map(Self::line));
+        format!("+scenario:\n{lines}")
+    }
+
+    fn line(&self) -> String {
         match self {
             Self::Fault(fault) => format!("  - fault: {fault}\n"),
             Self::Do(action) => format!("  - {action}\n"),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use logs::{Fact, Kind, Logs, Time};
 
 use crate::finding::{Facts, and, span, values};
-use crate::objects::is_node_name;
+use crate::objects::{is_node_name, member_numbers};
 
 /// The rows with which a node reports that it has lost another.
 pub(crate) const LOSSES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::NodeIsolated];
@@ -51,6 +51,12 @@ pub(crate) fn heartbeat_threshold(facts: &[Fact]) -> Option<u64> {
                 .as_secs(),
         )
     })
+}
+
+/// Returns how many members were left when quorum was lost, if one of these rows says that.
+pub(crate) fn members_left<'a>(facts: impl IntoIterator<Item = &'a Fact>) -> Option<usize> {
+    let mut rows = facts.of(&[Kind::QuorumLost]);
+    rows.find_map(|fact| Some(fact.detail.as_ref()?.split(' ').count()))
 }
 
 /// Returns the warning about missed heartbeats that precedes the first lost route, with the seconds
@@ -182,8 +188,7 @@ impl<'a> Burst<'a> {
 
     /// Returns how many members were left when quorum was lost.
     pub(super) fn members_left(&self) -> Option<usize> {
-        let mut rows = self.all().of(&[Kind::QuorumLost]);
-        rows.find_map(|fact| Some(fact.detail.as_ref()?.split(' ').count()))
+        members_left(self.all())
     }
 
     /// Returns the seconds from the start of the silence to the first row that shows a silent node
@@ -284,9 +289,9 @@ impl<'a> Burst<'a> {
                 span(first.at.since(loss.at))
             );
         }
-        if let Some(left) = rows().find_map(|fact| fact.detail.as_deref()) {
-            let name = |it: &str| Some(&**self.logs.numbered.get(&it.parse().ok()?)?);
-            let names: Option<Vec<_>> = left.split_whitespace().map(name).collect();
+        if let Some((row, left)) = rows().find_map(|it| Some((it, it.detail.as_deref()?))) {
+            let name = |it| Some(&**self.logs.numbered.get(&it)?);
+            let names: Option<Vec<_>> = member_numbers(row).map(name).collect();
             text += &match names.and_then(and) {
                 Some(names) => format!(", with {names} left"),
                 None => format!(", with these node numbers left: {left}"),

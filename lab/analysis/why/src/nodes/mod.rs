@@ -18,7 +18,7 @@ use crate::objects::is_node_name;
 use crate::{Cause, Certainty, Class};
 use burst::{Burst, ROUTES};
 
-pub(crate) use burst::{LOSSES, heartbeat_threshold, subjects};
+pub(crate) use burst::{LOSSES, heartbeat_threshold, members_left, subjects};
 pub(crate) use quorum::is_quorum_loss;
 
 /// The maximum time between a graceful stop and its detection by other nodes, in seconds.

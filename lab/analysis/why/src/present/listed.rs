@@ -15,6 +15,13 @@ pub(crate) fn resources_of<'s>(
     listing.resources.iter().filter(move |it| it.group == role)
 }
 
+pub(crate) fn failed_resources_of<'s>(
+    listing: &'s Snapshot,
+    role: &'s str,
+) -> impl Iterator<Item = &'s ResourceInfo> {
+    resources_of(listing, role).filter(|it| it.state == ResourceState::Failed)
+}
+
 fn down(kind: DownKind, name: &str, state: &str) -> Down {
     Down::new(kind, Some(name), Evidence::Listing, state)
 }
@@ -56,8 +63,7 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
     }
     let is_volume = |role: &str| resources_of(listing, role).any(|it| it.shared_volume);
     for role in listing.groups.iter().filter(|it| !it.core) {
-        let failed =
-            resources_of(listing, &role.name).filter(|it| it.state == ResourceState::Failed);
+        let failed = failed_resources_of(listing, &role.name);
         let state = match (role.state, and(failed.map(|it| it.name.as_str()))) {
             (GroupState::Failed, Some(names)) => &format!("has failed with {names}"),
             (GroupState::Failed, None) => "has failed",
@@ -207,8 +213,7 @@ pub(super) fn is_other_failure(logs: &Logs, listing: &Snapshot, logged: &Down) -
     else {
         return false;
     };
-    let failed = resources_of(listing, role).filter(|it| it.state == ResourceState::Failed);
-    let failed = Vec::from_iter(failed.map(|it| it.name.as_str()));
+    let failed = Vec::from_iter(failed_resources_of(listing, role).map(|it| it.name.as_str()));
     let rows = logs.between(since, Time(i64::MAX)).iter();
     let mut named = rows.filter_map(|it| it.subject.as_deref());
     !failed.is_empty() && !named.any(|it| failed.contains(&it))

@@ -12,7 +12,7 @@ use serde::Serialize;
 use crate::Incident;
 use membership::Membership;
 
-pub(crate) use listed::resources_of;
+pub(crate) use listed::{failed_resources_of, resources_of};
 
 /// The kinds of objects that may be down, in the order in which they depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -132,7 +132,7 @@ impl Recovery {
             Some(_) => "These steps are untested.",
             None => {
                 "These steps are untested; with the cluster's listing (`looksalive import \
-                     --commands`) among the files, they are played on a copy of it."
+                 --commands`) among the files, they are played on a copy of it."
             }
         };
         Self {
@@ -169,9 +169,8 @@ impl Recovery {
                 false => step.play(&copy, &mut attempt),
             }
         }
-        self.testing =
-            "These steps were played on a copy of the cluster. The copy takes the cause \
-                        of each failure as repaired, and runs none of your programs."
-                .to_owned();
+        let testing = "These steps were played on a copy of the cluster. The copy takes the cause \
+                       of each failure as repaired, and runs none of your programs.";
+        self.testing = testing.to_owned();
     }
 }

@@ -99,8 +99,8 @@ impl<'a> Plan<'a> {
             ),
         };
         text.extend(cluster.map(|_| {
-            " It may have ended on the other nodes too. With enough votes the \
-                 cluster forms, and starts its roles by itself."
+            " It may have ended on the other nodes too. With enough votes the cluster forms, and \
+             starts its roles by itself."
         }));
         let restores = nodes.chain(cluster).filter_map(Down::target).collect();
         Some(Step::new(text, actions, restores))

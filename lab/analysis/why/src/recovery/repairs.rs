@@ -9,7 +9,7 @@ use import::kind_of;
 use super::Step;
 use super::plan::{Plan, names};
 use crate::finding::and;
-use crate::present::resources_of;
+use crate::present::failed_resources_of;
 use crate::{Cause, Class, Down, DownKind, Evidence};
 
 /// ERROR_ACCOUNT_DISABLED.
@@ -60,12 +60,11 @@ impl<'a> Plan<'a> {
         else {
             return Vec::new();
         };
-        let mut own = match down.kind {
-            DownKind::Role => Vec::from_iter(resources_of(listing, name)),
-            _ => Vec::from_iter(listing.resources.iter().filter(|it| it.name == *name)),
-        };
-        own.retain(|it| it.state == ResourceState::Failed);
-        own
+        let is_it = |it: &&ResourceInfo| it.name == *name && it.state == ResourceState::Failed;
+        match down.kind {
+            DownKind::Role => failed_resources_of(listing, name).collect(),
+            _ => listing.resources.iter().filter(is_it).collect(),
+        }
     }
 
     /// Returns those of one type.

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{Step, Trial};
 use crate::finding::and;
-use crate::{Class, Down, DownKind, Evidence, Report};
+use crate::{Down, DownKind, Evidence, Report};
 
 /// The first part of a report, as sentences.
 #[derive(Clone, Debug, Serialize)]
@@ -90,10 +90,8 @@ fn caveat(down: &[Down]) -> Option<String> {
         disputed(false)
             .map(|it| format!("The listing shows {it} running, but may be older than the logs.")),
         disputed(true).map(|it| {
-            format!(
-                "Only the listing shows {it} down, \
- and may be older than the return in the logs."
-            )
+            let caveat = "and may be older than the return in the logs";
+            format!("Only the listing shows {it} down, {caveat}.")
         }),
     ];
     let sentences = Vec::from_iter(sentences.into_iter().flatten());
@@ -104,10 +102,7 @@ impl Report {
     /// Returns what is still down and the way back; `None` if nothing was down at any time.
     #[must_use]
     pub fn overview(&self) -> Option<Overview> {
-        let has_failure = self
-            .incidents
-            .iter()
-            .any(|it| !matches!(it.class, Class::None | Class::Error));
+        let has_failure = self.incidents.iter().any(|it| it.class.is_failure());
         let mut alike = BTreeMap::<_, Vec<_>>::new();
         for down in &self.down {
             alike

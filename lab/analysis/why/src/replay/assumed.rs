@@ -9,7 +9,7 @@ use base::Generation;
 use logs::{Fact, Kind, Logs, Source};
 
 use crate::finding::Facts;
-use crate::nodes::heartbeat_threshold;
+use crate::nodes::{heartbeat_threshold, members_left};
 use crate::resources::is_witness;
 
 /// The maximum number of nodes of an assumed cluster.
@@ -171,9 +171,7 @@ impl Shape {
     fn of(logs: &Logs, real: &[Fact], fault: &Fault) -> Result<Self, String> {
         let has = |kinds: &[Kind]| real.of(kinds).next().is_some();
         let is_of_nodes = !matches!(fault, Fault::Witness | Fault::Move(_) | Fault::Resource(..));
-        let left = real
-            .of(&[Kind::QuorumLost])
-            .find_map(|it| Some(it.detail.as_ref()?.split(' ').count()));
+        let left = members_left(real);
         let named = fault.nodes().len().max(1);
         let is_other = |fact: &&Fact| {
             !fault

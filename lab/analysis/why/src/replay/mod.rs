@@ -61,7 +61,7 @@ impl Report {
             self.recovery.play(cluster, &self.down, progress);
         }
         let failures = self.incidents.iter();
-        let failures = failures.filter(|it| !matches!(it.class, Class::None | Class::Error));
+        let failures = failures.filter(|it| it.class.is_failure());
         let failures = failures.filter_map(|it| Some((it.start?, it.setting.window.1)));
         let failures = Vec::from_iter(failures);
         let incidents = self.incidents.iter_mut();
