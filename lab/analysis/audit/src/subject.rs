@@ -11,7 +11,6 @@ use file::model::Lab;
 use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
 
 use crate::Error;
-use crate::baseline::Baseline;
 
 /// How long the cluster of a lab file gets to form and start its roles.
 const FORMING: &str = "5m";
@@ -169,13 +168,6 @@ impl Subject {
     #[must_use]
     pub fn listing(&self) -> Option<&Snapshot> {
         self.real.as_ref().map(|it| &*it.whole)
-    }
-
-    /// Returns the cluster as it forms in the simulator, under the lab's names; `None` if it gets
-    /// no quorum.
-    #[must_use]
-    pub fn formed(&self) -> Option<Snapshot> {
-        Baseline::form(self, &[]).ok()?.snapshot
     }
 
     /// Returns what is broken in the listed cluster.

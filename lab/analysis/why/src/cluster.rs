@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Snapshot;
-use audit::Subject;
+use audit::{Simulated, Subject};
 use import::Input;
 use logs::{Kind, Logs, Name};
 
@@ -13,7 +13,7 @@ use crate::objects::member_numbers;
 /// Returns the cluster that the input files without any log entries describe, if those files are
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
 /// If the files describe no cluster, a note in `logs` gives the reason.
-pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
+pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
     let others = std::mem::take(&mut logs.others).into_iter();
     let others = others.map(|(index, bytes)| {
         let name = logs.files[index].name.clone();
@@ -57,7 +57,7 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Subject> {
     if let Some(listing) = subject.listing() {
         learn(logs, listing);
     }
-    Some(subject)
+    Some(subject.into())
 }
 
 /// Adds what rows often leave open: the witness, the roles of resources, and the numbers of nodes.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use std::fmt;
 
-use audit::Subject;
+use audit::Simulated;
 use logs::{Background, File, Logs, Time};
 use serde::Serialize;
 
@@ -257,7 +257,7 @@ impl Report {
     /// Finds the incidents in logs; there is at least one unless nothing was understood. Also finds
     /// what is still down, with the help of the listing of `cluster`, and the way back.
     #[must_use]
-    pub fn of(logs: &Logs, cluster: Option<&Subject>) -> Self {
+    pub fn of(logs: &Logs, cluster: Option<&Simulated>) -> Self {
         let (mut findings, skipped_nodes) = nodes::findings(logs);
         let (of_resources, skipped) = resources::findings(logs);
         findings.extend(of_resources);
@@ -265,11 +265,11 @@ impl Report {
         findings.extend(of_errors);
         let (mut incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
         coverage::admit(logs, &mut incidents);
-        let listing = cluster.and_then(Subject::listing);
+        let listing = cluster.and_then(|it| it.subject().listing());
         let down = present::of(logs, &incidents, listing);
         // A lab file shows no state, but it has the owners and replicas that the steps need.
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
-        let design = design.and_then(Subject::formed);
+        let design = design.and_then(Simulated::snapshot);
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
@@ -278,7 +278,7 @@ impl Report {
         let is_untimed = |it: &Incident| it.start.is_none() && it.class != Class::None;
         notes.extend(incidents.iter().any(is_untimed).then(|| GATHER.to_owned()));
         Self {
-            recovery: Recovery::of(&down, &incidents, listing.or(design.as_ref())),
+            recovery: Recovery::of(&down, &incidents, listing.or(design)),
             down,
             incidents,
             background: logs.background.clone(),

@@ -3,7 +3,7 @@
 mod action;
 mod steps;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use admin::Snapshot;
@@ -14,8 +14,9 @@ use play::{Backend, serving};
 use sim::Session;
 
 use crate::Error;
-use crate::baseline::Baseline;
+use crate::baseline::{Baseline, Role};
 use crate::remedy::Remedy;
+use crate::simulated::Simulated;
 use crate::subject::{Subject, extended};
 use crate::trial::{Step, perform};
 use steps::power_off;
@@ -34,8 +35,8 @@ const INTERVAL: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub struct DamagedCopy<'a> {
     subject: &'a Subject,
-    /// The cluster before the damage.
-    baseline: Baseline,
+    /// The roles that ran before the damage.
+    roles: BTreeMap<GroupId, Role>,
     snapshot: Snapshot,
     session: Session,
     /// The roles that were down by themselves, and so do not return with the cluster.
@@ -52,29 +53,32 @@ pub struct Attempt<'c, 'a> {
 }
 
 impl<'a> DamagedCopy<'a> {
-    /// Forms the cluster, and takes these objects down unless they are down as listed. Nodes lose
+    /// Takes these objects down on a copy of `cluster` unless they are down as listed. Nodes lose
     /// their power. The copy gets the spare witness that one of the `planned` commands needs.
     ///
     /// # Errors
     /// The cluster does not form.
     pub fn of<'p>(
-        subject: &'a Subject,
+        cluster: &'a Simulated,
         down: &[Target],
         planned: impl IntoIterator<Item = &'p Action>,
     ) -> Result<Self, Error> {
+        let subject = cluster.subject();
         let spare = planned.into_iter().find_map(|it| match it {
             Action::SetWitness(witness) => witness.keys(&extended(&subject.text, &[]).ok()?),
             _ => None,
         });
-        let spare = spare.map(Remedy::of_keys);
-        let baseline = Baseline::form(subject, &Vec::from_iter(&spare))?;
+        let baseline = match spare.map(Remedy::of_keys) {
+            Some(spare) => &Baseline::form(subject, &[&spare])?,
+            None => cluster.baseline()?,
+        };
         let snapshot = baseline.snapshot.clone();
         let mut copy = Self {
             snapshot: snapshot.ok_or_else(|| Error::Lab("the copy has no quorum".to_owned()))?,
             session: baseline.session(),
             stopped: Vec::new(),
+            roles: baseline.roles.clone(),
             subject,
-            baseline,
         };
         copy.stopped = down.iter().filter_map(|it| copy.role_of(it)).collect();
         let replicas = Vec::from_iter(down.iter().filter_map(|it| match it {
@@ -231,7 +235,7 @@ impl Attempt<'_, '_> {
         if copy.is_up(&self.session, target) == Some(false) {
             return vec![target.to_string()];
         }
-        let roles = copy.baseline.roles.iter();
+        let roles = copy.roles.iter();
         let roles = roles.filter(|(id, role)| {
             let waits = || {
                 self.is_forced

@@ -12,6 +12,7 @@ use crate::Error;
 use crate::baseline::Baseline;
 use crate::findings::changed;
 use crate::remedy::{Remedy, Search, Timer};
+use crate::simulated::Simulated;
 use crate::subject::{Subject, extended};
 use crate::trial::{self, Outcome, Step};
 
@@ -62,17 +63,16 @@ impl Rehearsal {
     ///
     /// # Errors
     /// The cluster does not form, or lacks the object that the fault affects.
-    pub fn all(subject: &Subject, incident: &Incident) -> Result<Vec<Self>, Error> {
-        let (mut subject, mut baseline) = (subject.clone(), Baseline::form(subject, &[])?);
-        let starts = steps::Scene::of(&subject, &baseline, incident)?.starts()?;
-        if !starts.is_empty() {
-            subject = continued(&subject, starts)?;
-            baseline = Baseline::form(&subject, &[])?;
-        }
-        let scene = steps::Scene::of(&subject, &baseline, incident)?;
+    pub fn all(cluster: &Simulated, incident: &Incident) -> Result<Vec<Self>, Error> {
+        let starts = steps::Scene::of(cluster, incident)?.starts()?;
+        let cluster = match starts.is_empty() {
+            true => cluster,
+            false => &continued(cluster.subject(), starts)?.into(),
+        };
+        let scene = steps::Scene::of(cluster, incident)?;
         let (steps, mut all) = (scene.fault()?, Vec::new());
         for placement in scene.placements()? {
-            let mut subject = continued(&subject, placement)?;
+            let mut subject = continued(cluster.subject(), placement)?;
             subject.keeps_log = true;
             all.push(Self::play(subject, incident, &steps)?);
         }

@@ -12,6 +12,7 @@ use super::{Fault, Incident, ResourceFault};
 use crate::Error;
 use crate::baseline::Baseline;
 use crate::remedy::path;
+use crate::simulated::Simulated;
 use crate::subject::Subject;
 use crate::trial::{Step, list, witness_fault};
 
@@ -34,13 +35,10 @@ fn lacks(what: &str) -> Error {
 }
 
 impl<'a> Scene<'a> {
-    pub(super) fn of(
-        subject: &'a Subject,
-        baseline: &'a Baseline,
-        incident: &'a Incident,
-    ) -> Result<Self, Error> {
+    pub(super) fn of(cluster: &'a Simulated, incident: &'a Incident) -> Result<Self, Error> {
+        let baseline = cluster.baseline()?;
         Ok(Self {
-            subject,
+            subject: cluster.subject(),
             baseline,
             snapshot: baseline.snapshot.as_ref().ok_or_else(|| lacks("quorum"))?,
             incident,

@@ -7,7 +7,7 @@ mod repairs;
 mod text;
 
 use admin::Snapshot;
-use audit::{Action, Attempt, DamagedCopy, Progress, Subject, Target};
+use audit::{Action, Attempt, DamagedCopy, Progress, Simulated, Target};
 use serde::Serialize;
 
 use crate::finding::and;
@@ -143,7 +143,7 @@ impl Recovery {
 
     /// Plays the steps in order on a copy of `cluster` with these objects `down`. Each alternative
     /// is played on the damaged copy by itself.
-    pub(crate) fn play(&mut self, cluster: &Subject, down: &[Down], progress: Progress<'_>) {
+    pub(crate) fn play(&mut self, cluster: &Simulated, down: &[Down], progress: Progress<'_>) {
         let count = self.steps.len();
         if self.steps.iter().all(|it| it.actions.is_empty()) {
             if count > 0 {

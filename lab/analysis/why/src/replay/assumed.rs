@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use audit::{Fault, ResourceFault, Subject};
+use audit::{Fault, ResourceFault, Simulated, Subject};
 use base::Generation;
 use logs::{Fact, Kind, Logs, Source};
 
@@ -39,7 +39,7 @@ const TAKEN: [&str; 14] = [
 
 /// An assumed cluster, and the incident translated to that cluster's names.
 pub(super) struct Assumed {
-    pub(super) subject: Subject,
+    pub(super) cluster: Simulated,
     pub(super) incident: audit::Incident,
     /// A description of the assumptions for the report.
     pub(super) words: String,
@@ -107,7 +107,7 @@ impl Assumed {
             }
         };
         Ok(Self {
-            subject,
+            cluster: subject.into(),
             words: shape.words(),
             incident: audit::Incident {
                 fault,

@@ -6,7 +6,7 @@ mod milestones;
 use std::io::Cursor;
 use std::time::Duration;
 
-use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Subject};
+use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated};
 use logs::{Fact, Kind, Logs, Options, Reader, Time};
 use serde::Serialize;
 
@@ -56,7 +56,7 @@ impl Report {
     /// Replays the newest incidents that a fault fits. They are played on `cluster`, the real
     /// cluster as its listings describe it, or if that is `None`, on a cluster that is assumed from
     /// the log rows. The steps of the recovery are played only on `cluster`.
-    pub fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, progress: Progress<'_>) {
+    pub fn replay(&mut self, logs: &Logs, cluster: Option<&Simulated>, progress: Progress<'_>) {
         if let Some(cluster) = cluster {
             self.recovery.play(cluster, &self.down, progress);
         }
@@ -104,7 +104,7 @@ impl Incident {
         (rows, is_whole.then_some(end))
     }
 
-    fn replay(&mut self, logs: &Logs, cluster: Option<&Subject>, failures: &[(Time, Time)]) {
+    fn replay(&mut self, logs: &Logs, cluster: Option<&Simulated>, failures: &[(Time, Time)]) {
         let real = logs.between(self.setting.window.0, self.setting.window.1);
         let observed = self.own_rows(logs, failures);
         let moved = real
@@ -125,7 +125,7 @@ impl Incident {
                 Some(cluster) => play(cluster, &incident, observed, is_transient),
                 None => Assumed::of(logs, real, &incident).and_then(|assumed| {
                     self.assume(assumed.words);
-                    play(&assumed.subject, &assumed.incident, observed, is_transient)
+                    play(&assumed.cluster, &assumed.incident, observed, is_transient)
                 }),
             };
             match played {
@@ -163,7 +163,7 @@ impl Incident {
 
 /// Plays all variants of an incident, and returns the one that is closest to the `real` rows.
 fn play(
-    cluster: &Subject,
+    cluster: &Simulated,
     incident: &audit::Incident,
     (real, whole_until): (&[Fact], Option<Time>),
     is_transient: bool,
@@ -182,7 +182,7 @@ fn play(
         for (node, log) in rehearsal
             .logs
             .iter()
-            .filter(|(node, _)| is_given(cluster.name(node)))
+            .filter(|(node, _)| is_given(cluster.subject().name(node)))
         {
             // Reading from memory does not fail.
             let _read = reader.read(&format!("{node}_cluster.log"), Cursor::new(log));
