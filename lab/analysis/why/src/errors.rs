@@ -222,6 +222,13 @@ fn unexplained_ends(logs: &Logs) -> Option<Finding<'_>> {
     Some(Finding::unknown(&ends, Class::ServiceEnded, summary).check(check))
 }
 
+/// Returns whether an error is new, and matters to the cluster.
+fn is_weighty(fact: &Fact) -> bool {
+    !is_foreign(fact)
+        && fact.recurrence == Recurrence::Rare
+        && (is_severe(fact) || fact.subject.is_some() && fact.provider() == Provider::Cluster)
+}
+
 /// Describes logs in which nothing has failed. `no-fault` takes a row of success, and no
 /// unexplained error of the cluster.
 fn without_failure<'a>(
@@ -229,11 +236,6 @@ fn without_failure<'a>(
     mut errors: Vec<&'a Fact>,
     has_answer: bool,
 ) -> Option<Finding<'a>> {
-    let is_weighty = |it: &Fact| {
-        !is_foreign(it)
-            && it.recurrence == Recurrence::Rare
-            && (is_severe(it) || it.subject.is_some() && it.provider() == Provider::Cluster)
-    };
     errors.sort_by_key(|it| (!is_weighty(it), is_foreign(it), !is_severe(it)));
     let is_doubtful = errors.first().is_some_and(|it| is_weighty(it));
     if has_answer {
