@@ -18,6 +18,9 @@ use crate::format::Format;
 use crate::output;
 use crate::progress::with_progress;
 
+/// The name of the report in the folder of `--report`.
+const JSON_FILE: &str = "why.json";
+
 /// Find in a cluster's logs what is still down, how to get it back, and why it failed
 ///
 /// Reads cluster.log, events (copied, exported, printed or .evtx) and SQL Server's ERRORLOG, of any
@@ -154,8 +157,20 @@ fn labs(report: &Report) -> impl Iterator<Item = (String, &String)> {
         })
 }
 
+/// Returns whether [`write`] makes a file of this name. Read again, its quoted rows would count as
+/// a log, and the lab of a replay as the user's cluster.
+fn is_of_report(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let numbers = name
+        .strip_prefix("incident-")
+        .and_then(|it| it.strip_suffix(".lab.yaml"));
+    let numbers = numbers.and_then(|it| it.split_once('-'));
+    name == JSON_FILE
+        || numbers.is_some_and(|it| [it.0, it.1].iter().all(|it| it.parse::<u32>().is_ok()))
+}
+
 fn write(folder: &Path, report: &Report, json: &str) -> std::io::Result<()> {
     fs::create_dir_all(folder)?;
-    fs::write(folder.join("why.json"), json)?;
+    fs::write(folder.join(JSON_FILE), json)?;
     labs(report).try_for_each(|(name, lab)| fs::write(folder.join(name), lab))
 }

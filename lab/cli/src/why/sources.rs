@@ -112,21 +112,24 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
     if !path.is_dir() {
         return read_file(path, reader, progress);
     }
-    let (logs, others): (Vec<_>, Vec<_>) = files_below(path)?
-        .into_iter()
-        .partition(|it| may_be_log(it));
+    let files = files_below(path)?.into_iter();
+    let (reports, files): (Vec<_>, Vec<_>) = files.partition(|it| super::is_of_report(it));
+    let (logs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|it| may_be_log(it));
     for log in logs {
         // A locked file must not prevent reading the others.
         if let Err(why) = read_file(&log, reader, progress) {
             reader.skip(&log.display().to_string(), &why.to_string());
         }
     }
-    if !others.is_empty() {
-        let names = Vec::from_iter(others.iter().map(|it| it.display().to_string()));
-        reader.skip(
-            &import::some_of(&names),
-            "its ending is not that of a log; name it to have it read",
-        );
+    for (skipped, reason) in [
+        (others, "its ending is not that of a log"),
+        (reports, "`why --report` writes a file of that name"),
+    ] {
+        let names = Vec::from_iter(skipped.iter().map(|it| it.display().to_string()));
+        if !names.is_empty() {
+            let why = format!("{reason}; name it to have it read");
+            reader.skip(&import::some_of(&names), &why);
+        }
     }
     Ok(())
 }

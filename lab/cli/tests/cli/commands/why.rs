@@ -104,3 +104,30 @@ fn the_samples_of_the_page_have_a_proven_cause_and_a_verified_fix() {
         assert!(audited.contains(part), "{part}: {audited}");
     }
 }
+
+#[test]
+fn a_second_run_does_not_read_the_report_of_the_first() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    fs::copy(root().join(TICKET), path("ticket.txt")).unwrap();
+    let run = || {
+        let output = looksalive(&[
+            "why",
+            &path(""),
+            "--report",
+            &path("out"),
+            "--format",
+            "json",
+        ]);
+        serde_json::from_slice::<Json>(&output.stdout).unwrap()
+    };
+    let (first, second) = (run(), run());
+    for key in ["files", "incidents", "down", "recovery"] {
+        assert_eq!(first[key], second[key], "{key}");
+    }
+    assert!(
+        second["notes"]
+            .to_string()
+            .contains("why.json was not read")
+    );
+}
