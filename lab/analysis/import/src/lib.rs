@@ -28,7 +28,7 @@ mod unknown;
 mod write;
 
 use admin::Snapshot;
-use kind::Kind;
+use read::Content;
 
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
@@ -36,7 +36,7 @@ pub use gathering::{collector_with_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
-pub use read::{INPUT_BYTES_MAX, Input, is_listing};
+pub use read::{INPUT_BYTES_MAX, Input, Parsed, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::replicas::server_of;
@@ -59,6 +59,17 @@ pub struct Listed {
 }
 
 impl Listed {
+    fn of(snapshot: Snapshot) -> Self {
+        Self {
+            snapshot,
+            notes: Notes::default(),
+            coverage: coverage::Coverage::default(),
+            rules: Vec::new(),
+            replication: Vec::new(),
+            timers: StorageTimers::default(),
+        }
+    }
+
     /// Removes the command lines of programs. No verdict depends on them, and they may hold
     /// passwords.
     pub fn forget_commands(&mut self) {
@@ -69,46 +80,32 @@ impl Listed {
     }
 }
 
-/// Returns whether a file has nothing that describes a cluster, such as notes or a report that lie
-/// beside the listings. A damaged listing is not unrelated.
-#[must_use]
-pub fn is_unrelated(input: &Input) -> bool {
-    let notes = &mut Notes::default();
-    if !is_listing(input) {
-        return read::is_run_report(input);
-    }
-    matches!(read::snapshot(input), Ok(None))
-        && read::foreign(input, notes).is_none()
-        && read::listings(input, notes).is_ok_and(|all| {
-            all.iter()
-                .all(|it| matches!(Kind::of(it), None | Some(Kind::Unrelated)))
-        })
-}
-
 /// Reads files of any supported format, in any order.
 ///
 /// # Errors
 /// A file cannot be read, is ambiguous or contradicts another, or a necessary listing is missing.
 pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
-    let mut notes = Notes::default();
-    if let [input] = inputs
-        && let Some(snapshot) = read::snapshot(input)?
-    {
-        let coverage = coverage::Coverage::default();
-        return Ok(Listed {
-            snapshot,
-            notes,
-            coverage,
-            rules: Vec::new(),
-            replication: Vec::new(),
-            timers: StorageTimers::default(),
-        });
-    }
-    let (mut listings, mut foreign) = (Vec::new(), None);
-    for input in inputs {
-        match read::foreign(input, &mut notes) {
-            Some(problem) => foreign = foreign.or(Some(problem)),
-            None => listings.extend(read::listings(input, &mut notes)?),
+    combine(inputs.iter().map(Parsed::of))
+}
+
+/// Does what [`read()`] does, with files that have been parsed.
+///
+/// # Errors
+/// Those of [`read()`].
+pub fn combine(files: impl ExactSizeIterator<Item = Parsed>) -> Result<Listed, Problem> {
+    let (mut listings, mut foreign, mut notes) = (Vec::new(), None, Notes::default());
+    let is_single = files.len() == 1;
+    for file in files {
+        notes.merge(file.notes);
+        match file.content? {
+            Content::Listings(own) => listings.extend(own),
+            Content::Foreign(problem) => foreign = foreign.or(Some(problem)),
+            Content::Snapshot(snapshot, _) if is_single => return Ok(Listed::of(*snapshot)),
+            Content::Snapshot(_, name) => {
+                let message = "a snapshot is not read together with other files";
+                notes.doubt(message, &name);
+                foreign = foreign.or(Some(Problem::new(name, message, "pass it alone")));
+            }
         }
     }
     let inventory = inventory::Inventory::of(listings, &mut notes);

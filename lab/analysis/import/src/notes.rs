@@ -82,6 +82,14 @@ impl Notes {
         }
     }
 
+    pub(crate) fn merge(&mut self, other: Self) {
+        for (key, about) in other.about {
+            self.about.entry(key).or_default().extend(about);
+        }
+        self.of_file.extend(other.of_file);
+        self.caveats.extend(other.caveats);
+    }
+
     pub(crate) fn assume(&mut self, text: &str, about: &str) {
         self.add(NoteKind::Assumed, text, about);
     }

@@ -93,6 +93,10 @@ impl Reader {
         let room = OTHERS_BYTES_MAX - self.others.iter().map(|(_, it)| it.len()).sum::<usize>();
         let mut start = Vec::new();
         input.take(room as u64 + 1).read_to_end(&mut start)?;
+        if start.is_empty() {
+            let name = self.store.input().file.name.clone();
+            self.skip(&name, "it is empty");
+        }
         let mut text = TextReader::new(&mut self.store);
         let mut whole = start.as_slice().chain(input);
         // After a final line break comes one more line, which is empty.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Snapshot;
 use audit::{Simulated, Subject};
-use import::Input;
+use import::{Input, Parsed};
 use logs::{Kind, Logs, Name};
 
 use crate::objects::member_numbers;
@@ -14,39 +14,44 @@ use crate::objects::member_numbers;
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
 /// If the files describe no cluster, a note in `logs` gives the reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
-    let others = std::mem::take(&mut logs.others).into_iter();
-    let others = others.map(|(index, bytes)| {
+    let (mut labs, mut listings, mut unrelated) = (Vec::new(), Vec::new(), Vec::new());
+    for (index, bytes) in std::mem::take(&mut logs.others) {
         let name = logs.files[index].name.clone();
-        (index, Input { name, bytes })
-    });
-    let (unrelated, others): (Vec<_>, Vec<_>) = others.partition(|it| import::is_unrelated(&it.1));
-    if !unrelated.is_empty() {
-        let names = import::some_of(&Vec::from_iter(unrelated.into_iter().map(|it| it.1.name)));
-        logs.notes.push(format!(
-            "Neither rows of a log nor a cluster's listing were found in {names}."
-        ));
+        let input = Input { name, bytes };
+        match import::is_listing(&input).then(|| Parsed::of(&input)) {
+            None => labs.push((index, input)),
+            Some(parsed) if parsed.is_unrelated() => unrelated.push(index),
+            Some(parsed) => listings.push((index, parsed)),
+        }
     }
-    let (indices, inputs): (Vec<usize>, Vec<Input>) = others.into_iter().unzip();
-    let found = match inputs.as_slice() {
-        [] => return None,
-        [input] if !import::is_listing(input) => {
-            let lab = file::check(&input.name, &input.bytes).lab;
-            let lab = lab.ok_or_else(|| "`looksalive check` says what is wrong with it".to_owned());
-            lab.and_then(|lab| Subject::of_lab(&lab).map_err(|why| why.to_string()))
+    let (of_labs, labs): (Vec<usize>, Vec<Input>) = labs.into_iter().unzip();
+    let (of_listings, listings): (Vec<usize>, Vec<Parsed>) = listings.into_iter().unzip();
+    logs.notes.extend(names(logs, &unrelated).map(|names| {
+        format!("Neither rows of a log nor a cluster's listing were found in {names}.")
+    }));
+    let (names, found) = match names(logs, &of_listings) {
+        Some(listed) => {
+            let unused = |labs| format!("{labs} was not used, since there is a listing.");
+            logs.notes.extend(names(logs, &of_labs).map(unused));
+            let subject = import::combine(listings.into_iter());
+            let subject = subject.and_then(|it| Subject::of_listing(it, None));
+            (
+                listed,
+                subject.map_err(|why| why.to_string().replace('\n', " ")),
+            )
         }
-        _ => {
-            let subject =
-                import::read(&inputs).and_then(|listed| Subject::of_listing(listed, None));
-            subject.map_err(|why| why.to_string().replace('\n', " "))
-        }
+        None => (names(logs, &of_labs)?, cluster_of_lab(&labs)),
     };
-    let names = import::some_of(&Vec::from_iter(inputs.into_iter().map(|input| input.name)));
     logs.notes.push(match &found {
         Ok(_) if logs.is_gathered => format!("The cluster is as {names} describes it."),
         Ok(_) => format!("The cluster is as {names} describes it, which may be of another time."),
         Err(why) => format!("{names} has no rows of a log, and describes no cluster either: {why}"),
     });
-    for index in indices.into_iter().filter(|_| found.is_ok()) {
+    for index in of_labs
+        .into_iter()
+        .chain(of_listings)
+        .filter(|_| found.is_ok())
+    {
         let name = std::mem::take(&mut logs.files[index].name);
         logs.files[index] = logs::File {
             name,
@@ -58,6 +63,21 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
         learn(logs, listing);
     }
     Some(subject.into())
+}
+
+/// Returns the names of some files for a sentence; `None` if there are none.
+fn names(logs: &Logs, indices: &[usize]) -> Option<String> {
+    let names = Vec::from_iter(indices.iter().map(|it| logs.files[*it].name.clone()));
+    (!names.is_empty()).then(|| import::some_of(&names))
+}
+
+fn cluster_of_lab(labs: &[Input]) -> Result<Subject, String> {
+    let [input] = labs else {
+        return Err("there are several lab files; name only one".to_owned());
+    };
+    let lab = file::check(&input.name, &input.bytes).lab;
+    let lab = lab.ok_or("`looksalive check` says what is wrong with it")?;
+    Subject::of_lab(&lab).map_err(|why| why.to_string())
 }
 
 /// Adds what rows often leave open: the witness, the roles of resources, and the numbers of nodes.

@@ -12,6 +12,7 @@ mod wrapping;
 
 use admin::Snapshot;
 
+use crate::kind::Kind;
 use crate::notes::Notes;
 use crate::record::{Listing, Place, Problem};
 
@@ -27,42 +28,92 @@ pub struct Input {
     pub bytes: Vec<u8>,
 }
 
-/// Returns whether a file is meant as a listing, and not as a lab file.
+/// Returns whether a file is meant as a listing, and not as a lab file. Reports in JSON have a key
+/// `lab` too, but not with a version.
 #[must_use]
 pub fn is_listing(input: &Input) -> bool {
     let is_lab_key = |line: &str| {
-        let line = line.trim_start_matches(['{', ' ', '"']);
-        let rest = line
-            .strip_prefix("lab")
-            .or_else(|| line.strip_prefix("include"));
-        rest.is_some_and(|it| it.trim_start_matches('"').starts_with(':'))
+        let (key, value) = line.split_once(':').unwrap_or_default();
+        let value = value.split([',', '}']).next().unwrap_or_default();
+        match key.trim_start_matches(['{', ' ']) {
+            "\"lab\"" => value.trim().trim_matches('"').parse::<u32>().is_ok(),
+            key => matches!(key, "lab" | "include" | "\"include\""),
+        }
     };
     let text = decode(&input.bytes).0;
-    text.contains("\"told-by\"") || !text.lines().any(is_lab_key)
+    is_snapshot(&text) || !text.lines().any(is_lab_key)
 }
 
-/// Returns whether a file is the JSON report of a run. It has a key `lab`, as a lab file does.
-pub(crate) fn is_run_report(input: &Input) -> bool {
-    let json = serde_json::from_str::<serde_json::Value>(&decode(&input.bytes).0);
-    json.is_ok_and(|it| it.get("verdict").is_some())
+fn is_snapshot(text: &str) -> bool {
+    text.trim_start().starts_with('{') && text.contains("\"told-by\"")
 }
 
-/// Parses the output of `looksalive cluster snapshot`; returns `None` for other files.
-pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
-    let text = decode(&input.bytes).0;
-    if !text.trim_start().starts_with('{') || !text.contains("\"told-by\"") {
-        return Ok(None);
+/// A file that has been parsed, and not yet [combined](crate::combine) with the others.
+#[derive(Debug)]
+pub struct Parsed {
+    pub(crate) content: Result<Content, Problem>,
+    pub(crate) notes: Notes,
+}
+
+#[derive(Debug)]
+pub(crate) enum Content {
+    Listings(Vec<Listing>),
+    /// The output of `looksalive cluster snapshot`, and the name of its file.
+    Snapshot(Box<Snapshot>, String),
+    /// A file that is not read, with the error to report if the other files do not suffice.
+    Foreign(Problem),
+}
+
+impl Parsed {
+    /// Parses a file of any supported format. An error is kept until the files are combined.
+    #[must_use]
+    pub fn of(input: &Input) -> Self {
+        let mut notes = Notes::default();
+        let content = Content::of(input, &mut notes);
+        Self { content, notes }
     }
-    let snapshot = serde_json::from_str(&text);
-    snapshot
-        .map(Some)
-        .map_err(|why| json::broken(&start(input), &why))
+
+    /// Returns whether the file has nothing that describes a cluster, such as notes or a report
+    /// that lie beside the listings. A damaged listing is not unrelated.
+    #[must_use]
+    pub fn is_unrelated(&self) -> bool {
+        let is_other = |it| matches!(Kind::of(it), None | Some(Kind::Unrelated));
+        matches!(&self.content, Ok(Content::Listings(all)) if all.iter().all(is_other))
+    }
+}
+
+impl Content {
+    fn of(input: &Input, notes: &mut Notes) -> Result<Self, Problem> {
+        let (text, is_ansi) = decode(&input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)]);
+        if let Some(problem) = foreign(input, &text, notes) {
+            return Ok(Self::Foreign(problem));
+        }
+        if input.bytes.len() > INPUT_BYTES_MAX {
+            let message = format!("the file has more than {} MiB", INPUT_BYTES_MAX >> 20);
+            return Err(Problem::new(
+                &input.name,
+                message,
+                "pass only the listings of the cluster",
+            ));
+        }
+        let first = Place {
+            file: input.name.as_str().into(),
+            line: 1,
+        };
+        if is_snapshot(&text) {
+            let snapshot = serde_json::from_str(&text).map_err(|why| json::broken(&first, &why))?;
+            return Ok(Self::Snapshot(snapshot, input.name.clone()));
+        }
+        if is_ansi {
+            notes.assume("not Unicode, so read as Windows-1252", &input.name);
+        }
+        listings(&text, &first, notes).map(Self::Listings)
+    }
 }
 
 /// Detects a log or the output of cluster.exe, which are not read. Adds a note, and returns the
 /// error to report if the other files do not suffice.
-pub(crate) fn foreign(input: &Input, notes: &mut Notes) -> Option<Problem> {
-    let text = decode(&input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)]).0;
+fn foreign(input: &Input, text: &str, notes: &mut Notes) -> Option<Problem> {
     if text.contains("Get-Cluster") && text.contains("OwnerNode") {
         return None;
     }
@@ -91,36 +142,19 @@ pub(crate) fn foreign(input: &Input, notes: &mut Notes) -> Option<Problem> {
     })
 }
 
-pub(crate) fn listings(input: &Input, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {
-    if input.bytes.len() > INPUT_BYTES_MAX {
-        let message = format!("the file has more than {} MiB", INPUT_BYTES_MAX >> 20);
-        return Err(Problem::new(
-            &input.name,
-            message,
-            "pass only the listings of the cluster",
-        ));
-    }
-    let ((text, is_ansi), first) = (decode(&input.bytes), start(input));
-    if is_ansi {
-        notes.assume("not Unicode, so read as Windows-1252", &input.name);
-    }
+fn listings(text: &str, first: &Place, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {
     let head = text.trim_start();
     match () {
         () if head.starts_with("<Objs")
             || head.starts_with("<?xml")
             || head.starts_with("#< CLIXML") =>
         {
-            clixml::listings(&text, &first)
+            clixml::listings(text, first)
         }
-        () if json::is_json(head) => json::listings(&text, &first),
-        () if csv::is_csv(head) => csv::listings(&text, &first),
-        () => text::listings(&text, &first, notes),
+        () if json::is_json(head) => json::listings(text, first),
+        () if csv::is_csv(head) => csv::listings(text, first),
+        () => text::listings(text, first, notes),
     }
-}
-
-fn start(input: &Input) -> Place {
-    let file = input.name.as_str().into();
-    Place { file, line: 1 }
 }
 
 /// Decodes a file. Returns its text with `\n` as line end, and whether it was read as ANSI.

@@ -194,6 +194,11 @@ fn unrelated_files_do_not_hide_the_cluster() {
     let files = [
         ("log", log(&[WARNING, LOST])),
         ("real.lab.yaml", LAB.into()),
+        ("empty.log", Vec::new()),
+        (
+            "audit.json",
+            b"{\n  \"lab\": \"lab: 6\\nname: real\"\n}".to_vec(),
+        ),
         ("notes.txt", b"Called the vendor.\n".to_vec()),
         (
             "report.json",
@@ -204,8 +209,30 @@ fn unrelated_files_do_not_hide_the_cluster() {
     assert!(why::listed_cluster(&mut logs).is_some());
     let notes = logs.notes.join("\n");
     assert!(
-        notes.contains("listing were found in notes.txt, report.json."),
+        notes.contains("listing were found in audit.json, notes.txt, report.json."),
         "{notes}"
     );
     assert!(notes.contains("is as real.lab.yaml describes"), "{notes}");
+    assert!(
+        notes.contains("empty.log was not read: it is empty."),
+        "{notes}"
+    );
+}
+
+#[test]
+fn a_note_names_the_lab_files_that_are_not_used() {
+    let listing = super::recovery::fixture("listings/witness-failed.txt");
+    for (other, is_found, note) in [
+        (
+            listing.as_str(),
+            true,
+            "real.lab.yaml was not used, since there is a listing.",
+        ),
+        (LAB, false, "there are several lab files; name only one"),
+    ] {
+        let files = [("real.lab.yaml", LAB), ("other", other)];
+        let mut logs = logs_of_files(&files.map(|(name, text)| (name.to_owned(), text.into())));
+        assert_eq!(why::listed_cluster(&mut logs).is_some(), is_found);
+        assert!(logs.notes[0].ends_with(note), "{:?}", logs.notes);
+    }
 }
