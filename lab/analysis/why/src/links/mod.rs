@@ -1,13 +1,12 @@
 //! Decides whether one finding explains another. That takes an owner, a dependency, a volume or
 //! quorum; time alone links nothing.
 
-use logs::{Fact, Kind, Logs, Provider, Recurrence, Time};
+mod nodes;
+
+use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
 use crate::finding::{ABSENCE_MAX, Facts, Finding};
-use crate::objects::{
-    Category, backwards, family, is_node_name, is_online, is_role_online, may_share_node, mentions,
-    resource,
-};
+use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
 use crate::reasons::{VAGUE_ERRORS, has_lost_owner, is_below};
 use crate::resources::is_witness;
 use crate::{Cause, Class};
@@ -90,10 +89,10 @@ impl<'l, 'a> Link<'l, 'a> {
             row: effect.facts.first()?,
         };
         // Only a whole log shows that a resource has not recovered before it is tried again.
-        let is_retry = effect.class == Class::Online
-            && logs.files[link.row.file].is_whole
+        let is_same = effect.class == Class::Online
             && link.origin.subject == link.row.subject
             && matches!(cause.class, Class::Online | Class::Storage);
+        let is_retry = logs.files[link.row.file].is_whole && (is_same || link.is_of_witness());
         link.is_within(
             if is_retry || matches!(effect.class, Class::Join | Class::Quorum) {
                 ABSENCE_MAX
@@ -115,6 +114,7 @@ impl<'l, 'a> Link<'l, 'a> {
         match (self.cause.class, self.effect.class) {
             _ if self.cause.is_notice => false,
             (C::Join, C::Join) => is_local && self.is_within(WAIT),
+            _ if self.is_of_witness() && !self.is_witness_back() => true,
             (_, C::Threshold) | (C::Threshold | C::Error | C::Join, _) => false,
             (C::Quorum, C::NodeLost | C::ServiceEnded) => {
                 self.effect
@@ -174,6 +174,29 @@ impl<'l, 'a> Link<'l, 'a> {
         is_witness(self.logs, fact)
             || fact.role.as_deref() == Some("Cluster Group")
             || resource(fact).is_some_and(|it| it.to_lowercase().contains("quorum"))
+    }
+
+    /// Returns whether the cause is a failure of the witness, and the effect another one on any
+    /// node, or the end of the core group's failovers.
+    fn is_of_witness(&self) -> bool {
+        use Class as C;
+        let has_failed = |it: &Finding<'_>, first| {
+            matches!(it.class, C::Witness | C::Storage | C::Online | C::Failure)
+                && is_witness(self.logs, first)
+        };
+        has_failed(self.cause, self.origin)
+            && (has_failed(self.effect, self.row)
+                || self.effect.class == C::Threshold && self.is_of_quorum(self.row))
+    }
+
+    /// Returns whether the witness has worked between the cause and the effect.
+    fn is_witness_back(&self) -> bool {
+        backwards(
+            self.logs,
+            self.cause.last(),
+            self.effect.start.plus(-MOMENT),
+        )
+        .any(|it| it.kind == Kind::WitnessWon || is_online(it) && is_witness(self.logs, it))
     }
 
     /// Returns whether both are about one resource or role, which has not recovered in between.
@@ -259,154 +282,6 @@ impl<'l, 'a> Link<'l, 'a> {
                 && (it.subject.is_none() || it.subject == self.row.subject)
                 && self.effect.is_about(it)
         })
-    }
-
-    /// Returns the rows of a period in which a role of the effect is online as a whole.
-    fn returns(&self, first: Time, last: Time) -> impl Iterator<Item = &'a Fact> {
-        backwards(self.logs, first, last)
-            .filter(|it| is_role_online(it) && self.effect.is_about(it))
-    }
-
-    /// Returns whether the effect's role was online again before the cause began.
-    fn was_over(&self) -> bool {
-        let (end, start) = (self.effect.last(), self.cause.start);
-        end < start && self.returns(end, start).next().is_some()
-    }
-
-    fn is_affected(&self, node: Option<&str>) -> bool {
-        node.is_some_and(|it| self.cause.nodes.contains(it))
-    }
-
-    fn has_rejoined(&self) -> bool {
-        // A failback follows the join at once.
-        let margin = if self.effect.class == Class::None {
-            0
-        } else {
-            MOMENT
-        };
-        backwards(
-            self.logs,
-            self.cause.last(),
-            self.effect.start.plus(-margin),
-        )
-        .of(&[Kind::NodeJoined])
-        .any(|it| it.subject.as_ref().or(it.node.as_ref()) == self.row.node.as_ref())
-    }
-
-    /// Links by the node that was lost, stopped or without quorum, or by what that node owned.
-    fn by_node(&self) -> bool {
-        const ENDS: [Kind; 4] = [
-            Kind::QuorumLost,
-            Kind::ServiceTerminated,
-            Kind::ServiceHalted,
-            Kind::StopRequested,
-        ];
-        let own_end = |it: &Fact| {
-            it.subject.is_none()
-                && may_share_node(it, self.row)
-                && (self.row.at.since(it.at).abs() <= TAKEOVER as f64
-                    || it.kind == Kind::QuorumLost && self.row.at < it.at)
-        };
-        let rows = || self.cause.facts.iter().copied().take(256);
-        // The node was missing heartbeats then, and may have been the one that was cut off.
-        let was_cut_off = || {
-            self.row.node.is_none()
-                && self.is_within(MOMENT)
-                && rows()
-                    .of(&[Kind::HeartbeatsMissed, Kind::RouteLost])
-                    .any(|it| it.file == self.row.file && it.at <= self.row.at)
-        };
-        if self.is_affected(self.row.node.as_deref()) && !self.has_rejoined()
-            || rows().of(&ENDS).any(own_end)
-            || was_cut_off()
-        {
-            return true;
-        }
-        match self.effect.class {
-            Class::Join | Class::Network => self
-                .effect
-                .nodes
-                .iter()
-                .any(|it| self.cause.nodes.contains(it)),
-            Class::Quorum => self.is_within(WAIT),
-            Class::Storage
-                if has_lost_owner(self.row)
-                    && self.cause.is_timed()
-                    && self.effect.is_timed()
-                    && self.row.at.since(self.origin.at).abs() <= TAKEOVER as f64 =>
-            {
-                true
-            }
-            // The loss of a node makes the others arbitrate for the witness.
-            class
-                if !matches!(class, Class::Deadlock | Class::Name)
-                    && self.is_of_quorum(self.row) =>
-            {
-                self.is_within(MOMENT) || self.by_owner()
-            }
-            _ => self.by_owner(),
-        }
-    }
-
-    /// Returns whether the role was last `online` on another node, which was also removed before
-    /// the `takeover`.
-    fn was_lost_too(&self, online: Option<&Fact>, takeover: &Fact) -> bool {
-        let owner = online.and_then(|it| it.node.as_deref());
-        owner.is_some_and(|it| is_node_name(self.logs, it))
-            && !self.is_affected(owner)
-            && backwards(self.logs, self.cause.start, takeover.at)
-                .of(&[Kind::NodeRemoved])
-                .any(|it| it.subject.as_deref() == owner)
-    }
-
-    /// Links by a role that the node owned, until another node has brought it online.
-    fn by_owner(&self) -> bool {
-        let own = |it: &&Fact| self.effect.is_about(it);
-        let before = backwards(self.logs, Time(i64::MIN), self.cause.start)
-            .filter(own)
-            .find(|it| is_online(it));
-        let is_taken_over = |it: &Fact| match (it.kind, it.detail.as_deref()) {
-            // To a node that is cut off, all the others seem to be down.
-            _ if self.is_affected(it.node.as_deref()) => false,
-            (Kind::RoleMoved, Some("NodeDown")) | (Kind::RoleState, Some("Orphaned")) => {
-                !self.was_lost_too(before, it)
-            }
-            (Kind::RoleMoved | Kind::FailoverStarted, _) => {
-                self.is_affected(it.object.as_deref()) && it.at <= self.cause.last().plus(TAKEOVER)
-            }
-            _ => false,
-        };
-        (before.is_some_and(|it| self.is_affected(it.node.as_deref()))
-            || backwards(self.logs, self.cause.start, self.effect.start.plus(MOMENT))
-                .filter(own)
-                .any(is_taken_over))
-            && self
-                .returns(self.cause.start, self.effect.start.plus(-MOMENT))
-                .all(|it| self.is_affected(it.node.as_deref()))
-            && !self.has_recovered()
-    }
-
-    /// Links what needs the network to a failed adapter of its node. Missed heartbeats alone take
-    /// nothing down.
-    fn by_network(&self) -> bool {
-        let needs_it = matches!(self.category(), Category::Address | Category::Name)
-            || is_witness(self.logs, self.row)
-            || self.effect.class == Class::Join
-            || family(self.row) == "adapter";
-        needs_it
-            && self
-                .cause
-                .facts
-                .iter()
-                .any(|it| it.kind != Kind::HeartbeatsMissed)
-            && (self.cause.nodes.is_empty()
-                || self
-                    .cause
-                    .facts
-                    .iter()
-                    .any(|it| matches!(it.kind, Kind::NetworkDown | Kind::NetworkPartitioned))
-                || self.row.node.is_none()
-                || self.is_affected(self.row.node.as_deref()))
     }
 
     /// Links by the volume's path, by a driver's error, or a guest without an error of its own to a
