@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use admin::snapshot::ResourceInfo;
-use admin::{Defect, Snapshot};
+use admin::{Defect, GroupState, ResourceState, Snapshot};
 use base::Generation;
 use file::model::Lab;
 use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
@@ -76,6 +76,29 @@ impl Subject {
             left_out: self.left_out.clone(),
             ..rest.part_of(Arc::clone(&real.whole))
         })
+    }
+
+    /// Returns the listed cluster as it was before its witness failed; `None` if that works, or for
+    /// a lab file. A copy that has failed its witness has used up the core group's failovers.
+    pub(crate) fn with_working_witness(&self) -> Option<Self> {
+        let real = self.real.as_ref()?;
+        let witness = real.whole.witness();
+        let core = &witness
+            .filter(|it| it.state != ResourceState::Online)?
+            .group;
+        let mut listed = real.listed.clone();
+        let Snapshot {
+            cluster,
+            groups,
+            resources,
+            ..
+        } = &mut listed.snapshot;
+        cluster.properties.remove("WitnessDynamicWeight");
+        groups.iter_mut().find(|it| it.name == *core)?.state = GroupState::Online;
+        for resource in resources.iter_mut().filter(|it| it.group == *core) {
+            resource.state = ResourceState::Online;
+        }
+        Self::of_listing(listed, real.generation).ok()
     }
 
     /// Returns whether the user has left out a role, by its real name or that in the lab.

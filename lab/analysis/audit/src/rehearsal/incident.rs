@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use import::some_of;
 
+use crate::Target;
+
 /// A fault that may have caused an incident. Nodes have the names of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
@@ -62,6 +64,17 @@ pub struct Incident {
     pub roles: Vec<String>,
     /// Whether the witness had failed before the fault.
     pub lacks_witness: bool,
+    /// The nodes that were out of the cluster before the fault.
+    pub lost_before: Vec<String>,
+    /// The objects that went down only after the fault. A later listing has them down too.
+    pub lost_after: Vec<Target>,
+}
+
+impl Incident {
+    /// Returns whether the logs show that the witness worked until the fault.
+    pub(super) fn had_witness(&self) -> bool {
+        self.fault == Fault::Witness || self.lost_after.contains(&Target::Witness)
+    }
 }
 
 impl Fault {
@@ -111,10 +124,10 @@ impl fmt::Display for Incident {
         if let Some(lasts) = self.lasts {
             write!(f, " for {} s", lasts.as_secs())?;
         }
-        f.write_str(if self.lacks_witness {
-            ", after the loss of the witness"
-        } else {
-            ""
-        })
+        let witness = self.lacks_witness.then(|| "the witness".to_owned());
+        match Vec::from_iter(self.lost_before.iter().cloned().chain(witness)).as_slice() {
+            [] => Ok(()),
+            lost => write!(f, ", after the loss of {}", some_of(lost)),
+        }
     }
 }

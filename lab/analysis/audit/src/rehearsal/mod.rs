@@ -64,11 +64,19 @@ impl Rehearsal {
     /// # Errors
     /// The cluster does not form, or lacks the object that the fault affects.
     pub fn all(cluster: &Simulated, incident: &Incident) -> Result<Vec<Self>, Error> {
-        let starts = steps::Scene::of(cluster, incident)?.starts()?;
-        let cluster = match starts.is_empty() {
-            true => cluster,
-            false => &continued(cluster.subject(), starts)?.into(),
+        let after = |cluster: &Simulated, actions: Vec<String>| {
+            let changed = (!actions.is_empty()).then(|| continued(cluster.subject(), actions));
+            changed.transpose().map(|it| it.map(Simulated::from))
         };
+        let repaired = incident
+            .had_witness()
+            .then(|| cluster.subject().with_working_witness());
+        let repaired = repaired.flatten().map(Simulated::from);
+        let cluster = repaired.as_ref().unwrap_or(cluster);
+        let started = after(cluster, steps::Scene::of(cluster, incident)?.starts()?)?;
+        let cluster = started.as_ref().unwrap_or(cluster);
+        let stopped = after(cluster, steps::Scene::of(cluster, incident)?.stops())?;
+        let cluster = stopped.as_ref().unwrap_or(cluster);
         let scene = steps::Scene::of(cluster, incident)?;
         let (steps, mut all) = (scene.fault()?, Vec::new());
         for placement in scene.placements()? {

@@ -9,12 +9,12 @@ use file::edit::quote;
 use import::kind_of;
 
 use super::{Fault, Incident, ResourceFault};
-use crate::Error;
 use crate::baseline::Baseline;
 use crate::remedy::path;
 use crate::simulated::Simulated;
 use crate::subject::Subject;
 use crate::trial::{Step, list, witness_fault};
+use crate::{Error, Target};
 
 /// How long a hang takes to show with the default IsAlive interval and DeadlockTimeout.
 const DEADLOCK: Duration = Duration::from_secs(390);
@@ -45,38 +45,49 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Returns the steps that start the object of the fault, which a listing from after the
-    /// incident may have down.
+    /// Returns the steps that start what ran before the fault, and is down in a later listing.
     pub(super) fn starts(&self) -> Result<Vec<String>, Error> {
+        let (fault, later) = (&self.incident.fault, &self.incident.lost_after);
         let is_down = |it: &&ResourceInfo| it.state != ResourceState::Online;
-        let mut steps = Vec::new();
-        match &self.incident.fault {
-            Fault::Witness => {
-                if let Some(witness) = self.snapshot.witness().filter(is_down) {
-                    steps.push("{ do: heal }".to_owned());
-                    steps.push(format!("{{ do: online, resource: {} }}", path(witness)));
-                }
-            }
-            Fault::Resource(Some(real), _) => {
-                let found = self
-                    .subject
-                    .resources(self.snapshot, real)
-                    .next()
-                    .filter(is_down);
-                steps.extend(
-                    found.map(|it| format!("{{ do: online, role: {} }}", quote(&it.group))),
-                );
-            }
-            _ => {
-                let nodes = self
-                    .sides()?
-                    .0
-                    .into_iter()
-                    .filter(|it| !it.state.is_member());
-                steps.extend(nodes.map(|it| format!("{{ do: start, node: {} }}", it.name)));
-            }
+        let mut nodes = self.sides()?.0;
+        nodes.extend(later.iter().filter_map(|it| match it {
+            Target::Node(node) if !fault.nodes().contains(node) => self.node(node),
+            _ => None,
+        }));
+        let stopped = nodes.iter().filter(|it| !it.state.is_member());
+        let mut steps =
+            Vec::from_iter(stopped.map(|it| format!("{{ do: start, node: {} }}", it.name)));
+        let had_witness = self.incident.had_witness();
+        if let Some(witness) = self
+            .snapshot
+            .witness()
+            .filter(|it| had_witness && is_down(it))
+        {
+            steps.push("{ do: heal }".to_owned());
+            steps.push(format!("{{ do: online, resource: {} }}", path(witness)));
+        }
+        if let Fault::Resource(Some(real), _) = fault {
+            let found = self
+                .subject
+                .resources(self.snapshot, real)
+                .next()
+                .filter(is_down);
+            steps.extend(found.map(|it| format!("{{ do: online, role: {} }}", quote(&it.group))));
         }
         Ok(steps)
+    }
+
+    /// Returns the steps that stop the nodes that were out of the cluster before the fault.
+    pub(super) fn stops(&self) -> Vec<String> {
+        let lost = self
+            .incident
+            .lost_before
+            .iter()
+            .filter_map(|it| self.node(it));
+        let running = lost.filter(|it| it.state.is_member());
+        running
+            .map(|it| format!("{{ do: stop, node: {} }}", it.name))
+            .collect()
     }
 
     /// Returns the steps of the fault.
@@ -208,14 +219,17 @@ impl<'a> Scene<'a> {
         })))
     }
 
+    fn node(&self, real: &str) -> Option<&'a NodeInfo> {
+        let by_number = |node: &NodeInfo| *real == format!("node {}", node.id);
+        let mut nodes = self.snapshot.nodes.iter();
+        nodes.find(|node| self.subject.stands_for(&node.name, real) || by_number(node))
+    }
+
     /// Returns the nodes of the fault, and the other members.
     fn sides(&self) -> Result<(Vec<&'a NodeInfo>, Vec<&'a NodeInfo>), Error> {
         let find = |real: &String| {
-            let mut nodes = self.snapshot.nodes.iter();
-            let by_number = |node: &NodeInfo| *real == format!("node {}", node.id);
-            let found =
-                nodes.find(|node| self.subject.stands_for(&node.name, real) || by_number(node));
-            found.ok_or_else(|| lacks(&format!("node that the logs call {real}")))
+            self.node(real)
+                .ok_or_else(|| lacks(&format!("node that the logs call {real}")))
         };
         let inside = self.incident.fault.nodes().iter().map(find);
         let inside: Vec<&NodeInfo> = inside.collect::<Result<_, _>>()?;

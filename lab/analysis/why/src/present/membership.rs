@@ -5,11 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Provider, Time};
 
+use crate::finding::Facts;
 use crate::nodes::{is_quorum_loss, subjects};
-use crate::objects::{is_online, member_numbers};
+use crate::objects::{forwards, is_online, member_numbers};
+use crate::{Class, Incident};
 
 /// The seconds after its loss in which a node may still log what only a member does.
 pub(super) const LINGERS: i64 = 30;
+
+/// The rows with which a node is out of the cluster.
+const LEAVES: [Kind; 3] = [Kind::NodeLost, Kind::NodeRemoved, Kind::StopRequested];
 
 /// What the rows show of each node; `None` is a writer without a name.
 #[derive(Default)]
@@ -49,10 +54,11 @@ fn members<'a>(logs: &'a Logs, view: &'a Fact) -> impl Iterator<Item = Option<&'
 }
 
 impl<'a> Membership<'a> {
-    pub(super) fn of(logs: &'a Logs) -> Self {
+    /// Follows the rows up to a time.
+    pub(super) fn until(logs: &'a Logs, end: Time) -> Self {
         let (mut all, mut out) = (Self::default(), BTreeSet::new());
         let mut views = BTreeMap::<_, &Fact>::new();
-        for fact in &logs.facts {
+        for fact in logs.between(Time(i64::MIN), end) {
             let writer = fact.node.as_deref();
             match fact.kind {
                 Kind::NodeJoined | Kind::SqlSeesQuorum | Kind::Reconnected => {
@@ -114,4 +120,30 @@ impl<'a> Membership<'a> {
                 .1,
         )
     }
+}
+
+/// Returns the nodes that earlier `incidents` had left out of the cluster when `incident` began.
+/// Only whole logs show that a node has not joined again.
+pub(crate) fn lost_before(logs: &Logs, incidents: &[Incident], incident: &Incident) -> Vec<String> {
+    let Some(start) = incident.start else {
+        return Vec::new();
+    };
+    let members = Membership::until(logs, start);
+    let mut lost = BTreeSet::new();
+    for earlier in incidents.iter().filter(|it| it.class != Class::Network) {
+        let Some(at) = earlier.start.filter(|it| it.plus(LINGERS) < start) else {
+            continue;
+        };
+        let mut rows = forwards(logs, at, start).of(&LEAVES);
+        if rows.any(|it| logs.files[it.file].is_whole) {
+            lost.extend(
+                earlier
+                    .nodes
+                    .iter()
+                    .filter(|it| !members.has_after(Some(it), at)),
+            );
+        }
+    }
+    let others = lost.into_iter().filter(|it| !incident.nodes.contains(it));
+    others.cloned().collect()
 }

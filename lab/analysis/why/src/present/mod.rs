@@ -13,6 +13,7 @@ use crate::Incident;
 use membership::Membership;
 
 pub(crate) use listed::{failed_resources_of, resources_of};
+pub(crate) use membership::lost_before;
 
 /// The kinds of objects that may be down, in the order in which they depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -163,7 +164,7 @@ impl Down {
 /// A listing that is known to be no older than the logs overrules them. Any other may be from
 /// before the incident, since a cluster that is down cannot be listed.
 pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>) -> Vec<Down> {
-    let members = Membership::of(logs);
+    let members = Membership::until(logs, Time(i64::MAX));
     let logged = logged::of(logs, incidents, &members);
     let mut all = match listing {
         None => logged,

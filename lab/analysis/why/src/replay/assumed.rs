@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use audit::{Fault, ResourceFault, Simulated, Subject};
 use base::Generation;
+use file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Source};
 
 use crate::finding::Facts;
@@ -74,7 +75,7 @@ impl Assumed {
         real: &[Fact],
         incident: &audit::Incident,
     ) -> Result<Self, String> {
-        let mut shape = Shape::of(logs, real, &incident.fault)?;
+        let mut shape = Shape::of(logs, real, incident)?;
         if incident.lacks_witness && shape.witness == Witness::None {
             shape.witness = Witness::Share;
         }
@@ -114,6 +115,8 @@ impl Assumed {
                 lasts: incident.lasts,
                 roles: Vec::new(),
                 lacks_witness: incident.lacks_witness,
+                lost_before: Vec::new(),
+                lost_after: Vec::new(),
             },
         })
     }
@@ -167,8 +170,22 @@ fn main_resource(fault: &Fault) -> String {
     .unwrap_or_else(|| "YOUR_RESOURCE".to_owned())
 }
 
+/// Returns whether the rows show that the roles ran on the nodes that a fault did not hit, which
+/// wrote the rows that are `is_other`.
+fn is_role_elsewhere(logs: &Logs, real: &[Fact], is_other: impl Fn(&&Fact) -> bool) -> bool {
+    let others = || real.iter().filter(&is_other);
+    let mut stops = others().of(&[Kind::ResourceTerminated, Kind::ReplicaState]);
+    let is_of_role = |it: &Fact| it.role.as_deref().is_some_and(|it| it != CORE_GROUP);
+    // A whole log would show that a role was taken over.
+    let is_quiet = others().any(|it| logs.files[it.file].is_whole) && !real.iter().any(is_of_role);
+    is_quiet || stops.any(|it| it.object.as_deref().is_none_or(|it| it == "PRIMARY_NORMAL"))
+}
+
 impl Shape {
-    fn of(logs: &Logs, real: &[Fact], fault: &Fault) -> Result<Self, String> {
+    fn of(logs: &Logs, real: &[Fact], incident: &audit::Incident) -> Result<Self, String> {
+        let fault = &incident.fault;
+        let mut members = Vec::from_iter(logs.nodes.iter().map(|it| &**it));
+        members.retain(|node| incident.lost_before.iter().all(|it| it != node));
         let has = |kinds: &[Kind]| real.of(kinds).next().is_some();
         let is_of_nodes = !matches!(fault, Fault::Witness | Fault::Move(_) | Fault::Resource(..));
         let left = members_left(real);
@@ -183,7 +200,7 @@ impl Shape {
         let has_lost = real.of(&[Kind::QuorumLost]).any(|fact| is_other(&fact));
         let (affected, others) = match left.filter(|_| has_lost && is_of_nodes) {
             Some(left) => (named.max(left), left),
-            None => (named, logs.nodes.len().saturating_sub(named).max(1)),
+            None => (named, members.len().saturating_sub(named).max(1)),
         };
         if affected + others > NODES_MAX {
             return Err(format!(
@@ -208,23 +225,14 @@ impl Shape {
         };
         let is_sql = matches!(fault, Fault::Resource(_, fault) if !is_generic(*fault));
         Ok(Self {
-            nodes: node_names(logs, fault, (affected, others)),
+            nodes: node_names(&members, fault, (affected, others)),
             affected,
             witness,
             release: release(logs, real),
             threshold: heartbeat_threshold(real).filter(|it| (3..=120).contains(it)),
             has_sql: is_sql || is_of_nodes && has(&[Kind::ReplicaState, Kind::LeaseExpired]),
             main: main_resource(fault),
-            is_role_elsewhere: real
-                .of(&[Kind::ResourceTerminated, Kind::ReplicaState])
-                .any(|fact| {
-                    is_of_nodes
-                        && is_other(&fact)
-                        && fact
-                            .object
-                            .as_deref()
-                            .is_none_or(|it| it == "PRIMARY_NORMAL")
-                }),
+            is_role_elsewhere: is_of_nodes && is_role_elsewhere(logs, real, is_other),
         })
     }
 
@@ -308,7 +316,7 @@ impl Shape {
 
 /// Returns names for the `affected` nodes and then the `others`. Real names are used if they are
 /// valid in a lab file, and made-up names otherwise.
-fn node_names(logs: &Logs, fault: &Fault, (affected, others): (usize, usize)) -> Vec<String> {
+fn node_names(members: &[&str], fault: &Fault, (affected, others): (usize, usize)) -> Vec<String> {
     let is_valid = |name: &&str| {
         let is_plain = name
             .chars()
@@ -320,10 +328,9 @@ fn node_names(logs: &Logs, fault: &Fault, (affected, others): (usize, usize)) ->
             && name.starts_with(|it: char| it.is_ascii_alphabetic())
     };
     let own = fault.nodes().iter().map(String::as_str);
-    let rest = logs
-        .nodes
+    let rest = members
         .iter()
-        .map(|name| &**name)
+        .copied()
         .filter(|name| !own.clone().any(|it| it == *name));
     let mut used = BTreeSet::new();
     let mut pick = |real: Vec<&str>, count: usize, stem: &str| {

@@ -6,13 +6,13 @@ mod milestones;
 use std::io::Cursor;
 use std::time::Duration;
 
-use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated};
+use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated, Target};
 use logs::{Fact, Kind, Logs, Options, Reader, Time};
 use serde::Serialize;
 
 use crate::finding::Facts;
 use crate::links::MOMENT;
-use crate::{Class, Incident, Report};
+use crate::{Class, Down, Incident, Report, present};
 use assumed::Assumed;
 
 pub use milestones::Milestone;
@@ -35,6 +35,14 @@ pub(crate) struct Setting {
     pub(crate) is_transient: bool,
     /// Whether the witness had failed before.
     pub(crate) lacks_witness: bool,
+}
+
+/// What was down at another time than an incident's, and so may differ on the user's cluster.
+struct OtherLosses {
+    /// The nodes that were out when it began.
+    before: Vec<String>,
+    /// The objects that went down after it began, and are still down.
+    after: Vec<Target>,
 }
 
 /// One fault that fits an incident, as the simulator plays it.
@@ -64,18 +72,38 @@ impl Report {
         let failures = failures.filter(|it| it.class.is_failure());
         let failures = failures.filter_map(|it| Some((it.start?, it.setting.window.1)));
         let failures = Vec::from_iter(failures);
-        let incidents = self.incidents.iter_mut();
-        let mut playable = Vec::from_iter(incidents.filter(|it| !it.setting.faults.is_empty()));
-        playable.sort_by_key(|it| (it.class == Class::None, std::cmp::Reverse(it.start)));
+        let mut playable = Vec::from_iter(0..self.incidents.len());
+        playable.retain(|it| !self.incidents[*it].setting.faults.is_empty());
+        playable.sort_by_key(|it| {
+            let incident = &self.incidents[*it];
+            (
+                incident.class == Class::None,
+                std::cmp::Reverse(incident.start),
+            )
+        });
         let count = playable.len().min(REPLAYED_MAX);
-        for (index, incident) in playable.into_iter().enumerate() {
-            if index < count {
-                progress("replaying incidents", index, count);
-                incident.replay(logs, cluster, &failures);
+        for (done, index) in playable.into_iter().enumerate() {
+            if done < count {
+                progress("replaying incidents", done, count);
+                let others = self.other_losses(logs, &self.incidents[index]);
+                self.incidents[index].replay(logs, cluster, &failures, &others);
             } else {
                 let why = format!("Not replayed: only the newest {REPLAYED_MAX} incidents are.");
-                incident.assumptions.push(why);
+                self.incidents[index].assumptions.push(why);
             }
+        }
+    }
+
+    fn other_losses(&self, logs: &Logs, incident: &Incident) -> OtherLosses {
+        let is_later = |it: &&Down| incident.start.is_some() && it.since > incident.start;
+        OtherLosses {
+            before: present::lost_before(logs, &self.incidents, incident),
+            after: self
+                .down
+                .iter()
+                .filter(is_later)
+                .filter_map(Down::target)
+                .collect(),
         }
     }
 }
@@ -104,7 +132,13 @@ impl Incident {
         (rows, is_whole.then_some(end))
     }
 
-    fn replay(&mut self, logs: &Logs, cluster: Option<&Simulated>, failures: &[(Time, Time)]) {
+    fn replay(
+        &mut self,
+        logs: &Logs,
+        cluster: Option<&Simulated>,
+        failures: &[(Time, Time)],
+        others: &OtherLosses,
+    ) {
         let real = logs.between(self.setting.window.0, self.setting.window.1);
         let observed = self.own_rows(logs, failures);
         let moved = real
@@ -120,6 +154,8 @@ impl Incident {
                 lasts,
                 roles: roles.clone(),
                 lacks_witness: self.setting.lacks_witness,
+                lost_before: others.before.clone(),
+                lost_after: others.after.clone(),
             };
             let played = match cluster {
                 Some(cluster) => play(cluster, &incident, observed, is_transient),

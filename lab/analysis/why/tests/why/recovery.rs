@@ -433,3 +433,26 @@ scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
         assert_eq!(failover.trial, Trial::Worked, "{report}");
     }
 }
+
+#[test]
+fn a_replay_has_what_went_down_only_after_its_incident() {
+    let lab = lab_of!(
+        6,
+        "n[1-2]",
+        r"  witness: { share: '\\files\witness' }
+scenario:
+  - { run: 2m }
+  - { fault: { node: n2, do: power-off, for: 2m }, run: 9m }
+  - { fault: { witness: all, do: unreachable }, run: 9m }"
+    );
+    let report = explain(file::check("later.lab.yaml", lab.as_bytes()));
+    // The core group, which has used up its failovers, is part of the witness's incident.
+    assert_eq!(report.incidents.len(), 2, "{report}");
+    for incident in &report.incidents {
+        let replay = incident.replays.first();
+        assert!(
+            replay.is_some_and(|it| it.differences.is_empty()),
+            "{report}"
+        );
+    }
+}

@@ -236,3 +236,24 @@ fn a_note_names_the_lab_files_that_are_not_used() {
         assert!(logs.notes[0].ends_with(note), "{:?}", logs.notes);
     }
 }
+
+#[test]
+fn a_replay_lacks_the_nodes_that_were_out_before_its_incident() {
+    let loss =
+        |node, lasts| format!("{{ fault: {{ node: {node}, do: power-off{lasts} }}, run: 9m }}");
+    for (lasts, fault) in [
+        ("", "power-off of sql2, after the loss of sql3"),
+        (", for: 2m", "power-off of sql2"),
+    ] {
+        let steps = [loss("sql3", lasts), loss("sql2", "")].join(", ");
+        let mut files = files_of(&format!("{LAB}scenario: [{{ run: 2m }}, {steps}]"), 5);
+        // The second time it is played on the cluster of the lab file.
+        for _ in 0..2 {
+            let report = replayed(&files);
+            let mut replays = report.incidents.iter().flat_map(|it| &it.replays);
+            assert!(replays.clone().any(|it| it.fault == fault), "{report}");
+            assert!(replays.all(|it| it.differences.is_empty()), "{report}");
+            files.push(("real.lab.yaml".to_owned(), LAB.into()));
+        }
+    }
+}
