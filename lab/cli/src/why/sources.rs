@@ -1,5 +1,6 @@
 //! Reads logs from files, folders, standard input, or the nodes of a real cluster.
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{self, BufRead, IsTerminal, Read, Seek, SeekFrom, stdin};
 use std::path::{Path, PathBuf};
@@ -15,8 +16,8 @@ use crate::import::Refusal;
 use crate::output;
 use crate::progress::with_progress;
 
-/// The file extensions that are read in a folder. Files without an extension or with a numeric one,
-/// such as `ERRORLOG.1`, are read too.
+/// The file extensions that are read in a folder. Files without an extension, with a numeric one,
+/// or with `ERRORLOG` in their name are read too.
 const ENDINGS: [&str; 10] = [
     "log", "txt", "csv", "tsv", "xml", "json", "evtx", "xel", "zip", "yaml",
 ];
@@ -162,9 +163,10 @@ fn may_be_log(path: &Path) -> bool {
         .unwrap_or_default()
         .to_string_lossy()
         .to_lowercase();
+    let is_errorlog = |name: &OsStr| name.to_string_lossy().to_lowercase().contains("errorlog");
     ENDINGS.contains(&ending.as_str())
         || ending.bytes().all(|it| it.is_ascii_digit())
-        || ending.ends_with("errorlog")
+        || path.file_name().is_some_and(is_errorlog)
 }
 
 /// Returns the files in a folder and those below it. Links to folders are not followed.
