@@ -127,6 +127,7 @@ kinds! {
     ReplicaTimeout: context node, "the connection to the replica on {s} times out";
     ReplicaConnected: context node, "the connection to the replica on {s} is established";
     DataMovement: context, "the data movement of database {s} is {d}";
+    ReplicaMovement: context, "the data movement of the replica of {s} is {d}";
     DatabaseReady: context, "database {s} has recovered";
     DeviceError: trouble, "SQL Server's I/O fails with error {d}";
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \

@@ -112,6 +112,8 @@ fn merge_repeats(chains: Vec<Chain<'_>>) -> Vec<Chain<'_>> {
 enum Harm {
     QuorumLost,
     Failure,
+    /// A role went offline, and no row shows a failure.
+    Offline,
     /// Something is wrong, but no row shows a failure.
     Error,
     None,
@@ -178,6 +180,7 @@ impl<'a> Chain<'a> {
             {
                 Harm::QuorumLost
             }
+            Class::Offline if self.findings().all(|it| it.class == Class::Offline) => Harm::Offline,
             _ if self.root.rows().any(keeps_name_offline) => Harm::Failure,
             _ if self
                 .findings()

@@ -266,10 +266,11 @@ impl Report {
         let (mut incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
         coverage::admit(logs, &mut incidents);
         let listing = cluster.and_then(|it| it.subject().listing());
-        let down = present::of(logs, &incidents, listing);
+        let mut down = present::of(logs, &incidents, listing);
         // A lab file shows no state, but it has the owners and replicas that the steps need.
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
         let design = design.and_then(Simulated::snapshot);
+        design.inspect(|it| present::identify(it, &mut down));
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {

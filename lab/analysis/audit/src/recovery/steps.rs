@@ -28,12 +28,19 @@ impl DamagedCopy<'_> {
     /// secondaries are resumed.
     pub(super) fn suspend(&self, role: &str, down: &[&Replica]) -> Option<Vec<Step>> {
         let group = self.availability_group(role)?;
-        let (name, primary) = (quote(&group.group), group.owner.as_ref()?);
-        let stays = |node: &&String| {
+        let is_working = |node: &&String| {
             let is_it = |it: &&Replica| it.role == role && self.subject.stands_for(node, &it.node);
-            *node != primary && !down.iter().any(is_it)
+            !down.iter().any(is_it)
         };
-        let others = group.replicas.iter().flatten().map(|it| &it.node);
+        let working = group
+            .replicas
+            .iter()
+            .flatten()
+            .map(|it| &it.node)
+            .filter(is_working);
+        // A lab file or an older listing may have the primary on a node that is suspended now.
+        let owner = group.owner.as_ref().filter(is_working);
+        let (name, primary) = (quote(&group.group), owner.or(working.clone().next())?);
         let mut steps = vec![
             act(&format!("offline, role: {name}")),
             Step::Run(COMMAND_TAKES),
@@ -41,7 +48,11 @@ impl DamagedCopy<'_> {
             act(&format!("online, role: {name}")),
             Step::Run(COMMAND_TAKES),
         ];
-        steps.extend(others.filter(stays).map(|it| resume(&group.group, it)));
+        steps.extend(
+            working
+                .filter(|it| *it != primary)
+                .map(|it| resume(&group.group, it)),
+        );
         Some(steps)
     }
 

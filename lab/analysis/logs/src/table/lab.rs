@@ -10,4 +10,8 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::Routine, Lab, "[CORE] cluster service starts, incarnation"),
     row(K::Routine, Lab, "[RCM] {r}/{s} is Online Pending"),
     row(K::RoleState, Lab, "[RCM] group {r} is Online").detail("Online"),
+    row(K::ReplicaMovement, Lab, "<{s}>: the replica is SUSPENDED").detail("suspended"),
+    row(K::ReplicaMovement, Lab, "<{s}>: the replica is SYNCHRONIZ").detail("resumed"),
+    row(K::ReplicaMovement, Lab, "<{s}>: the replica is PRIMARY").detail("resumed"),
+    row(K::Defect, Lab, "<{s}>: the failover has lost acknowledged writes"),
 ];

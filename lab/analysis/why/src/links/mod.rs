@@ -92,7 +92,14 @@ impl<'l, 'a> Link<'l, 'a> {
         let is_same = effect.class == Class::Online
             && link.origin.subject == link.row.subject
             && matches!(cause.class, Class::Online | Class::Storage);
-        let is_retry = logs.files[link.row.file].is_whole && (is_same || link.is_of_witness());
+        // A role may wait for an administrator to take it over from its lost node.
+        let is_takeover = !cause.nodes.is_empty()
+            && effect
+                .facts
+                .iter()
+                .any(|it| it.detail.as_deref() == Some("NodeDown"));
+        let is_retry =
+            logs.files[link.row.file].is_whole && (is_same || is_takeover || link.is_of_witness());
         link.is_within(
             if is_retry || matches!(effect.class, Class::Join | Class::Quorum) {
                 ABSENCE_MAX

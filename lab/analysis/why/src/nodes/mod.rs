@@ -19,7 +19,7 @@ use crate::{Cause, Certainty, Class};
 use burst::{Burst, ROUTES};
 
 pub(crate) use burst::{LOSSES, heartbeat_threshold, members_left, subjects};
-pub(crate) use quorum::is_quorum_loss;
+pub(crate) use quorum::{failed_witness, is_quorum_loss};
 
 /// The maximum time between a graceful stop and its detection by other nodes, in seconds.
 const STOP_TAKES: i64 = 30;

@@ -18,7 +18,7 @@ pub(crate) fn is_quorum_loss(fact: &Fact) -> bool {
 }
 
 /// Returns the first row of a failure of the witness that had not ended at a time.
-fn failed_witness(logs: &Logs, at: Time) -> Option<&Fact> {
+pub(crate) fn failed_witness(logs: &Logs, at: Time) -> Option<&Fact> {
     let rows = backwards(logs, at.plus(-EARLIER_MAX), at);
     rows.filter(|it| is_witness(logs, it) || it.kind == Kind::WitnessWon)
         .take_while(|it| !is_online(it) && it.kind != Kind::WitnessWon)

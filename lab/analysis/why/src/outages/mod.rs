@@ -10,7 +10,7 @@ use logs::{Fact, Kind, Logs, Name, Time};
 use crate::finding::{Facts, Finding};
 use crate::links::MOMENT;
 use crate::nodes::{LOSSES, is_quorum_loss};
-use crate::objects::{Category, is_role_online, objects, stem};
+use crate::objects::{Category, backwards, is_role_online, objects, stem};
 use crate::resources::is_witness;
 use crate::{Cause, Class, Outage, Period};
 use role::{Change, Role, change, was_online};
@@ -147,6 +147,19 @@ fn restarted<'a>(logs: &'a Logs, root: &Finding<'a>) -> Vec<(&'a Name, Time)> {
         .collect()
 }
 
+/// Returns whether a row is about the witness, or about the failovers that it has used up. The
+/// cluster's name and address serve on without it.
+fn is_of_witness(logs: &Logs, fact: &Fact) -> bool {
+    let failure = || {
+        let before = backwards(logs, fact.at.plus(-MOMENT), fact.at);
+        before
+            .of(&[Kind::ResourceFailed])
+            .find(|it| it.role == fact.role)
+    };
+    is_witness(logs, fact)
+        || fact.kind == Kind::ThresholdReached && failure().is_some_and(|it| is_witness(logs, it))
+}
+
 /// Returns the outages that begin between the `first` and the `last` row of an incident, or up to
 /// [`AFTERMATH`] later. They are those of its `own` resources and roles, and of the nodes that it
 /// took away.
@@ -157,6 +170,7 @@ pub(crate) fn of<'a>(
     (first, last): (Time, Time),
 ) -> Vec<Outage> {
     let (mut silence, mut ended) = (silence(logs, root), BTreeSet::new());
+    let mut guests = BTreeSet::new();
     let stranded = restarted(logs, root)
         .into_iter()
         .chain(stranded(logs, root, silence));
@@ -183,8 +197,10 @@ pub(crate) fn of<'a>(
         let is_own =
             objects(fact).any(|it| own.contains(it)) || is_taken_along(root, &change, fact);
         // A virtual machine runs on during a live migration, whatever the state of its resource.
-        let may_run = root.class == Class::None && Category::of(logs, fact) == Category::Guest;
-        if !is_own || may_run || is_witness(logs, fact) || ended.contains(name) {
+        if root.class == Class::None && Category::of(logs, fact) == Category::Guest {
+            guests.insert(name);
+        }
+        if !is_own || guests.contains(name) || is_of_witness(logs, fact) || ended.contains(name) {
             continue;
         }
         if !is_up {

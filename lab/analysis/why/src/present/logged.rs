@@ -299,10 +299,10 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the first row of the failures that no row of a return follows, for each name.
-    fn unanswered(
+    fn unanswered<K: Ord>(
         &self,
-        key: impl Fn(&'a Fact) -> Option<(Option<&'a str>, bool)>,
-    ) -> BTreeMap<Option<&'a str>, &'a Fact> {
+        key: impl Fn(&'a Fact) -> Option<(K, bool)>,
+    ) -> BTreeMap<K, &'a Fact> {
         let mut open = BTreeMap::new();
         for fact in &self.logs.facts {
             match key(fact) {
@@ -321,10 +321,10 @@ impl<'a> Scene<'a> {
 
     fn witness(&self) -> Option<Down> {
         let open = self.unanswered(|it| match it.kind {
-            Kind::WitnessWon => Some((None, true)),
+            Kind::WitnessWon => Some(((), true)),
             _ if !is_witness(self.logs, it) => None,
-            Kind::WitnessFailed | Kind::ResourceFailed | Kind::OnlineFailed => Some((None, false)),
-            _ => is_online(it).then_some((None, true)),
+            Kind::WitnessFailed | Kind::ResourceFailed | Kind::OnlineFailed => Some(((), false)),
+            _ => is_online(it).then_some(((), true)),
         });
         let row = open.into_values().next()?;
         let is_lost_race = self
@@ -398,10 +398,6 @@ impl<'a> Scene<'a> {
                 Some((it.subject.as_deref(), it.kind == up))
             })
         };
-        let suspended = self.unanswered(|it| {
-            let is_resumed = it.detail.as_deref() == Some("resumed");
-            (it.kind == Kind::DataMovement).then_some((it.subject.as_deref(), is_resumed))
-        });
         let mut all = Vec::new();
         for (node, row) in instances {
             let state = format!("does not run{}", crate::objects::on(node));
@@ -417,11 +413,27 @@ impl<'a> Scene<'a> {
                 .is_some_and(|it| self.incidents[it - 1].class == Class::Error);
             all.extend(is_own_incident.then_some(down));
         }
-        for (name, row) in suspended {
-            let state = format!("is suspended{}", crate::objects::on(row.node.as_deref()));
-            let down = self.down(row, DownKind::SuspendedReplica, name, &state);
-            all.push(down.with_part(row.node.as_deref()));
-        }
+        all.extend(self.suspended());
         all
+    }
+
+    /// Returns the databases and whole replicas whose data movement is suspended, on each node.
+    fn suspended(&self) -> impl Iterator<Item = Down> {
+        let open = self.unanswered(|it| {
+            let is_resumed = it.detail.as_deref() == Some("resumed");
+            let is_movement = matches!(it.kind, Kind::DataMovement | Kind::ReplicaMovement);
+            is_movement.then_some(((it.subject.as_deref(), it.node.as_deref()), is_resumed))
+        });
+        open.into_iter().map(|((subject, node), row)| {
+            let is_whole_replica = row.kind == Kind::ReplicaMovement;
+            let name = row.role.as_deref().filter(|_| is_whole_replica).or(subject);
+            let state = format!("is suspended{}", crate::objects::on(node));
+            Down {
+                is_database: !is_whole_replica,
+                ..self
+                    .down(row, DownKind::SuspendedReplica, name, &state)
+                    .with_part(node)
+            }
+        })
     }
 }

@@ -82,6 +82,9 @@ pub struct Down {
     /// For a suspended replica or database, its replica in the listing.
     #[serde(skip)]
     pub(crate) replica: Option<Replica>,
+    /// Whether a suspended replica is one database, whose name it then has, and not a whole group.
+    #[serde(skip)]
+    pub(crate) is_database: bool,
 }
 
 impl Down {
@@ -97,6 +100,7 @@ impl Down {
             part: None,
             survivors: Vec::new(),
             replica: None,
+            is_database: false,
         }
     }
 
@@ -180,6 +184,11 @@ pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>
     };
     all.sort_by_key(|it| it.kind);
     all
+}
+
+/// Gives the objects that the logs leave down the names that the `design` of a lab file has.
+pub(crate) fn identify(design: &Snapshot, down: &mut [Down]) {
+    down.iter_mut().for_each(|it| listed::identify(design, it));
 }
 
 fn merge(

@@ -6,7 +6,7 @@ use audit::{Action, Target, powershell_string};
 use super::Step;
 use crate::finding::and;
 use crate::present::resources_of;
-use crate::{Cause, Down, DownKind, Evidence, Incident};
+use crate::{Cause, Class, Down, DownKind, Evidence, Incident};
 
 /// What is known of the cluster.
 pub(super) struct Plan<'a> {
@@ -33,7 +33,11 @@ impl<'a> Plan<'a> {
         steps.extend(self.clear_quarantines());
         steps.extend(self.start_witness());
         steps.extend(self.start_volumes());
-        steps.extend(self.start_roles());
+        steps.extend(
+            [false, true]
+                .into_iter()
+                .filter_map(|it| self.start_roles(it)),
+        );
         steps.extend(self.of_kind(DownKind::SuspendedReplica).map(resume));
         steps.extend(self.last_resorts());
         steps
@@ -151,10 +155,16 @@ impl<'a> Plan<'a> {
         ))
     }
 
-    fn start_roles(&self) -> Option<Step> {
+    /// Returns the step for the roles that have failed, or for those that `were_stopped` in order.
+    fn start_roles(&self, were_stopped: bool) -> Option<Step> {
+        let was_stopped = |it: &Down| {
+            let class = self.incident(it).map(|it| it.class);
+            it.evidence != Evidence::Listing && class == Some(Class::Offline)
+        };
         let roles = self
             .of_kind(DownKind::Role)
             .chain(self.of_kind(DownKind::Resource));
+        let roles = roles.filter(|it| was_stopped(it) == were_stopped);
         let restores = Vec::from_iter(roles.clone().filter_map(Down::target));
         let start = |it: &Target| match it {
             Target::Role(role) => Some(Action::StartRole(role.clone())),
@@ -164,13 +174,17 @@ impl<'a> Plan<'a> {
         let mut paused = Vec::from_iter(roles.clone().filter_map(|it| self.paused_owner(it)));
         paused.sort();
         paused.dedup();
-        let text = match and(paused.iter().map(|it| it.as_str())) {
+        let mut text = match and(paused.iter().map(|it| it.as_str())) {
             Some(nodes) => format!(
                 "Resume {nodes}, if its maintenance is over, and start {}.",
                 names(roles)?
             ),
             None => format!("Start {}.", names(roles)?),
         };
+        text.extend(
+            were_stopped
+                .then_some(" Skip this if it was stopped on purpose: no row shows a failure."),
+        );
         let resumes = paused.into_iter().map(|it| Action::ResumeNode(it.clone()));
         Some(Step::new(
             text,
@@ -194,7 +208,7 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// Returns the step for a replica of the listing, or for a database of the logs.
+/// Returns the step for a suspended replica or database.
 fn resume(down: &Down) -> Step {
     let name = down.name.as_deref().unwrap_or_default();
     let node = down.part.as_deref().unwrap_or("SERVER");
@@ -204,7 +218,8 @@ fn resume(down: &Down) -> Step {
     );
     let action = down.replica.clone().map(Action::ResumeReplica);
     let mut step = Step::new(text, Vec::from_iter(action), Vec::from_iter(down.target()));
-    if down.evidence != Evidence::Listing {
+    if down.is_database || down.replica.is_none() {
+        let name = if down.is_database { name } else { "DATABASE" };
         let query = format!(
             "ALTER DATABASE [{}] SET HADR RESUME",
             name.replace(']', "]]")

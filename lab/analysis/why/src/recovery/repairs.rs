@@ -93,7 +93,8 @@ impl<'a> Plan<'a> {
             Some((Class::Storage, _) | (_, Cause::StorageLost)) => Lack::Storage,
             Some((Class::Name, _)) => Lack::Account,
             None if !self.all_failed(down).is_empty() => Lack::Unknown,
-            Some((Class::NodeLost | Class::ServiceEnded | Class::Quorum, _)) | None => return None,
+            Some((Class::NodeLost | Class::ServiceEnded | Class::Quorum | Class::Offline, _))
+            | None => return None,
             Some(_) => Lack::Other(down.incident?),
         })
     }

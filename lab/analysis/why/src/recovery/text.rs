@@ -47,8 +47,8 @@ fn sentence(alike: &[&Down]) -> String {
         DownKind::SqlInstance => "SQL Server instance",
         DownKind::Database => "database",
         DownKind::DisconnectedReplica => "replica on",
-        DownKind::SuspendedReplica if first.evidence == Evidence::Listing => "replica of",
-        DownKind::SuspendedReplica => "database",
+        DownKind::SuspendedReplica if first.is_database => "database",
+        DownKind::SuspendedReplica => "replica of",
     };
     let names = and(alike.iter().filter_map(|it| it.name.as_deref()));
     let state = &first.state;

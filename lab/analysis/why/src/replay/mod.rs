@@ -12,6 +12,7 @@ use serde::Serialize;
 
 use crate::finding::Facts;
 use crate::links::MOMENT;
+use crate::nodes::{failed_witness, heartbeat_threshold};
 use crate::{Class, Down, Incident, Report, present};
 use assumed::Assumed;
 
@@ -41,6 +42,8 @@ pub(crate) struct Setting {
 struct OtherLosses {
     /// The nodes that were out when it began.
     before: Vec<String>,
+    /// Whether the witness had failed when it began.
+    lacks_witness: bool,
     /// The objects that went down after it began, and are still down.
     after: Vec<Target>,
 }
@@ -96,7 +99,11 @@ impl Report {
 
     fn other_losses(&self, logs: &Logs, incident: &Incident) -> OtherLosses {
         let is_later = |it: &&Down| incident.start.is_some() && it.since > incident.start;
+        let witness = incident
+            .start
+            .and_then(|it| failed_witness(logs, it.plus(-MOMENT)));
         OtherLosses {
+            lacks_witness: witness.is_some_and(|it| logs.files[it.file].is_whole),
             before: present::lost_before(logs, &self.incidents, incident),
             after: self
                 .down
@@ -149,11 +156,12 @@ impl Incident {
             let is_transient = self.setting.is_transient && lasts.is_some();
             let lasts = lasts.or_else(|| self.assume_pause(&fault, real));
             let lasts = lasts.filter(|it| *it <= LASTS_MAX);
+            let is_of_nodes = !fault.nodes().is_empty();
             let incident = audit::Incident {
                 fault,
                 lasts,
                 roles: roles.clone(),
-                lacks_witness: self.setting.lacks_witness,
+                lacks_witness: self.setting.lacks_witness || is_of_nodes && others.lacks_witness,
                 lost_before: others.before.clone(),
                 lost_after: others.after.clone(),
             };
@@ -182,7 +190,7 @@ impl Incident {
     /// Returns a length for a fault that ends by itself, and notes that it is assumed.
     fn assume_pause(&mut self, fault: &Fault, real: &[Fact]) -> Option<Duration> {
         let timeout = match fault {
-            Fault::Freeze(_) => crate::nodes::heartbeat_threshold(real).unwrap_or(20),
+            Fault::Freeze(_) => heartbeat_threshold(real).unwrap_or(20),
             Fault::Resource(_, ResourceFault::SqlStalls) => 10,
             Fault::Resource(_, ResourceFault::SqlUnresponsive) => 40,
             _ => return None,

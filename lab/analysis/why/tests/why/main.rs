@@ -14,6 +14,7 @@ macro_rules! lab_of {
     };
 }
 
+mod aftermath;
 mod damaged;
 mod downtime;
 mod labs;
