@@ -77,6 +77,7 @@ kinds! {
     WitnessFailed: trouble, "the witness has failed[: {s}][, error {d}]";
     QuorumLost: trouble, "quorum is lost[; node numbers left: {d}]";
     StopRequested: trouble node, "the cluster service[ of {s}] is told to stop[ ({d})]";
+    NodeDrained: context, "the node is drained";
     ServiceStopped: context, "the cluster service has stopped";
     ServiceTerminated: trouble, "a resource host finds that the cluster service has ended";
     ServiceHalted: trouble, "the cluster service ends[: {o}]";
@@ -128,6 +129,8 @@ kinds! {
     ReplicaConnected: context node, "the connection to the replica on {s} is established";
     DataMovement: context, "the data movement of database {s} is {d}";
     ReplicaMovement: context, "the data movement of the replica of {s} is {d}";
+    DatabaseStarting: context, "database {s} starts";
+    DatabaseFileMissing: trouble, "a file of a database cannot be opened";
     DatabaseReady: context, "database {s} has recovered";
     DeviceError: trouble, "SQL Server's I/O fails with error {d}";
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \

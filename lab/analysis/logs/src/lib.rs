@@ -13,6 +13,7 @@ mod archive;
 mod background;
 mod catalogue;
 mod code_page;
+mod databases;
 #[cfg(feature = "binary")]
 mod evtx;
 mod fact;

@@ -1,8 +1,9 @@
 //! Matches a log row against a key phrase with placeholders.
 //!
 //! `{s}`, `{o}`, `{r}` and `{d}` capture the subject, object, role and detail of the fact that the
-//! row states, and `{*}` skips anything. A placeholder ends where the text after it first occurs; a
-//! placeholder at the end of the phrase captures one word. Letter case is ignored.
+//! row states, `{n}` captures a detail that is a number, and `{*}` skips anything. A placeholder
+//! ends where the text after it first occurs; a placeholder at the end of the phrase captures one
+//! word. Letter case is ignored.
 
 /// The values of a row in the order subject, object, role, detail.
 pub(crate) type Values<'a> = [Option<&'a str>; 4];
@@ -12,15 +13,15 @@ const STARTS_MAX: usize = 4;
 
 /// Returns the index in [`Values`] for the letter of a placeholder.
 pub(crate) fn slot(letter: char) -> Option<usize> {
-    "sord".find(letter)
+    "sord".find(if letter == 'n' { 'd' } else { letter })
 }
 
 /// A parsed key phrase.
 #[derive(Debug)]
 pub(crate) struct Pattern {
     first: String,
-    /// Each placeholder with the text that follows it.
-    rest: Vec<(Option<usize>, String)>,
+    /// The letter of each placeholder, with the text that follows it.
+    rest: Vec<(char, String)>,
 }
 
 impl Pattern {
@@ -30,7 +31,7 @@ impl Pattern {
         let first = pieces.next().unwrap_or_default().to_owned();
         let rest = pieces.map(|piece| {
             let text = piece.get(2..).unwrap_or_default().to_owned();
-            (piece.chars().next().and_then(slot), text)
+            (piece.chars().next().unwrap_or('*'), text)
         });
         Self {
             first,
@@ -56,7 +57,7 @@ impl Pattern {
 
     fn values<'a>(&self, row: &'a str, lower: &str, mut at: usize) -> Option<Values<'a>> {
         let mut values = Values::default();
-        for (slot, text) in &self.rest {
+        for (letter, text) in &self.rest {
             let tail = &lower[at..];
             let (length, value) = if text.is_empty() {
                 let length = tail.find([' ', ',']).unwrap_or(tail.len());
@@ -81,8 +82,11 @@ impl Pattern {
                     .unwrap_or(first);
                 (length, row[at..at + length].trim())
             };
-            if let Some(slot) = slot {
-                values[*slot] = Some(value).filter(|value| !value.is_empty());
+            if *letter == 'n' {
+                value.parse::<u32>().ok()?;
+            }
+            if let Some(slot) = slot(*letter) {
+                values[slot] = Some(value).filter(|value| !value.is_empty());
             }
             at += length + text.len();
         }

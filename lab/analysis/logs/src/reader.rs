@@ -4,7 +4,7 @@ use std::io::{self, Read, Seek};
 
 use crate::store::{FACTS_MAX, Store};
 use crate::text::TextReader;
-use crate::{File, Logs, Options, align, lines, names, starts};
+use crate::{File, Logs, Options, align, databases, lines, names, starts};
 
 const XEL: &str = "it has Extended Events of SQL Server (.xel); open it in Management Studio, and \
     give ERRORLOG from the same folder to `why`";
@@ -159,6 +159,7 @@ impl Reader {
         let mut store = self.store;
         let (mut facts, is_utc) = align::align(&mut store, options);
         let nodes = names::resolve(&mut facts, &mut store);
+        databases::name_files(&mut facts);
         starts::mark(&mut facts);
         if store.dropped > 0 {
             store.notes.push(format!(

@@ -204,11 +204,17 @@ impl<'a> Chain<'a> {
             .fold(self.root.start, Time::min)
     }
 
+    fn objects(&self) -> BTreeSet<&'a str> {
+        self.findings()
+            .flat_map(|it| &it.objects)
+            .copied()
+            .collect()
+    }
+
     fn candidate(&self, logs: &'a Logs) -> Candidate<'a> {
-        let objects = BTreeSet::from_iter(self.findings().flat_map(|it| &it.objects).copied());
         let outages = match self.harm() {
             Harm::Error | Harm::Notice => Vec::new(),
-            _ => outages::of(logs, &self.root, &objects, (self.first(), self.last)),
+            _ => outages::of(logs, &self.root, &self.objects(), (self.first(), self.last)),
         };
         Candidate::new(&self.root, &self.consequences, outages)
     }
@@ -245,6 +251,7 @@ impl<'a> Chain<'a> {
             },
             is_mostly_unread: false,
             nodes: root.nodes.iter().map(|it| (*it).to_owned()).collect(),
+            objects: self.objects().into_iter().map(str::to_owned).collect(),
             outages,
             checks: root.checks.clone(),
             timeline,

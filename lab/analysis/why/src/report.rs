@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use std::fmt;
 
+use std::collections::BTreeSet;
+
 use audit::Simulated;
 use logs::{Background, File, Logs, Time};
 use serde::Serialize;
@@ -232,6 +234,9 @@ pub struct Incident {
     /// The nodes that were lost, stopped, cut off or without quorum.
     #[serde(skip)]
     pub(crate) nodes: Vec<String>,
+    /// The resources, roles and databases that its own rows name.
+    #[serde(skip)]
+    pub(crate) objects: BTreeSet<String>,
 }
 
 /// The incidents that were found in logs.
@@ -279,7 +284,7 @@ impl Report {
         let is_untimed = |it: &Incident| it.start.is_none() && it.class != Class::None;
         notes.extend(incidents.iter().any(is_untimed).then(|| GATHER.to_owned()));
         Self {
-            recovery: Recovery::of(&down, &incidents, listing.or(design)),
+            recovery: Recovery::of(logs, &down, &incidents, listing.or(design)),
             down,
             incidents,
             background: logs.background.clone(),

@@ -25,7 +25,7 @@ fn is_of_interest(fact: &Fact) -> bool {
                 || subject.starts_with("Cluster")
                 || fact.kind != Kind::WindowsService
         }
-        Kind::RouteDelay | Kind::Votes | Kind::Routine => false,
+        Kind::RouteDelay | Kind::Votes | Kind::Routine | Kind::DatabaseStarting => false,
         _ => true,
     }
 }

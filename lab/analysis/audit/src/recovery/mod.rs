@@ -19,7 +19,7 @@ use crate::remedy::Remedy;
 use crate::simulated::Simulated;
 use crate::subject::{Subject, extended};
 use crate::trial::{Step, perform};
-use steps::power_off;
+use steps::{leave, power_off};
 
 pub use action::{Action, Replica, Target};
 
@@ -54,17 +54,18 @@ pub struct Attempt<'c, 'a> {
 
 impl<'a> DamagedCopy<'a> {
     /// Takes these objects down on a copy of `cluster` unless they are down as listed. Nodes lose
-    /// their power. The copy gets the spare witness that one of the `planned` commands needs.
+    /// their power. The copy gets the spare witness and the paused nodes that the `planned`
+    /// commands need.
     ///
     /// # Errors
     /// The cluster does not form.
     pub fn of<'p>(
         cluster: &'a Simulated,
         down: &[Target],
-        planned: impl IntoIterator<Item = &'p Action>,
+        planned: impl Iterator<Item = &'p Action> + Clone,
     ) -> Result<Self, Error> {
         let subject = cluster.subject();
-        let spare = planned.into_iter().find_map(|it| match it {
+        let spare = planned.clone().find_map(|it| match it {
             Action::SetWitness(witness) => witness.keys(&extended(&subject.text, &[]).ok()?),
             _ => None,
         });
@@ -87,14 +88,18 @@ impl<'a> DamagedCopy<'a> {
         }));
         let roles = BTreeSet::from_iter(replicas.iter().map(|it| &it.role));
         let suspensions = roles.iter().filter_map(|it| copy.suspend(it, &replicas));
+        let pauses = planned.filter_map(|it| copy.pause(it));
         let stops = down.iter().filter_map(|it| copy.stop(it));
         let nodes = down.iter().filter_map(|it| match it {
             Target::Node(node) => copy.node(node),
             _ => None,
         });
-        let steps = suspensions
-            .flatten()
+        // Nodes that left one by one may have left the cluster its quorum, by its dynamic votes.
+        let leaves = nodes.clone().filter(|_| !down.contains(&Target::Cluster));
+        let steps = pauses
+            .chain(suspensions.flatten())
             .chain(stops)
+            .chain(leaves.flat_map(|it| leave(it)))
             .chain(Some(Step::Run(DAMAGE_SHOWS)))
             .chain(power_off(nodes));
         copy.damage(&Vec::from_iter(steps))?;

@@ -23,6 +23,14 @@ impl DamagedCopy<'_> {
         Some(act(&format!("offline, {key}: {name}")))
     }
 
+    /// Returns the step that pauses the node that a command resumes.
+    pub(super) fn pause(&self, planned: &Action) -> Option<Step> {
+        let Action::ResumeNode(node) = planned else {
+            return None;
+        };
+        Some(act(&format!("pause, node: {}", quote(self.node(node)?))))
+    }
+
     /// Returns the steps that suspend the replicas of a role that are `down`. A lab suspends
     /// replicas only in a forced failover, so the primary fails over to itself, and the other
     /// secondaries are resumed.
@@ -103,6 +111,14 @@ impl DamagedCopy<'_> {
             Action::Other(_) => return None,
         }])
     }
+}
+
+/// Returns the steps with which a node leaves in order, and the votes are counted anew.
+pub(super) fn leave(node: &str) -> [Step; 2] {
+    [
+        act(&format!("stop, node: {}", quote(node))),
+        Step::Run(COMMAND_TAKES),
+    ]
 }
 
 pub(super) fn power_off<'n>(nodes: impl Iterator<Item = &'n String>) -> Option<Step> {

@@ -66,6 +66,8 @@ pub struct Incident {
     pub lacks_witness: bool,
     /// The nodes that were out of the cluster before the fault.
     pub lost_before: Vec<String>,
+    /// The nodes that were drained before the fault.
+    pub drained: Vec<String>,
     /// The objects that went down only after the fault. A later listing has them down too.
     pub lost_after: Vec<Target>,
 }

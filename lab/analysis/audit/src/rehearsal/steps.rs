@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use admin::snapshot::{NodeInfo, ResourceInfo};
-use admin::{ResourceState, Snapshot};
+use admin::{NodeState, ResourceState, Snapshot};
 use base::restype::Runner;
 use file::edit::quote;
 use import::kind_of;
@@ -77,16 +77,16 @@ impl<'a> Scene<'a> {
         Ok(steps)
     }
 
-    /// Returns the steps that stop the nodes that were out of the cluster before the fault.
+    /// Returns the steps that drain and stop the nodes that were so before the fault.
     pub(super) fn stops(&self) -> Vec<String> {
-        let lost = self
-            .incident
-            .lost_before
-            .iter()
-            .filter_map(|it| self.node(it));
-        let running = lost.filter(|it| it.state.is_member());
-        running
-            .map(|it| format!("{{ do: stop, node: {} }}", it.name))
+        let steps = |does: &'static str, nodes: &'a [String]| {
+            let nodes = nodes.iter().filter_map(|it| self.node(it));
+            let running = nodes.filter(|it| it.state.is_member());
+            running.map(move |it| format!("{{ do: {does}, node: {} }}", it.name))
+        };
+        let drains = steps("drain", &self.incident.drained);
+        drains
+            .chain(steps("stop", &self.incident.lost_before))
             .collect()
     }
 
@@ -168,7 +168,8 @@ impl<'a> Scene<'a> {
         let groups = self.snapshot.groups.iter();
         let (core, roles): (Vec<_>, Vec<_>) = groups.partition(|group| group.core);
         let moved = roles.iter().filter(|role| {
-            role.owner.as_ref() != Some(&first.name)
+            first.state != NodeState::Paused
+                && role.owner.as_ref() != Some(&first.name)
                 && self
                     .incident
                     .roles
@@ -197,7 +198,8 @@ impl<'a> Scene<'a> {
             if self.snapshot.witness().is_some() {
                 let group = core
                     .first()
-                    .filter(|it| it.owner.as_ref() != Some(&winner.name))?;
+                    .filter(|it| it.owner.as_ref() != Some(&winner.name))
+                    .filter(|_| winner.state != NodeState::Paused)?;
                 return Some(format!(
                     "{{ do: move, role: {}, to: {} }}",
                     quote(&group.name),

@@ -9,6 +9,7 @@ use crate::Kind as K;
 pub(super) const ROWS: &[Rule] = &[
     row(K::Routine, Lab, "[CORE] cluster service starts, incarnation"),
     row(K::Routine, Lab, "[RCM] {r}/{s} is Online Pending"),
+    row(K::NodeDrained, Lab, "[NODE] drain completed"),
     row(K::RoleState, Lab, "[RCM] group {r} is Online").detail("Online"),
     row(K::ReplicaMovement, Lab, "<{s}>: the replica is SUSPENDED").detail("suspended"),
     row(K::ReplicaMovement, Lab, "<{s}>: the replica is SYNCHRONIZ").detail("resumed"),

@@ -52,7 +52,9 @@ pub(super) const ROWS: &[Rule] = &[
     errorlog(K::ReplicaConnected, Unverified, "to '{s}' with id {*}successfully established"),
     errorlog(K::DataMovement, Unverified, "data movement for database '{s}' has been {d}"),
     errorlog(K::DatabaseReady, Unverified, "Recovery completed for database {s} ("),
+    errorlog(K::DatabaseReady, Unverified, "Restore is complete on database '{s}'"),
     errorlog(K::SqlStarting, PublishedLog, "Starting up database 'master'"),
+    errorlog(K::DatabaseStarting, PublishedLog, "Starting up database '{s}'"),
     errorlog(K::SqlReady, Unverified, "Recovery is complete."),
     errorlog(K::SqlCrashed, PublishedLog, "Stack Overflow Dump not possible")
         .because("its stack has overflowed"),
@@ -65,11 +67,19 @@ pub(super) const ROWS: &[Rule] = &[
     errorlog(K::SqlEnded, PublishedLog, "stopped due to server shutdown"),
     errorlog(K::SqlEnded, Unverified, "SQL Server shutdown has been initiated"),
     errorlog(K::OnlineFailed, Unverified, "Could not create tempdb").because("it has no tempdb"),
-    errorlog(K::DeviceError, SqlGuide, "Operating system error {d}("),
-    errorlog(K::DeviceError, Unverified, "operating system returned error {d}("),
+    errorlog(K::DeviceError, SqlGuide, "Operating system error {n}("),
+    errorlog(K::DeviceError, Unverified, "Operating system error {n}: \""),
+    errorlog(K::DeviceError, Unverified, "operating system returned error {n}("),
     errorlog(K::DatabaseUnavailable, SqlGuide, "Database '{s}' {*}failure of {*}group '{r}'"),
     errorlog(K::DatabaseUnavailable, SqlGuide, "log for database '{s}' is not available"),
     errorlog(K::DatabaseUnavailable, SqlGuide, "was shutdown due to error"),
     errorlog(K::DatabaseUnavailable, SqlGuide, "Error: 9001,"),
     errorlog(K::DatabaseUnavailable, SqlGuide, "Error: 41653,"),
+    errorlog(K::DatabaseUnavailable, Unverified, "preventing the database '{s}' {*}from \
+     restarting").because("its recovery has failed"),
+    errorlog(K::DatabaseUnavailable, Unverified, "Database '{s}' cannot be opened due to")
+        .because("its files are not accessible, or memory or disk space is short"),
+    errorlog(K::DatabaseUnavailable, Unverified, "Database '{s}' cannot be opened. It has been \
+     marked SUSPECT").because("it is marked as suspect"),
+    errorlog(K::DatabaseFileMissing, Unverified, "Could not open file {*}for file number"),
 ];

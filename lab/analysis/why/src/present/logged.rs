@@ -21,9 +21,9 @@ const NO_QUORUM: &str = "has no quorum, so every role is down";
 const NODES_MAX: usize = 64;
 
 /// The logs with their incidents.
-struct Scene<'a> {
+pub(super) struct Scene<'a> {
     logs: &'a Logs,
-    incidents: &'a [Incident],
+    pub(super) incidents: &'a [Incident],
     members: &'a Membership<'a>,
 }
 
@@ -69,7 +69,7 @@ impl Incident {
 
 impl<'a> Scene<'a> {
     /// Returns an object that a row has shown to go down.
-    fn down(&self, row: &Fact, kind: DownKind, name: Option<&str>, state: &str) -> Down {
+    pub(super) fn down(&self, row: &Fact, kind: DownKind, name: Option<&str>, state: &str) -> Down {
         let is_whole = self.logs.files[row.file].is_whole;
         let evidence = if is_whole {
             Evidence::WholeLog
@@ -85,6 +85,9 @@ impl<'a> Scene<'a> {
         let node = name.or(row.node.as_deref()).unwrap_or_default();
         let mut incidents = self.incidents.iter();
         let incident = incidents.clone().position(|it| it.has_lost(node, row.at));
+        // Another incident of that time may have the row in its timeline too.
+        let is_own = |it: &Incident| has_row(it) && it.objects.contains(node);
+        let incident = incident.or_else(|| incidents.clone().position(is_own));
         Down {
             since: row.resolution.map(|_| row.at),
             incident: incident
@@ -299,7 +302,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the first row of the failures that no row of a return follows, for each name.
-    fn unanswered<K: Ord>(
+    pub(super) fn unanswered<K: Ord>(
         &self,
         key: impl Fn(&'a Fact) -> Option<(K, bool)>,
     ) -> BTreeMap<K, &'a Fact> {
@@ -379,61 +382,5 @@ impl<'a> Scene<'a> {
                 all.push(down.with_part(row.object.as_deref()));
             }
         }
-    }
-
-    /// Returns the instances, databases and replicas of SQL Server that its own rows leave down.
-    fn sql_server(&self) -> Vec<Down> {
-        let is_fatal =
-            |it: &Fact| it.kind == Kind::OnlineFailed && it.provider() == Provider::SqlServer;
-        let instances = self.unanswered(|it| {
-            let is_up = it.kind == Kind::SqlReady;
-            (is_up || it.kind == Kind::SqlCrashed || is_fatal(it))
-                .then_some((it.node.as_deref(), is_up))
-        });
-        let by_subject = |down: Kind, up: Kind| {
-            self.unanswered(|it| {
-                it.subject
-                    .as_ref()
-                    .filter(|_| it.kind == down || it.kind == up)?;
-                Some((it.subject.as_deref(), it.kind == up))
-            })
-        };
-        let mut all = Vec::new();
-        for (node, row) in instances {
-            let state = format!("does not run{}", crate::objects::on(node));
-            all.push(self.down(row, DownKind::SqlInstance, None, &state));
-        }
-        for (name, row) in by_subject(Kind::DatabaseUnavailable, Kind::DatabaseReady) {
-            all.push(self.down(row, DownKind::Database, name, "is shut down"));
-        }
-        for (node, row) in by_subject(Kind::ReplicaTimeout, Kind::ReplicaConnected) {
-            let down = self.down(row, DownKind::DisconnectedReplica, node, "is disconnected");
-            let is_own_incident = down
-                .incident
-                .is_some_and(|it| self.incidents[it - 1].class == Class::Error);
-            all.extend(is_own_incident.then_some(down));
-        }
-        all.extend(self.suspended());
-        all
-    }
-
-    /// Returns the databases and whole replicas whose data movement is suspended, on each node.
-    fn suspended(&self) -> impl Iterator<Item = Down> {
-        let open = self.unanswered(|it| {
-            let is_resumed = it.detail.as_deref() == Some("resumed");
-            let is_movement = matches!(it.kind, Kind::DataMovement | Kind::ReplicaMovement);
-            is_movement.then_some(((it.subject.as_deref(), it.node.as_deref()), is_resumed))
-        });
-        open.into_iter().map(|((subject, node), row)| {
-            let is_whole_replica = row.kind == Kind::ReplicaMovement;
-            let name = row.role.as_deref().filter(|_| is_whole_replica).or(subject);
-            let state = format!("is suspended{}", crate::objects::on(node));
-            Down {
-                is_database: !is_whole_replica,
-                ..self
-                    .down(row, DownKind::SuspendedReplica, name, &state)
-                    .with_part(node)
-            }
-        })
     }
 }

@@ -7,7 +7,7 @@ use logs::{Fact, Kind, Logs, Provider, Time};
 
 use crate::finding::Facts;
 use crate::nodes::{is_quorum_loss, subjects};
-use crate::objects::{forwards, is_online, member_numbers};
+use crate::objects::{forwards, is_online, is_role_online, member_numbers};
 use crate::{Class, Incident};
 
 /// The seconds after its loss in which a node may still log what only a member does.
@@ -146,4 +146,24 @@ pub(crate) fn lost_before(logs: &Logs, incidents: &[Incident], incident: &Incide
     }
     let others = lost.into_iter().filter(|it| !incident.nodes.contains(it));
     others.cloned().collect()
+}
+
+/// Returns the nodes that were drained before `end` and have got no role since, and so are probably
+/// still paused. No row states that a node is resumed.
+pub(crate) fn drained(logs: &Logs, end: Time) -> BTreeSet<&str> {
+    let mut nodes = BTreeSet::new();
+    for fact in logs.between(Time(i64::MIN), end) {
+        let (writer, target) = (fact.node.as_deref(), fact.subject.as_deref());
+        let owner = match fact.kind {
+            Kind::RoleMoved => target,
+            _ => writer.filter(|_| is_role_online(fact)),
+        };
+        owner.inspect(|it| _ = nodes.remove(it));
+        nodes.extend(match (fact.kind, fact.detail.as_deref()) {
+            (Kind::NodeDrained, _) => writer,
+            (Kind::RoleMoved, Some("Drain")) => fact.object.as_deref(),
+            _ => None,
+        });
+    }
+    nodes
 }

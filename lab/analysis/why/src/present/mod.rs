@@ -3,6 +3,7 @@
 mod listed;
 mod logged;
 mod membership;
+mod sql;
 
 use admin::Snapshot;
 use audit::{Replica, Target};
@@ -13,7 +14,7 @@ use crate::Incident;
 use membership::Membership;
 
 pub(crate) use listed::{failed_resources_of, resources_of};
-pub(crate) use membership::lost_before;
+pub(crate) use membership::{drained, lost_before};
 
 /// The kinds of objects that may be down, in the order in which they depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

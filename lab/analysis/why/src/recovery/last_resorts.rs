@@ -11,12 +11,13 @@ use super::Step;
 use super::plan::{Plan, names, node_name};
 use crate::finding::and;
 use crate::present::resources_of;
-use crate::{Down, DownKind};
+use crate::{Class, Down, DownKind, Evidence};
 
 impl<'a> Plan<'a> {
     pub(super) fn last_resorts(&self) -> Vec<Step> {
         let roles = self.of_kind(DownKind::Role);
         let mut steps = Vec::from_iter(self.replace_witness());
+        steps.extend(self.resume_drained());
         steps.extend(roles.clone().filter_map(|it| self.add_owner(it)));
         let quorum = self.force_quorum();
         let forced = quorum.as_ref().map(|it| it.actions.clone());
@@ -33,19 +34,46 @@ impl<'a> Plan<'a> {
         steps
     }
 
+    fn is_down(&self, node: &str) -> bool {
+        let mut nodes = self
+            .of_kind(DownKind::Node)
+            .chain(self.of_kind(DownKind::QuarantinedNode));
+        nodes.any(|it| it.name.as_deref() == Some(node))
+    }
+
+    /// Returns the step for the roles of a lost node that a drained node has not taken over. Of
+    /// roles that a listing shows down, the listing also says whether a node is paused.
+    fn resume_drained(&self) -> Option<Step> {
+        let is_stranded = |it: &&Down| {
+            let class = self.incident(it).map(|it| it.class);
+            it.evidence != Evidence::Listing
+                && matches!(class, Some(Class::NodeLost | Class::ServiceEnded))
+        };
+        let roles = self.of_kind(DownKind::Role).filter(is_stranded);
+        let nodes = self.drained.iter().filter_map(|it| node_name(it));
+        let nodes = nodes.filter(|it| !self.is_down(it));
+        let text = format!(
+            "{} was drained, and no row shows a role there since, so it may still be paused. If \
+             its maintenance is over, resume it and start {} there, without waiting for the lost \
+             node.",
+            and(nodes.clone())?,
+            names(roles.clone())?
+        );
+        let resumes = nodes.map(|it| Action::ResumeNode(it.to_owned()));
+        let starts = roles
+            .clone()
+            .filter_map(|it| it.name.clone().map(Action::StartRole));
+        let restores = roles.filter_map(Down::target).collect();
+        Some(Step::new(text, resumes.chain(starts).collect(), restores).into_alternative(None))
+    }
+
     /// Returns the members of the listing that the logs do not leave down.
     fn running(&self) -> Vec<&'a String> {
-        let is_down = |node: &String| {
-            let mut nodes = self
-                .of_kind(DownKind::Node)
-                .chain(self.of_kind(DownKind::QuarantinedNode));
-            nodes.any(|it| it.name.as_ref() == Some(node))
-        };
         self.listing
             .into_iter()
             .flat_map(admin::Snapshot::members)
             .map(|it| &it.name)
-            .filter(|it| !is_down(it))
+            .filter(|it| !self.is_down(it))
             .collect()
     }
 

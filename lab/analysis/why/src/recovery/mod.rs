@@ -8,10 +8,11 @@ mod text;
 
 use admin::Snapshot;
 use audit::{Action, Attempt, DamagedCopy, Progress, Simulated, Target};
+use logs::{Logs, Time};
 use serde::Serialize;
 
 use crate::finding::and;
-use crate::{Down, Incident};
+use crate::{Down, Incident, present};
 
 pub use text::Overview;
 
@@ -120,11 +121,17 @@ impl Step {
 }
 
 impl Recovery {
-    pub(crate) fn of(down: &[Down], incidents: &[Incident], listing: Option<&Snapshot>) -> Self {
+    pub(crate) fn of(
+        logs: &Logs,
+        down: &[Down],
+        incidents: &[Incident],
+        listing: Option<&Snapshot>,
+    ) -> Self {
         let steps = plan::Plan {
             down,
             incidents,
             listing,
+            drained: present::drained(logs, Time(i64::MAX)),
         }
         .steps();
         let testing = match listing {

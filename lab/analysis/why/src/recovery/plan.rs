@@ -1,5 +1,7 @@
 //! Chooses the steps that start what is down: nodes, then the witness, volumes, roles and replicas.
 
+use std::collections::BTreeSet;
+
 use admin::{NodeState, Snapshot};
 use audit::{Action, Target, powershell_string};
 
@@ -13,6 +15,8 @@ pub(super) struct Plan<'a> {
     pub(super) down: &'a [Down],
     pub(super) incidents: &'a [Incident],
     pub(super) listing: Option<&'a Snapshot>,
+    /// The nodes that the logs show drained, and without a role since.
+    pub(super) drained: BTreeSet<&'a str>,
 }
 
 /// Returns the name of a node, unless the rows have only its number or its address.

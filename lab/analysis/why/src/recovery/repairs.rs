@@ -175,8 +175,9 @@ fn sql_server(down: &Down) -> Option<Step> {
         ),
         DownKind::Database => (
             format!(
-                "Correct {cause}. SQL Server then restarts {}; let its recovery finish, and do not \
-                 detach it or delete its log.",
+                "Correct {cause}. If SQL Server does not restart {}, set it online, or restore it \
+                 if it is damaged. Let its recovery finish, and do not detach it or delete its \
+                 log.",
                 name?
             ),
             "Invoke-Sqlcmd 'SELECT name, state_desc, log_reuse_wait_desc FROM sys.databases'"

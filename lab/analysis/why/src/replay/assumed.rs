@@ -116,6 +116,7 @@ impl Assumed {
                 roles: Vec::new(),
                 lacks_witness: incident.lacks_witness,
                 lost_before: Vec::new(),
+                drained: incident.drained.clone(),
                 lost_after: Vec::new(),
             },
         })

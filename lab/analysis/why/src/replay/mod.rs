@@ -42,6 +42,8 @@ pub(crate) struct Setting {
 struct OtherLosses {
     /// The nodes that were out when it began.
     before: Vec<String>,
+    /// The nodes that were drained when it began.
+    drained: Vec<String>,
     /// Whether the witness had failed when it began.
     lacks_witness: bool,
     /// The objects that went down after it began, and are still down.
@@ -102,7 +104,17 @@ impl Report {
         let witness = incident
             .start
             .and_then(|it| failed_witness(logs, it.plus(-MOMENT)));
+        // A node that takes a role over has been resumed.
+        let still = present::drained(logs, incident.setting.window.1);
+        let drained = incident
+            .start
+            .into_iter()
+            .flat_map(|it| present::drained(logs, it));
+        let drained = drained.map(str::to_owned).filter(|it| {
+            incident.class != Class::None && (still.contains(&**it) || incident.nodes.contains(it))
+        });
         OtherLosses {
+            drained: drained.collect(),
             lacks_witness: witness.is_some_and(|it| logs.files[it.file].is_whole),
             before: present::lost_before(logs, &self.incidents, incident),
             after: self
@@ -128,7 +140,9 @@ impl Incident {
         let mut end = logs.facts.last().map_or(last, |it| it.at);
         for (from, to) in failures {
             let Some(start) = self.start else { break };
-            if *from > start.plus(MOMENT) {
+            // A drained node is often stopped at once, which is no part of the moves.
+            let margin = if self.class == Class::None { 0 } else { MOMENT };
+            if *from > start.plus(margin) {
                 end = end.min(from.plus(-1));
             } else if *from < start.plus(-MOMENT) && *to >= first {
                 first = first.max(start.plus(-1));
@@ -163,6 +177,7 @@ impl Incident {
                 roles: roles.clone(),
                 lacks_witness: self.setting.lacks_witness || is_of_nodes && others.lacks_witness,
                 lost_before: others.before.clone(),
+                drained: others.drained.clone(),
                 lost_after: others.after.clone(),
             };
             let played = match cluster {

@@ -109,3 +109,42 @@ fn a_virtual_machine_that_is_moved_on_request_gets_no_outage() {
     );
     assert!(report.incidents[0].outages.is_empty(), "{report}");
 }
+
+#[test]
+fn a_node_that_was_left_paused_is_resumed_for_the_roles_of_a_lost_one() {
+    let steps = [
+        "{ do: drain, node: n2 }, { run: 10m }",
+        "{ fault: { node: n1, do: power-off }, run: 5m }",
+    ];
+    let report = explain(CLUSTER, &steps);
+    let mut all = report.recovery.steps.iter();
+    let resume = all.find(|it| it.commands[0] == "Resume-ClusterNode -Name 'n2'");
+    assert!(resume.is_some_and(|it| it.is_alternative), "{report}");
+    let replay = &report.incidents[0].replays[0];
+    assert!(replay.differences.is_empty(), "{report}");
+    assert!(
+        replay.remedies.iter().any(|it| it.text.contains("paused")),
+        "{report}"
+    );
+
+    let resumed = [steps[0], "{ do: resume, node: n2 }", steps[1]];
+    let report = explain(CLUSTER, &resumed);
+    assert!(!report.to_string().contains("paused"), "{report}");
+}
+
+#[test]
+fn the_copy_keeps_its_quorum_if_the_cluster_did() {
+    let lab = CLUSTER
+        .replace("n[1-2]", "n[1-3]")
+        .replace("n2: {", "n3: {");
+    let report = explain(
+        &lab,
+        &[
+            "{ fault: { node: n2, do: power-off }, run: 5m }",
+            "{ fault: { node: n1, do: power-off }, run: 5m }",
+        ],
+    );
+    let forced = report.recovery.steps.last().unwrap();
+    assert!(forced.text.contains("force a failover to n3"), "{report}");
+    assert_eq!(forced.trial, Trial::Worked, "{report}");
+}

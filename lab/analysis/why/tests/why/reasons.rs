@@ -218,3 +218,27 @@ fn a_table_may_have_its_provider_after_the_level() {
         "{report}"
     );
 }
+
+#[test]
+fn each_database_that_does_not_start_is_down_for_its_own_reason() {
+    let mut rows = vec![
+        "1 spid5s Starting up database 'ledger'.",
+        "1 spid6s Starting up database 'stock'.",
+        r"2 spid5s FCB::Open failed: Could not open file G:\Ledger.mdf for file number 1.",
+        "3 spid6s Error: 824, Severity: 24, State: 2. A page in file 'E:\\stock.mdf' is torn. The \
+          operating system error log may say more (see there).",
+        "4 spid6s An error is preventing the database 'stock' (5:0) from restarting.",
+        r"900 spid7s FCB::Open failed: Could not open file G:\new.mdf for file number 1.",
+    ];
+    let down = |rows: &[&str]| {
+        let report = report(rows);
+        let reason = |it: &why::Down| {
+            let row = report.incidents[it.incident.unwrap() - 1].row.as_ref();
+            (it.name.clone().unwrap(), row.unwrap().line)
+        };
+        Vec::from_iter(report.down.iter().map(reason))
+    };
+    assert_eq!(down(&rows), [("ledger".into(), 3), ("stock".into(), 4)]);
+    rows.push("999 spid5s Starting up database 'ledger'.");
+    assert_eq!(down(&rows), [("stock".into(), 4)]);
+}
