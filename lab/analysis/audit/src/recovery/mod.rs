@@ -99,8 +99,8 @@ impl<'a> DamagedCopy<'a> {
         let steps = pauses
             .chain(suspensions.flatten())
             .chain(stops)
-            .chain(leaves.flat_map(|it| leave(it)))
             .chain(Some(Step::Run(DAMAGE_SHOWS)))
+            .chain(leaves.flat_map(|it| leave(it)))
             .chain(power_off(nodes));
         copy.damage(&Vec::from_iter(steps))?;
         if down.contains(&Target::Cluster) && copy.has_quorum() {

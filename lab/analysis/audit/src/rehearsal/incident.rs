@@ -80,6 +80,12 @@ impl Incident {
 }
 
 impl Fault {
+    /// Returns whether it hits nodes, even if none is named.
+    #[must_use]
+    pub fn is_of_nodes(&self) -> bool {
+        !matches!(self, Self::Witness | Self::Move(_) | Self::Resource(..))
+    }
+
     /// Returns the affected nodes; none for a fault of a resource or the witness.
     #[must_use]
     pub fn nodes(&self) -> &[String] {
@@ -97,7 +103,10 @@ impl Fault {
 
 impl fmt::Display for Incident {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nodes = some_of(self.fault.nodes());
+        let nodes = match self.fault.nodes() {
+            [] => "a node".to_owned(),
+            nodes => some_of(nodes),
+        };
         match &self.fault {
             Fault::PowerOff(_) => write!(f, "power-off of {nodes}"),
             Fault::Freeze(_) => write!(f, "pause of {nodes}"),

@@ -96,6 +96,9 @@ impl<'a> Scene<'a> {
         let nodes = list(inside.iter().map(|node| &node.name));
         let of_nodes = |does: &str| vec![format!("{{ node: {nodes}, do: {does} }}")];
         let faults = match &self.incident.fault {
+            fault if fault.is_of_nodes() && inside.is_empty() => {
+                return Err(Error::Lab("the rows name no node that it hit".to_owned()));
+            }
             Fault::PowerOff(_) => of_nodes("power-off"),
             Fault::Freeze(_) => of_nodes("freeze"),
             Fault::StopService(_) => of_nodes("stop-service"),

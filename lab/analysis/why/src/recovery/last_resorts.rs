@@ -2,7 +2,7 @@
 //! lose something come last.
 
 use admin::snapshot::GroupInfo;
-use admin::{GroupState, ReplicaState};
+use admin::{GroupState, NodeState, ReplicaState};
 use audit::{Action, NewWitness, Replica, Target};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
@@ -39,6 +39,13 @@ impl<'a> Plan<'a> {
             .of_kind(DownKind::Node)
             .chain(self.of_kind(DownKind::QuarantinedNode));
         nodes.any(|it| it.name.as_deref() == Some(node))
+    }
+
+    /// Returns the command that resumes a node, if that is listed as paused or was drained.
+    fn resume(&self, node: &str) -> Option<Action> {
+        let mut nodes = self.listing.into_iter().flat_map(|it| &it.nodes);
+        let is_listed = nodes.any(|it| it.name == node && it.state == NodeState::Paused);
+        (is_listed || self.drained.contains(node)).then(|| Action::ResumeNode(node.to_owned()))
     }
 
     /// Returns the step for the roles of a lost node that a drained node has not taken over. Of
@@ -162,6 +169,12 @@ impl<'a> Plan<'a> {
         if self.listing.is_none() {
             text += " If you have availability groups, they then need a forced failover.";
         }
+        let resume = node.and_then(|it| self.resume(it));
+        text.extend(
+            resume
+                .as_ref()
+                .map(|_| " The forced node may be paused, and then takes no roles."),
+        );
         let starts = others.map(|it| Action::StartNode(it.to_owned()));
         let risk = format!(
             "Check first that no cluster runs on {lost}, and that none can start there: two \
@@ -170,7 +183,7 @@ impl<'a> Plan<'a> {
         );
         let step = Step::new(
             text,
-            [action].into_iter().chain(starts).collect(),
+            [action].into_iter().chain(resume).chain(starts).collect(),
             vec![Target::Cluster],
         );
         Some(step.into_alternative(Some(risk)))
@@ -211,10 +224,11 @@ impl<'a> Plan<'a> {
              sys.dm_hadr_database_replica_cluster_states on {node}: with 1 nothing is lost. The \
              other replicas are suspended until you resume them."
         );
-        let actions = vec![
+        let failover = [
             Action::ForceFailover(replica),
             Action::StartRole(role.clone()),
         ];
+        let actions = self.resume(node).into_iter().chain(failover).collect();
         let mut step = Step::new(text, actions, vec![Target::Role(role)]);
         step.prerequisites = quorum.unwrap_or_default().to_vec();
         Some(step.into_alternative(Some(risk)))

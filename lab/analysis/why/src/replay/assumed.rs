@@ -188,7 +188,7 @@ impl Shape {
         let mut members = Vec::from_iter(logs.nodes.iter().map(|it| &**it));
         members.retain(|node| incident.lost_before.iter().all(|it| it != node));
         let has = |kinds: &[Kind]| real.of(kinds).next().is_some();
-        let is_of_nodes = !matches!(fault, Fault::Witness | Fault::Move(_) | Fault::Resource(..));
+        let is_of_nodes = fault.is_of_nodes();
         let left = members_left(real);
         let named = fault.nodes().len().max(1);
         let is_other = |fact: &&Fact| {

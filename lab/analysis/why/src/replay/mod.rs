@@ -170,7 +170,7 @@ impl Incident {
             let is_transient = self.setting.is_transient && lasts.is_some();
             let lasts = lasts.or_else(|| self.assume_pause(&fault, real));
             let lasts = lasts.filter(|it| *it <= LASTS_MAX);
-            let is_of_nodes = !fault.nodes().is_empty();
+            let is_of_nodes = fault.is_of_nodes();
             let incident = audit::Incident {
                 fault,
                 lasts,

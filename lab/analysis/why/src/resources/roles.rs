@@ -1,6 +1,8 @@
 //! Explains bursts of related rows (log entries) about deadlocks, failed resources, network names,
 //! and failover thresholds.
 
+use std::collections::BTreeSet;
+
 use audit::{Fault, ResourceFault};
 use logs::{Kind, Provider};
 
@@ -159,7 +161,8 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
     }
     let place = on(values(burst.all(), |fact| &fact.node).as_deref());
     let summary = format!("{resources} failed while it was online{place}{reasons}.");
-    let comes_back = burst.around(300).first_of(Kind::OnlineFailed).is_none();
+    let writers = BTreeSet::from_iter(burst.all().filter_map(|it| it.node.as_deref()));
+    let comes_back = writers.len() < 2 && burst.around(300).first_of(Kind::OnlineFailed).is_none();
     let fault = if comes_back {
         ResourceFault::Fails
     } else {

@@ -120,6 +120,8 @@ fn a_node_that_was_left_paused_is_resumed_for_the_roles_of_a_lost_one() {
     let mut all = report.recovery.steps.iter();
     let resume = all.find(|it| it.commands[0] == "Resume-ClusterNode -Name 'n2'");
     assert!(resume.is_some_and(|it| it.is_alternative), "{report}");
+    let forced = report.recovery.steps.last().unwrap();
+    assert_eq!(forced.trial, Trial::Worked, "{report}");
     let replay = &report.incidents[0].replays[0];
     assert!(replay.differences.is_empty(), "{report}");
     assert!(
@@ -137,14 +139,15 @@ fn the_copy_keeps_its_quorum_if_the_cluster_did() {
     let lab = CLUSTER
         .replace("n[1-2]", "n[1-3]")
         .replace("n2: {", "n3: {");
-    let report = explain(
-        &lab,
-        &[
-            "{ fault: { node: n2, do: power-off }, run: 5m }",
-            "{ fault: { node: n1, do: power-off }, run: 5m }",
-        ],
-    );
-    let forced = report.recovery.steps.last().unwrap();
-    assert!(forced.text.contains("force a failover to n3"), "{report}");
-    assert_eq!(forced.trial, Trial::Worked, "{report}");
+    let steps = [
+        "{ fault: { witness: all, do: unreachable }, run: 5m }",
+        "{ fault: { node: n2, do: stop-service }, run: 5m }",
+        "{ fault: { node: n1, do: stop-service }, run: 5m }",
+    ];
+    for steps in [&steps[..], &steps[1..]] {
+        let report = explain(&lab, steps);
+        let forced = report.recovery.steps.last().unwrap();
+        assert!(forced.text.contains("force a failover to n3"), "{report}");
+        assert_eq!(forced.trial, Trial::Worked, "{report}");
+    }
 }

@@ -257,3 +257,10 @@ fn a_replay_lacks_the_nodes_that_were_out_before_its_incident() {
         }
     }
 }
+
+#[test]
+fn a_program_that_fails_on_each_node_is_replayed_as_broken() {
+    let replay = replay_of(LAB, "{ resource: app/prog, do: fail, for: 20m }", LAB);
+    assert_eq!(replay.fault, "lasting resource failure in prog");
+    assert!(replay.differences.is_empty(), "{replay:#?}");
+}
