@@ -153,6 +153,19 @@ impl Category {
     }
 }
 
+/// Returns whether a row is about the resource of a failover cluster instance, by its type or by
+/// the name of the default instance.
+pub(crate) fn is_clustered_instance(logs: &Logs, fact: &Fact) -> bool {
+    let label = fact
+        .subject
+        .as_ref()
+        .map(|it| &**logs.types.get(it).unwrap_or(it));
+    let kind = ResourceKind::ALL
+        .iter()
+        .find(|it| Some(it.label()) == label);
+    kind.is_some_and(|it| it.runner() == Runner::SqlServer { replicated: false })
+}
+
 /// Returns whether a row has the level of an error, or none.
 pub(crate) fn is_severe(fact: &Fact) -> bool {
     fact.quote

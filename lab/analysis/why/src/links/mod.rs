@@ -189,7 +189,8 @@ impl<'l, 'a> Link<'l, 'a> {
         use Class as C;
         let has_failed = |it: &Finding<'_>, first| {
             matches!(it.class, C::Witness | C::Storage | C::Online | C::Failure)
-                && is_witness(self.logs, first)
+                && self.is_of_quorum(first)
+                && it.facts.iter().take(16).any(|it| is_witness(self.logs, it))
         };
         has_failed(self.cause, self.origin)
             && (has_failed(self.effect, self.row)

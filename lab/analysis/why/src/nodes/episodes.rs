@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use logs::{Fact, Kind, Logs, Time};
 
-use super::burst::{Burst, LOSSES, TOGETHER, subjects};
+use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
 use crate::finding::{ABSENCE_MAX, BURST_GAP};
 use crate::objects::is_node_name;
 
@@ -50,6 +50,8 @@ struct Episode<'a> {
     /// The nodes that have logged something, or have joined again.
     present: BTreeSet<&'a str>,
     booted: BTreeSet<&'a str>,
+    /// The nodes whose service runs as a new process.
+    restarted: BTreeSet<&'a str>,
 }
 
 /// Returns whether a row is about the end of its writer's own cluster service.
@@ -107,6 +109,13 @@ impl<'a> Episode<'a> {
     fn owns(&self, fact: &Fact) -> bool {
         let own = fact.node.as_deref().filter(|it| self.nodes.contains(it));
         let gap = match own {
+            // A node that is kept out still sees the others fail, which is no part of its loss.
+            Some(node)
+                if self.restarted.contains(node)
+                    && (LOSSES.contains(&fact.kind) || ROUTES.contains(&fact.kind)) =>
+            {
+                return false;
+            }
             Some(node) if fact.kind == Kind::UncleanShutdown && self.observers.contains(node) => {
                 return false;
             }
@@ -154,6 +163,9 @@ pub(super) fn of(logs: &Logs) -> Vec<Vec<&Fact>> {
                 episode.present.insert(node);
                 episode.booted.insert(node);
             }
+        }
+        if let (Kind::ServiceRestarted, Some(node)) = (fact.kind, fact.node.as_deref()) {
+            open.iter_mut().for_each(|it| _ = it.restarted.insert(node));
         }
         if !KINDS.contains(&fact.kind) {
             continue;

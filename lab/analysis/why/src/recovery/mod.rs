@@ -12,6 +12,7 @@ use logs::{Logs, Time};
 use serde::Serialize;
 
 use crate::finding::and;
+use crate::objects::is_clustered_instance;
 use crate::{Down, Incident, present};
 
 pub use text::Overview;
@@ -131,6 +132,7 @@ impl Recovery {
             down,
             incidents,
             listing,
+            has_clustered_instance: logs.facts.iter().any(|it| is_clustered_instance(logs, it)),
             drained: present::drained(logs, Time(i64::MAX)),
         }
         .steps();

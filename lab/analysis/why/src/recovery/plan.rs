@@ -17,6 +17,8 @@ pub(super) struct Plan<'a> {
     pub(super) listing: Option<&'a Snapshot>,
     /// The nodes that the logs show drained, and without a role since.
     pub(super) drained: BTreeSet<&'a str>,
+    /// Whether the logs have the resource of a failover cluster instance of SQL Server.
+    pub(super) has_clustered_instance: bool,
 }
 
 /// Returns the name of a node, unless the rows have only its number or its address.

@@ -49,7 +49,11 @@ impl<'a> Plan<'a> {
             );
             Step::outside(text, ["Get-ClusterLog -Destination .".to_owned()])
         }));
-        steps.extend(self.down.iter().filter_map(sql_server));
+        steps.extend(
+            self.down
+                .iter()
+                .filter_map(|it| sql_server(it, self.has_clustered_instance)),
+        );
         steps
     }
 
@@ -157,12 +161,19 @@ impl<'a> Plan<'a> {
 }
 
 /// Returns the step for an instance, database or connection of SQL Server.
-fn sql_server(down: &Down) -> Option<Step> {
+fn sql_server(down: &Down, is_clustered: bool) -> Option<Step> {
     let cause = down.incident.map_or("the cause".to_owned(), |it| {
         format!("the cause of incident {it}")
     });
     let name = down.name.as_deref();
     let (text, command) = match down.kind {
+        DownKind::SqlInstance if is_clustered => (
+            format!(
+                "Correct {cause}. Start a failover cluster instance by its role, never by its \
+                 service; this lists them."
+            ),
+            "Get-ClusterResource | Where-Object ResourceType -eq 'SQL Server'".to_owned(),
+        ),
         DownKind::SqlInstance => (
             format!(
                 "Correct {cause}, and start SQL Server. Start a failover cluster instance with \

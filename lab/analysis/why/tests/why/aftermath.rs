@@ -151,3 +151,27 @@ fn the_copy_keeps_its_quorum_if_the_cluster_did() {
         assert_eq!(forced.trial, Trial::Worked, "{report}");
     }
 }
+
+#[test]
+fn a_quarantined_node_is_not_charged_with_the_loss_that_it_watches() {
+    let lab = lab_of!(
+        6,
+        "n[1-4]",
+        "  roles: { app: { resources: { prog: { type: Generic Application, command: app } } } }\n"
+    );
+    let crash = "{ fault: { node: n4, do: crash }, run: 5m }";
+    let loss = "{ fault: { node: owner-of(app), do: power-off }, run: 5m }";
+    let report = explain(lab, &[crash, crash, crash, loss]);
+    assert!(down(&report).contains(&(DownKind::QuarantinedNode, Some("n4"))));
+    let outages = report.incidents.iter().flat_map(|it| &it.outages);
+    let seconds = Vec::from_iter(outages.filter(|it| it.role == "app").map(|it| it.seconds));
+    assert!(matches!(seconds[..], [Some(21.0..27.0)]), "{report}");
+}
+
+#[test]
+fn the_log_of_the_node_that_takes_a_failed_witness_over_has_one_incident() {
+    let loss = "{ fault: { witness: all, do: unreachable }, run: 5m }";
+    let lab = format!("{CLUSTER}scenario: [{{ run: 2m }}, {loss}]");
+    let report = replayed(&files_of(&lab, 1)[1..]);
+    assert_eq!(report.incidents.len(), 1, "{report}");
+}

@@ -242,3 +242,19 @@ fn each_database_that_does_not_start_is_down_for_its_own_reason() {
     rows.push("999 spid5s Starting up database 'ledger'.");
     assert_eq!(down(&rows), [("stock".into(), 4)]);
 }
+
+#[test]
+fn a_failover_cluster_instance_is_not_started_by_its_service() {
+    let rows = [
+        "9 spid5s Could not create tempdb.",
+        "1 [RCM] TransitionToState(SQL Server) Offline-->OnlineCallIssued.",
+    ];
+    for (rows, is_service) in [(&rows[..1], true), (&rows[..], false)] {
+        let report = report(rows);
+        assert_eq!(
+            report.to_string().contains("Start-Service"),
+            is_service,
+            "{report}"
+        );
+    }
+}
