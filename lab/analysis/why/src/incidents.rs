@@ -132,6 +132,7 @@ pub(crate) fn of<'a>(
     let candidates = Vec::from_iter(chains.iter().map(|it| it.candidate(logs)));
     let all = chains.iter().zip(attribution::outages(&candidates));
     let mut all = Vec::from_iter(all.map(|(it, outages)| (it.harm(), it.incident(logs, outages))));
+    let has_whole_log = logs.files.iter().any(|it| it.is_whole);
     all.sort_by_cached_key(|(harm, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
@@ -140,6 +141,7 @@ pub(crate) fn of<'a>(
         let has_unseen = it.class == Class::NodeLost
             && it.certainty > Certainty::Unknown
             && it.outages.is_empty()
+            && !has_whole_log
             && it.timeline.iter().any(|it| it.fact == Kind::NodeRemoved);
         // Without times there is no downtime to compare, so the incident that says more leads.
         let is_vague = it.start.is_none() && it.certainty == Certainty::Unknown && !it.has_reason;

@@ -166,6 +166,7 @@ fn a_quarantined_node_is_not_charged_with_the_loss_that_it_watches() {
     let outages = report.incidents.iter().flat_map(|it| &it.outages);
     let seconds = Vec::from_iter(outages.filter(|it| it.role == "app").map(|it| it.seconds));
     assert!(matches!(seconds[..], [Some(21.0..27.0)]), "{report}");
+    assert!(!report.incidents[0].outages.is_empty(), "{report}");
 }
 
 #[test]
