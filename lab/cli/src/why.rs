@@ -157,8 +157,8 @@ fn labs(report: &Report) -> impl Iterator<Item = (String, &String)> {
         })
 }
 
-/// Returns whether [`write`] makes a file of this name. Read again, its quoted rows would count as
-/// a log, and the lab of a replay as the user's cluster.
+/// Returns whether [`write()`] makes a file of this name. Read again, its quoted rows would count
+/// as a log, and the lab of a replay as the user's cluster.
 fn is_of_report(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let numbers = name

@@ -41,11 +41,15 @@ impl<'a> Plan<'a> {
         nodes.any(|it| it.name.as_deref() == Some(node))
     }
 
-    /// Returns the command that resumes a node, if that is listed as paused or was drained.
-    fn resume(&self, node: &str) -> Option<Action> {
+    /// Returns the command that resumes a node, if that is listed as paused or was drained, and
+    /// adds the reason to the `text` of its step.
+    fn resume(&self, node: &str, text: &mut String) -> Option<Action> {
         let mut nodes = self.listing.into_iter().flat_map(|it| &it.nodes);
         let is_listed = nodes.any(|it| it.name == node && it.state == NodeState::Paused);
-        (is_listed || self.drained.contains(node)).then(|| Action::ResumeNode(node.to_owned()))
+        (is_listed || self.drained.contains(node)).then(|| {
+            *text += &format!(" {node} may be paused, and then takes no role until it is resumed.");
+            Action::ResumeNode(node.to_owned())
+        })
     }
 
     /// Returns the step for the roles of a lost node that a drained node has not taken over. Of
@@ -169,12 +173,7 @@ impl<'a> Plan<'a> {
         if self.listing.is_none() {
             text += " If you have availability groups, they then need a forced failover.";
         }
-        let resume = node.and_then(|it| self.resume(it));
-        text.extend(
-            resume
-                .as_ref()
-                .map(|_| " The forced node may be paused, and then takes no roles."),
-        );
+        let resume = node.and_then(|it| self.resume(it, &mut text));
         let starts = others.map(|it| Action::StartNode(it.to_owned()));
         let risk = format!(
             "Check first that no cluster runs on {lost}, and that none can start there: two \
@@ -209,7 +208,7 @@ impl<'a> Plan<'a> {
             })?;
         let node = &best.node;
         let replica = Replica::on(listing, node).find(|it| it.role == role)?;
-        let text = match quorum {
+        let mut text = match quorum {
             Some(_) => format!(
                 "Only after forcing quorum: {role} stays offline until you force a failover to \
                  {node}."
@@ -228,7 +227,11 @@ impl<'a> Plan<'a> {
             Action::ForceFailover(replica),
             Action::StartRole(role.clone()),
         ];
-        let actions = self.resume(node).into_iter().chain(failover).collect();
+        let actions = self
+            .resume(node, &mut text)
+            .into_iter()
+            .chain(failover)
+            .collect();
         let mut step = Step::new(text, actions, vec![Target::Role(role)]);
         step.prerequisites = quorum.unwrap_or_default().to_vec();
         Some(step.into_alternative(Some(risk)))

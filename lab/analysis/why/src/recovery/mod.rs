@@ -6,6 +6,8 @@ mod plan;
 mod repairs;
 mod text;
 
+use std::collections::BTreeSet;
+
 use admin::Snapshot;
 use audit::{Action, Attempt, DamagedCopy, Progress, Simulated, Target};
 use logs::{Logs, Time};
@@ -13,7 +15,7 @@ use serde::Serialize;
 
 use crate::finding::and;
 use crate::objects::is_clustered_instance;
-use crate::{Down, Incident, present};
+use crate::{Down, DownKind, Incident, present};
 
 pub use text::Overview;
 
@@ -128,12 +130,19 @@ impl Recovery {
         incidents: &[Incident],
         listing: Option<&Snapshot>,
     ) -> Self {
+        let has_clustered_instance = down.iter().any(|it| it.kind == DownKind::SqlInstance)
+            && logs.facts.iter().any(|it| is_clustered_instance(logs, it));
+        // A gathered listing says which nodes are paused.
+        let drained = match down.is_empty() || logs.is_gathered && listing.is_some() {
+            true => BTreeSet::new(),
+            false => present::drained(logs, Time(i64::MAX)),
+        };
         let steps = plan::Plan {
             down,
             incidents,
             listing,
-            has_clustered_instance: logs.facts.iter().any(|it| is_clustered_instance(logs, it)),
-            drained: present::drained(logs, Time(i64::MAX)),
+            has_clustered_instance,
+            drained,
         }
         .steps();
         let testing = match listing {

@@ -109,7 +109,7 @@ fn the_samples_of_the_page_have_a_proven_cause_and_a_verified_fix() {
 fn a_second_run_does_not_read_the_report_of_the_first() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
-    fs::copy(root().join(TICKET), path("ticket.txt")).unwrap();
+    fs::copy(root().join(TICKET), path("ERRORLOG.sql1")).unwrap();
     let run = || {
         let output = looksalive(&[
             "why",
@@ -122,6 +122,7 @@ fn a_second_run_does_not_read_the_report_of_the_first() {
         serde_json::from_slice::<Json>(&output.stdout).unwrap()
     };
     let (first, second) = (run(), run());
+    assert_eq!(first["incidents"][0]["cause"], "network-lost");
     for key in ["files", "incidents", "down", "recovery"] {
         assert_eq!(first[key], second[key], "{key}");
     }
