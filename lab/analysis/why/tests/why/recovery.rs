@@ -34,6 +34,12 @@ fn explain(checked: file::Checked) -> Report {
     replayed(&files)
 }
 
+fn of_two_nodes_with_a_share(first: &str, second: &str) -> Report {
+    let lab = lab_of!(6, "n[1-2]", r"  witness: { share: '\\files\witness' }");
+    let lab = format!("{lab}\nscenario: [{{ run: 2m }}, {first}, {second}]");
+    explain(file::check("lan.lab.yaml", lab.as_bytes()))
+}
+
 /// Returns the commands of each step that is no mere look, with what came of it.
 fn steps(report: &Report) -> Vec<(String, Trial)> {
     let steps = report
@@ -355,16 +361,10 @@ fn a_failed_witness_is_replaced_on_the_copy_with_what_suits_the_cluster() {
 
 #[test]
 fn without_quorum_the_witness_is_replaced_after_the_nodes_have_started() {
-    let lab = lab_of!(
-        6,
-        "n[1-2]",
-        r"  witness: { share: '\\files\witness' }
-scenario:
-  - { run: 2m }
-  - { fault: { witness: all, do: unreachable }, run: 1s }
-  - { fault: { node: n2, do: power-off }, run: 5m }"
+    let report = of_two_nodes_with_a_share(
+        "{ fault: { witness: all, do: unreachable }, run: 1s }",
+        "{ fault: { node: n2, do: power-off }, run: 5m }",
     );
-    let report = explain(file::check("votes.lab.yaml", lab.as_bytes()));
     let kinds = Vec::from_iter(report.down.iter().map(|it| it.kind));
     assert_eq!(
         kinds,
@@ -436,16 +436,10 @@ scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
 
 #[test]
 fn a_replay_has_what_went_down_only_after_its_incident() {
-    let lab = lab_of!(
-        6,
-        "n[1-2]",
-        r"  witness: { share: '\\files\witness' }
-scenario:
-  - { run: 2m }
-  - { fault: { node: n2, do: power-off, for: 2m }, run: 9m }
-  - { fault: { witness: all, do: unreachable }, run: 9m }"
+    let report = of_two_nodes_with_a_share(
+        "{ fault: { node: n2, do: power-off, for: 2m }, run: 9m }",
+        "{ fault: { witness: all, do: unreachable }, run: 9m }",
     );
-    let report = explain(file::check("later.lab.yaml", lab.as_bytes()));
     // The core group, which has used up its failovers, is part of the witness's incident.
     assert_eq!(report.incidents.len(), 2, "{report}");
     for incident in &report.incidents {
