@@ -179,7 +179,7 @@ mod tests {
         for (rule, _) in &PHRASES.rules {
             let fill = |text: String, name: &str| text.replace(name, "x");
             let names = ["{s}", "{o}", "{r}", "{d}", "{*}"].into_iter();
-            let text = names.fold(rule.phrase.to_owned(), fill);
+            let text = names.fold(rule.phrase.replace("{n}", "1"), fill);
             let found = find(&text, |_| true).map(|(found, _)| (found.kind, found.fixed));
             assert_eq!(found, Some((rule.kind, rule.fixed)), "{text}");
         }
