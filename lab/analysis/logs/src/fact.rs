@@ -160,4 +160,10 @@ impl Logs {
         let end = self.facts.partition_point(|fact| fact.at <= last);
         &self.facts[start..end.max(start)]
     }
+
+    /// Returns whether any file is a whole cluster log.
+    #[must_use]
+    pub fn has_whole_log(&self) -> bool {
+        self.files.iter().any(|it| it.is_whole)
+    }
 }

@@ -132,7 +132,7 @@ pub(crate) fn of<'a>(
     let candidates = Vec::from_iter(chains.iter().map(|it| it.candidate(logs)));
     let all = chains.iter().zip(attribution::outages(&candidates));
     let mut all = Vec::from_iter(all.map(|(it, outages)| (it.harm(), it.incident(logs, outages))));
-    let has_whole_log = logs.files.iter().any(|it| it.is_whole);
+    let has_whole_log = logs.has_whole_log();
     all.sort_by_cached_key(|(harm, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);

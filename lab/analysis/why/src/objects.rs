@@ -104,6 +104,12 @@ pub(crate) fn is_role_online(fact: &Fact) -> bool {
     fact.kind == Kind::RoleState && is_online(fact)
 }
 
+/// Returns the type of a row's resource, or else its name, which by default begins with the type.
+fn type_or_name<'a>(logs: &'a Logs, fact: &'a Fact) -> Option<&'a str> {
+    let name = fact.subject.as_ref()?;
+    Some(logs.types.get(name).unwrap_or(name))
+}
+
 /// The groups of resource types that depend on the same parts of their node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Category {
@@ -118,10 +124,6 @@ pub(crate) enum Category {
 impl Category {
     /// Goes by the type of a row's resource, or else by its default name or the row's event.
     pub(crate) fn of(logs: &Logs, fact: &Fact) -> Self {
-        let named = fact
-            .subject
-            .as_ref()
-            .map(|it| &**logs.types.get(it).unwrap_or(it));
         let stated = fact
             .detail
             .as_deref()
@@ -131,7 +133,7 @@ impl Category {
             .as_ref()
             .and_then(|it| it.resource_type())
             .or(stated)
-            .or(named)
+            .or(type_or_name(logs, fact))
             .unwrap_or_default();
         let runner = ResourceKind::ALL
             .iter()
@@ -156,10 +158,7 @@ impl Category {
 /// Returns whether a row is about the resource of a failover cluster instance, by its type or by
 /// the name of the default instance.
 pub(crate) fn is_clustered_instance(logs: &Logs, fact: &Fact) -> bool {
-    let label = fact
-        .subject
-        .as_ref()
-        .map(|it| &**logs.types.get(it).unwrap_or(it));
+    let label = type_or_name(logs, fact);
     let kind = ResourceKind::ALL
         .iter()
         .find(|it| Some(it.label()) == label);

@@ -1,11 +1,8 @@
 //! The result of `looksalive why`; these types also define its JSON output. A *row* is one entry of
 //! the logs that were read.
 
-use std::collections::BTreeMap;
-
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-
-use std::collections::BTreeSet;
 
 use audit::Simulated;
 use logs::{Background, File, Logs, Time};

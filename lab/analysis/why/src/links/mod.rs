@@ -88,26 +88,25 @@ impl<'l, 'a> Link<'l, 'a> {
             origin: cause.facts.first()?,
             row: effect.facts.first()?,
         };
-        // Only a whole log shows that a resource has not recovered before it is tried again.
-        let is_same = effect.class == Class::Online
-            && link.origin.subject == link.row.subject
+        let is_near = link.is_within(REACH) || link.is_within(ABSENCE_MAX) && link.may_be_late();
+        is_near.then_some(link)
+    }
+
+    /// Returns whether the effect is of a kind that may come long after its cause.
+    fn may_be_late(&self) -> bool {
+        let (cause, effect) = (self.cause, self.effect);
+        let is_retry = effect.class == Class::Online
+            && self.origin.subject == self.row.subject
             && matches!(cause.class, Class::Online | Class::Storage);
         // A role may wait for an administrator to take it over from its lost node.
-        let is_takeover = !cause.nodes.is_empty()
-            && effect
-                .facts
-                .iter()
-                .any(|it| it.detail.as_deref() == Some("NodeDown"));
-        let is_retry =
-            logs.files[link.row.file].is_whole && (is_same || is_takeover || link.is_of_witness());
-        link.is_within(
-            if is_retry || matches!(effect.class, Class::Join | Class::Quorum) {
-                ABSENCE_MAX
-            } else {
-                REACH
-            },
-        )
-        .then_some(link)
+        let is_takeover = || {
+            let mut details = effect.facts.iter().map(|it| it.detail.as_deref());
+            !cause.nodes.is_empty() && details.any(|it| it == Some("NodeDown"))
+        };
+        // Only a whole log shows that nothing has recovered in between.
+        matches!(effect.class, Class::Join | Class::Quorum)
+            || self.logs.files[self.row.file].is_whole
+                && (is_retry || is_takeover() || self.is_of_witness())
     }
 
     /// Returns whether the cause explains the effect.

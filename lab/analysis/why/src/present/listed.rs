@@ -136,8 +136,8 @@ pub(super) fn identify(listing: &Snapshot, down: &mut Down) {
     if let (DownKind::SuspendedReplica, Some(node)) = (down.kind, &down.part) {
         // A listing does not say which group has a database.
         let is_own = |it: &Replica| down.is_database || down.name.as_ref() == Some(&it.role);
-        let replicas = Vec::from_iter(Replica::on(listing, node).filter(is_own));
-        down.replica = <[_; 1]>::try_from(replicas).ok().map(|[only]| only);
+        let mut replicas = Replica::on(listing, node).filter(is_own);
+        down.replica = replicas.next().filter(|_| replicas.next().is_none());
     }
     let Some(name) = down.name.clone() else {
         return;

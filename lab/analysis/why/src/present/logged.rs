@@ -83,16 +83,16 @@ impl<'a> Scene<'a> {
             it.setting.window.0 <= row.at && rows.any(|it| it.line == row.line && it.file == *file)
         };
         let node = name.or(row.node.as_deref()).unwrap_or_default();
-        let mut incidents = self.incidents.iter();
-        let incident = incidents.clone().position(|it| it.has_lost(node, row.at));
         // Another incident of that time may have the row in its timeline too.
         let is_own = |it: &Incident| has_row(it) && it.objects.contains(node);
-        let incident = incident.or_else(|| incidents.clone().position(is_own));
+        let incidents = || self.incidents.iter();
+        let incident = incidents()
+            .position(|it| it.has_lost(node, row.at))
+            .or_else(|| incidents().position(is_own))
+            .or_else(|| incidents().position(has_row));
         Down {
             since: row.resolution.map(|_| row.at),
-            incident: incident
-                .or_else(|| incidents.position(has_row))
-                .map(|it| it + 1),
+            incident: incident.map(|it| it + 1),
             ..Down::new(kind, name, evidence, state)
         }
     }
@@ -279,8 +279,7 @@ impl<'a> Scene<'a> {
                     .zip(*from)
                     .is_none_or(|(back, from)| back <= from)
         });
-        let is_whole = self.logs.files.iter().any(|it| it.is_whole);
-        let evidence = if is_whole {
+        let evidence = if self.logs.has_whole_log() {
             Evidence::WholeLog
         } else {
             Evidence::Extract
