@@ -1,11 +1,10 @@
 //! `looksalive audit`: what will take a cluster down, and what fixes it.
 
-pub(crate) mod files;
+mod report;
 
 use std::path::PathBuf;
 
 use ::audit::{FailureKind, Options, Subject, Verdict};
-use anyhow::Context;
 use base::Generation;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -96,7 +95,7 @@ impl Audit {
             Ok(subject) => subject,
             Err(exit) => return Ok(exit),
         };
-        files::prepare(self.html.as_deref(), self.report.as_deref())?;
+        report::prepare(self.html.as_deref(), self.report.as_deref())?;
         let audit = match with_progress(|it| ::audit::Audit::of(&subject, &options, it)) {
             Err(::audit::Error::Usage(why)) => {
                 output::error(&why);
@@ -105,14 +104,7 @@ impl Audit {
             other => other?,
         };
         self.print(&audit.report)?;
-        if let Some(folder) = &self.report {
-            files::report(folder, &audit.report)
-                .with_context(|| format!("cannot write to {}", folder.display()))?;
-        }
-        if let Some(path) = &self.html {
-            std::fs::write(path, audit.report.html())
-                .with_context(|| format!("cannot write {}", path.display()))?;
-        }
+        report::write(self.html.as_deref(), self.report.as_deref(), &audit.report)?;
         Ok(match audit.report.verdict {
             Verdict::Passed => Exit::Good,
             Verdict::Failed => Exit::Failed,
@@ -210,7 +202,7 @@ impl Audit {
             _ if report.findings.is_empty() => String::new(),
             Some(folder) => format!(
                 "\nReplay a finding: looksalive run {}\n",
-                folder.join(files::lab_name(1)).display()
+                folder.join(report::lab_name(1)).display()
             ),
             None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
         };

@@ -7,6 +7,7 @@ use file::Checked;
 use file::model::Lab;
 use page::shipped::{APPLICATIONS, FILES, SCRIPTS, TICKETS};
 
+use crate::output::files;
 use crate::variables::Variables;
 
 /// The suffix of every lab file's name.
@@ -20,7 +21,14 @@ pub(crate) const ENDING: &str = ".lab.yaml";
 pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
     let overrides = &variables.overrides();
     if let Some(file) = file_of(path) {
-        return file::check_path_with(&file, overrides);
+        let checked = file::check_path_with(&file, overrides)?;
+        let included = checked
+            .lab
+            .iter()
+            .flat_map(|it| &it.included)
+            .map(Path::new);
+        included.chain([file.as_path()]).for_each(files::protect);
+        return Ok(checked);
     }
     if let Some(name) = find(path) {
         let mut checked = file::check_among_with(

@@ -58,6 +58,7 @@ impl ClusterName {
             Self::Computer(name) => name,
             Self::File(path) => {
                 let because = || format!("cannot read {}", path.display());
+                output::files::protect(path);
                 let (checked, cluster) = file::real_cluster(path).with_context(because)?;
                 output::diagnostics(&checked);
                 return Ok(Ok(cluster));

@@ -10,7 +10,7 @@ mod health;
 mod no_bundle;
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Seek};
 use std::path::{Path, PathBuf};
 
@@ -22,6 +22,7 @@ use sessions::transcript;
 use self::no_bundle as bundle;
 use crate::exit::Exit;
 use crate::output;
+use crate::output::files::{self, Folder, Kind};
 
 pub(crate) use bundle::Bundle;
 pub(crate) use collect::windows_cluster;
@@ -89,7 +90,7 @@ impl Contact {
                     "what was gathered is in {}; it is sent nowhere",
                     path.display()
                 ),
-                Err(why) => format!("what was gathered cannot be saved: {why}"),
+                Err(why) => format!("what was gathered cannot be saved: {why:#}"),
             });
         }
         ended
@@ -100,17 +101,11 @@ impl Contact {
         if std::mem::replace(&mut self.has_begun, true) {
             return Ok(());
         }
-        let open = |folder: &Path| {
-            fs::create_dir_all(folder)?;
-            File::options()
-                .create(true)
-                .read(true)
-                .append(true)
-                .open(folder.join(TRANSCRIPT))
-        };
         transcript::start(match &self.folder {
-            Some(folder) => open(folder)
-                .with_context(|| format!("cannot write a transcript into {}", folder.display()))?,
+            Some(folder) => {
+                Folder(folder).check(&[TRANSCRIPT])?;
+                files::stream(&folder.join(TRANSCRIPT), Kind::Report, true)?
+            }
             None => tempfile::tempfile().context("cannot create a temporary file")?,
         });
         Ok(())
@@ -130,12 +125,12 @@ impl Contact {
         });
     }
 
-    fn save(mut self, command: &str) -> io::Result<PathBuf> {
+    fn save(mut self, command: &str) -> anyhow::Result<PathBuf> {
         let folder = self
             .folder
             .take()
             .or_else(|| Some(platform::state_folder()?.join("clusters")));
-        let folder = folder.ok_or_else(|| io::Error::other("name a folder with --report"))?;
+        let folder = folder.context("name a folder with --report")?;
         if !folder.is_dir() {
             platform::create_private_folder(&folder)?;
         }
@@ -148,11 +143,11 @@ impl Contact {
         let mut requests = transcript::finish();
         requests.as_mut().map(File::rewind).transpose()?;
         let (mut file, path) = (
-            tempfile::NamedTempFile::new_in(&folder)?,
+            tempfile::tempfile_in(&folder)?,
             folder.join(format!("looksalive-{command}.zip")),
         );
-        bundle::write(&self, requests, file.as_file_mut())?;
-        file.persist(&path)?;
+        bundle::write(&self, requests, &mut file)?;
+        files::copy(&path, Kind::Zip.into(), file)?;
         Ok(path)
     }
 }

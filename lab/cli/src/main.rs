@@ -175,7 +175,10 @@ fn run() -> Exit {
     };
     outcome.unwrap_or_else(|error| {
         output::error(&format!("{error:#}"));
-        Exit::NotBuilt
+        match error.is::<output::files::Refusal>() {
+            true => Exit::Usage,
+            false => Exit::NotBuilt,
+        }
     })
 }
 

@@ -1,12 +1,11 @@
 //! `looksalive manual DIR`: manual pages, generated from the command line's own definitions.
 
-use std::fs;
 use std::path::PathBuf;
 
-use anyhow::Context;
 use clap::{Args, CommandFactory};
 
 use crate::exit::Exit;
+use crate::output::files::{self, Folder, Kind};
 
 /// Write the manual pages into a folder
 #[derive(Debug, Args)]
@@ -18,10 +17,16 @@ pub(crate) struct Manual {
 
 impl Manual {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let because = || format!("cannot write manual pages to {}", self.folder.display());
-        fs::create_dir_all(&self.folder).with_context(because)?;
-        let program = crate::examples::added_to(crate::Arguments::command());
-        clap_mangen::generate_to(program, &self.folder).with_context(because)?;
+        let mut program = crate::examples::added_to(crate::Arguments::command());
+        program.build();
+        let mut commands = vec![&program];
+        Folder(&self.folder).create()?;
+        while let Some(command) = commands.pop() {
+            commands.extend(command.get_subcommands().filter(|it| !it.is_hide_set()));
+            let (page, mut text) = (clap_mangen::Man::new(command.clone()), Vec::new());
+            page.render(&mut text)?;
+            files::write(&self.folder.join(page.get_filename()), Kind::Manual, text)?;
+        }
         Ok(Exit::Good)
     }
 }

@@ -1,7 +1,6 @@
 //! `looksalive new`: creates a lab file for the user to edit.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::PathBuf;
 
 use anyhow::Context;
@@ -10,6 +9,7 @@ use file::edit::{Document, quote};
 
 use crate::built_in::ENDING;
 use crate::exit::Exit;
+use crate::output::files::{self, Replaces};
 use crate::variables::Variables;
 use crate::{check, output};
 
@@ -91,14 +91,7 @@ impl New {
             return Ok(Exit::Usage);
         }
         let path = format!("{name}{ENDING}");
-        match File::create_new(&path) {
-            Ok(mut file) => file.write_all(text.as_bytes())?,
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                output::error(&format!("{path} exists already; nothing was written"));
-                return Ok(Exit::Usage);
-            }
-            Err(error) => return Err(error).with_context(|| format!("cannot write {path}")),
-        }
+        files::write(path.as_ref(), Replaces::Nothing, text)?;
         for (script, text) in scripts {
             match platform::create_script(script.as_ref(), text) {
                 Ok(()) => output::error(&format!("wrote its script {script}")),

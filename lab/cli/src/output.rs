@@ -1,6 +1,9 @@
 //! Standard output and error. A closed pipe is not an error: the outcome of the command is in its
 //! exit code.
 
+pub(crate) mod files;
+mod origin;
+
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 

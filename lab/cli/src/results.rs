@@ -6,7 +6,7 @@ mod census;
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, Read, Write};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -20,6 +20,7 @@ use serde_json::Value;
 pub(crate) use census::{Census, read_all};
 
 use crate::output;
+use crate::output::files::{self, Replaces};
 use crate::shard::Shard;
 
 /// Version of the files.
@@ -115,7 +116,7 @@ impl Journal {
                 output::error(&format!(
                     "testing again; this replaces the results of {saved}"
                 ));
-                remove_outdated(&path)?;
+                fs::remove_file(&path).with_context(|| format!("cannot remove {shown}"))?;
             } else {
                 ensure!(
                     before.work == work,
@@ -169,9 +170,8 @@ impl Journal {
             complete,
             found,
         };
-        let because = || format!("cannot write {}", self.path.display());
-        let text = serde_json::to_string(&record).with_context(because)?;
-        replace(&self.path, text.as_bytes()).with_context(because)
+        // `open` has refused any file that is not a result of this run.
+        files::write(&self.path, Replaces::Anything, serde_json::to_vec(&record)?)
     }
 }
 
@@ -195,16 +195,6 @@ fn written_at(path: &Path) -> anyhow::Result<String> {
     let seconds = time.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_secs());
     let time = DateTime::from_timestamp(seconds.cast_signed(), 0);
     Ok(time.unwrap_or_default().to_string())
-}
-
-/// Removes a result of an earlier run, if it is there, so that it is not taken for this run's.
-pub(crate) fn remove_outdated(path: &Path) -> anyhow::Result<()> {
-    let removed = match fs::symlink_metadata(path) {
-        Err(_) => return Ok(()),
-        Ok(found) if found.is_dir() => fs::remove_dir_all(path),
-        Ok(_) => fs::remove_file(path),
-    };
-    removed.with_context(|| format!("cannot remove the outdated {}", path.display()))
 }
 
 /// Returns a hash that distinguishes labs and builds. It need not be stable across builds.
@@ -238,14 +228,4 @@ fn read<F: DeserializeOwned>(path: &Path) -> anyhow::Result<Record<F>> {
         bail!("{} is of another release of looksalive", path.display());
     }
     Ok(record)
-}
-
-/// Replaces a file atomically.
-pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut new = path.as_os_str().to_owned();
-    new.push(".new");
-    let mut file = File::create(&new)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    fs::rename(&new, path)
 }

@@ -2,7 +2,7 @@
 
 mod annotated;
 pub(crate) mod case;
-mod folder;
+pub(crate) mod folder;
 pub(crate) mod junit;
 pub(crate) mod lesson;
 mod libtest;
@@ -17,7 +17,6 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
 use clap::Args;
 use file::model::{Keep, Lab, ReportFormat, Seed};
 use page::html::{self, Contents};
@@ -30,6 +29,7 @@ use crate::backend::{Backend, Expose, LiveRun};
 use crate::cluster_name::ClusterFlags;
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
+use crate::output::files::{self, Kind};
 use crate::variables::{self, Variables};
 use crate::{check, output, real, shrink, units};
 
@@ -187,7 +187,7 @@ impl Run {
     fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
         let folder = self.report.as_deref();
         if let Some(folder) = folder {
-            folder::prepare(folder).with_context(|| cannot_write(folder))?;
+            folder::check(folder, &lab, self.windows_logs)?;
         }
         let backend = Backend::of(&lab, self.backend, Backend::Sim);
         if self.ask && !lesson::asks(&lab) {
@@ -197,7 +197,7 @@ impl Run {
             output::error("--ask needs backend `sim`, which can pause for answers");
             return Ok(Exit::Usage);
         }
-        self.check_outputs()?;
+        self.clear_outputs()?;
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
         let recorded = self.html.is_some() || self.svg.is_some() || in_folder;
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
@@ -233,19 +233,20 @@ impl Run {
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
-            let written = std::fs::write(path, page);
-            written.with_context(|| format!("cannot write the page to {}", path.display()))?;
+            files::write(path, Kind::Page, page)?;
         }
         if let (Some(path), Some(recording)) = (&self.svg, &recording) {
-            let written = std::fs::write(path, crate::suite::svg::draw(recording, self.svg_at)?);
-            written.with_context(|| format!("cannot write the picture to {}", path.display()))?;
+            files::write(
+                path,
+                Kind::Picture,
+                crate::suite::svg::draw(recording, self.svg_at)?,
+            )?;
         }
         if format == VerdictFormat::Github {
             annotated::tell(file, &report)?;
         }
         if let Some(folder) = folder {
-            let written = folder::write(folder, &report, &wanted);
-            written.with_context(|| cannot_write(folder))?;
+            folder::write(folder, &report, &wanted)?;
         }
         let crash_state = report.crash_state.as_ref();
         if crash_state.is_some_and(|it| it.images.is_some()) {
@@ -270,14 +271,17 @@ impl Run {
         format!("to test that crash state again: {command}")
     }
 
-    fn check_outputs(&self) -> anyhow::Result<()> {
-        for (what, path) in [("page", &self.html), ("picture", &self.svg)] {
-            let Some(path) = path else { continue };
-            // Find out before a long run whether the file can be written.
-            let room = folder::clear(path);
-            room.with_context(|| format!("cannot write the {what} to {}", path.display()))?;
-        }
-        Ok(())
+    /// Removes the verdicts of an earlier run, once it is known that this run's can be written.
+    fn clear_outputs(&self) -> anyhow::Result<()> {
+        let named = [(Kind::Page, &self.html), (Kind::Picture, &self.svg)];
+        let named = || {
+            named
+                .iter()
+                .filter_map(|(kind, it)| Some((it.as_ref()?, *kind)))
+        };
+        named().try_for_each(|(path, kind)| files::check(path, kind))?;
+        named().try_for_each(|(path, kind)| files::remove(path, kind))?;
+        self.report.as_deref().map_or(Ok(()), folder::clear)
     }
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {
@@ -295,13 +299,14 @@ impl Run {
 }
 
 /// Runs a lab on real processes without printing its report. If the run does not pass, the report
-/// is written into `folder`, including its web page.
+/// is written into `folder`, including its web page. An earlier report there is removed.
 pub(crate) fn trial(
     lab: Lab,
     seed: u64,
     backend: Backend,
     folder: Option<&Path>,
 ) -> anyhow::Result<RunReport> {
+    folder.map_or(Ok(()), folder::remove)?;
     let mut wanted = folder::Wanted::of(&lab, false);
     let options = LiveRun {
         expose: None,
@@ -312,15 +317,9 @@ pub(crate) fn trial(
     if let Some(folder) = folder.filter(|_| report.verdict != Verdict::Passed) {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         wanted.report.formats.push(ReportFormat::Html);
-        let written =
-            folder::prepare(folder).and_then(|()| folder::write(folder, &report, &wanted));
-        written.with_context(|| cannot_write(folder))?;
+        folder::write(folder, &report, &wanted)?;
     }
     Ok(report)
-}
-
-fn cannot_write(folder: &Path) -> String {
-    format!("cannot write the report to {}", folder.display())
 }
 
 /// The simulator's WebAssembly module for embedding in pages, if it was available at build time.

@@ -9,7 +9,6 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
 use clap::Args;
 use file::model::Lab;
 use serde_json::json;
@@ -19,6 +18,7 @@ use crate::backend::{self, Backend};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::left_out::LeftOut;
+use crate::output::files::{self, Kind};
 use crate::schedule::Schedule;
 use crate::swarm::SIMULATED_LENGTH;
 use crate::variables::{self, Variables};
@@ -217,9 +217,8 @@ impl Shrink {
 /// Writes a plan as a lab file.
 pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
     let text = plan.to_lab_file().map_err(anyhow::Error::msg)?;
-    let name = path.display();
-    std::fs::write(path, text).with_context(|| format!("cannot write {name}"))?;
-    output::error(&format!("saved as {name}"));
+    files::write(path, Kind::Lab, text)?;
+    output::error(&format!("saved as {}", path.display()));
     Ok(())
 }
 

@@ -2,11 +2,9 @@
 
 mod sources;
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
 use clap::{Args, ValueEnum};
 use logs::{Options, Reader};
 use why::Report;
@@ -16,6 +14,7 @@ use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
+use crate::output::files::{self, Folder, Kind};
 use crate::progress::with_progress;
 
 /// The name of the report in the folder of `--report`.
@@ -89,10 +88,17 @@ impl Why {
             output::print(&import::collector_with_logs(self.last))?;
             return Ok(Exit::Good);
         }
+        self.files.iter().for_each(|it| files::protect(it));
         Contact::during("why", self.report.as_deref(), |it| self.explain(it))
     }
 
     fn explain(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
+        if let Some(path) = &self.html {
+            files::check(path, Kind::Page)?;
+        }
+        if let Some(folder) = &self.report {
+            Folder(folder).check(&[JSON_FILE])?;
+        }
         let mut reader = Reader::default();
         if let Err(refusal) = self.read(&mut reader, contact)? {
             refusal.tell();
@@ -117,12 +123,14 @@ impl Why {
             Format::Json => json.clone(),
         })?;
         if let Some(path) = &self.html {
-            fs::write(path, report.html())
-                .with_context(|| format!("cannot write {}", path.display()))?;
+            files::write(path, Kind::Page, report.html())?;
         }
-        if let Some(folder) = &self.report {
-            write(folder, &report, &json)
-                .with_context(|| format!("cannot write to {}", folder.display()))?;
+        if let Some(folder) = self.report.as_deref().map(Folder) {
+            let mut written = Vec::from_iter(labs(&report));
+            written.push((JSON_FILE.to_owned(), &json));
+            folder.write(written.iter().cloned())?;
+            let is_new = |name: &str| written.iter().any(|it| it.0 == name);
+            folder.clear(|name| is_of_report(name.as_ref()) && !is_new(name))?;
         }
         if logs.is_empty() {
             output::error(why::NOTHING_UNDERSTOOD);
@@ -157,7 +165,7 @@ fn labs(report: &Report) -> impl Iterator<Item = (String, &String)> {
         })
 }
 
-/// Returns whether [`write()`] makes a file of this name. Read again, its quoted rows would count
+/// Returns whether `--report` makes a file of this name. Read again, its quoted rows would count
 /// as a log, and the lab of a replay as the user's cluster.
 fn is_of_report(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -167,10 +175,4 @@ fn is_of_report(path: &Path) -> bool {
     let numbers = numbers.and_then(|it| it.split_once('-'));
     name == JSON_FILE
         || numbers.is_some_and(|it| [it.0, it.1].iter().all(|it| it.parse::<u32>().is_ok()))
-}
-
-fn write(folder: &Path, report: &Report, json: &str) -> std::io::Result<()> {
-    fs::create_dir_all(folder)?;
-    fs::write(folder.join(JSON_FILE), json)?;
-    labs(report).try_for_each(|(name, lab)| fs::write(folder.join(name), lab))
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::IpAddr;
+use std::os::unix::fs::FileTypeExt;
 use std::sync::Arc;
 
 use base::{NetworkId, NodeId};
@@ -349,7 +350,12 @@ fn has_ipv6(name: &str) -> bool {
 
 /// Listens on a Unix socket, after removing any stale socket file.
 fn listen(path: &std::path::Path) -> io::Result<UnixListener> {
-    let _absent = std::fs::remove_file(path);
+    if path
+        .symlink_metadata()
+        .is_ok_and(|it| it.file_type().is_socket())
+    {
+        std::fs::remove_file(path)?;
+    }
     let listener = UnixListener::bind(path);
     listener.map_err(failed_to(&format!("listen at {}", path.display())))
 }

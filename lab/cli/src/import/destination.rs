@@ -1,14 +1,13 @@
 //! Writes the result of `looksalive import` to a file, or to standard output.
 
-use std::fs::{self, File};
-use std::io::{IsTerminal, Write, stdout};
+use std::io::{IsTerminal, stdout};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
 use clap::Args;
 
 use super::Refusal;
 use crate::output;
+use crate::output::files::{self, Replaces};
 
 #[derive(Debug, Args)]
 pub(super) struct Destination {
@@ -48,12 +47,11 @@ impl Destination {
         let Some(path) = self.file() else {
             return Ok(output::print(text)?);
         };
-        let written = match self.force {
-            true => fs::write(path, text),
-            // The file may have appeared since the check.
-            false => File::create_new(path).and_then(|mut it| it.write_all(text.as_bytes())),
+        let replaces = match self.force {
+            true => Replaces::Anything,
+            false => Replaces::Nothing,
         };
-        written.with_context(|| format!("cannot write {}", path.display()))?;
+        files::write(path, replaces, text)?;
         output::error(&format!("wrote {}", path.display()));
         Ok(())
     }

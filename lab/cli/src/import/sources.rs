@@ -162,6 +162,7 @@ fn files_of(path: &Path) -> std::io::Result<Vec<PathBuf>> {
 
 fn read(path: &Path) -> anyhow::Result<Input> {
     let because = || format!("cannot read {}", path.display());
+    output::files::protect(path);
     if path.is_file()
         && let Some(bundle) = File::open(path)
             .and_then(Bundle::open)

@@ -12,6 +12,7 @@ use clap::Args;
 
 use crate::exit::Exit;
 use crate::output;
+use crate::output::files::{self, Kind};
 use crate::running::requests;
 
 /// Stream a running lab's frames to Wireshark, or as pcapng to a pipe or file
@@ -46,7 +47,7 @@ impl Capture {
 
     fn sink(&self) -> anyhow::Result<File> {
         if let Some(path) = self.output.as_ref().filter(|it| it.as_os_str() != "-") {
-            return File::create(path).with_context(|| format!("cannot write {}", path.display()));
+            return files::stream(path, Kind::Capture, false);
         }
         if !io::stdout().is_terminal() {
             return Ok(io::stdout().as_fd().try_clone_to_owned()?.into());

@@ -3,10 +3,10 @@
 mod objects;
 mod syntax;
 
+use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs};
 
 use admin::{Kind, Operation, Refusal, Request, Response, Snapshot, Target, Value};
 use administration::access::{Folder, LAB_VARIABLE};
@@ -15,6 +15,7 @@ use lab::client::{self, NotFound};
 use lab::cluster_exe::NAMES;
 
 use crate::output;
+use crate::output::files::{self, Replaces};
 use crate::running::requests;
 use objects::Object;
 use syntax::{Given, Line, Switch};
@@ -240,18 +241,12 @@ impl Client {
                 .line
                 .value(Switch::Copy)
                 .map(|it| self.on_drive(&own, it).join(name));
-            for path in [self.on_drive(node, r"C:\Windows\Cluster\Reports\Cluster.log")]
-                .into_iter()
-                .chain(copy)
-            {
-                let folder = fs::create_dir_all(path.parent().unwrap_or(Path::new(".")));
-                let done = folder.and_then(|()| fs::write(&path, &bytes));
-                done.map_err(|why| {
-                    error(
-                        WRITE_FAULT,
-                        format!("cannot write {}: {why}", path.display()),
-                    )
-                })?;
+            let own = self.on_drive(node, r"C:\Windows\Cluster\Reports\Cluster.log");
+            let copy = copy.map(|it| (it, files::Kind::ClusterLog.into()));
+            for (path, replaces) in [(own, Replaces::Anything)].into_iter().chain(copy) {
+                let folder = files::Folder(path.parent().unwrap_or(Path::new("."))).create();
+                let done = folder.and_then(|()| files::write(&path, replaces, &bytes));
+                done.map_err(|why| error(WRITE_FAULT, format!("{why:#}")))?;
                 written += &format!("{}\n", path.display());
             }
         }

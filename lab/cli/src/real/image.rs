@@ -6,7 +6,8 @@ use anyhow::Context;
 use clap::Args;
 
 use crate::exit::Exit;
-use crate::{output, results};
+use crate::output;
+use crate::output::files::{self, Kind};
 
 /// Write the container image of this program as a tar archive
 #[derive(Debug, Args)]
@@ -20,8 +21,7 @@ impl Image {
         let program = std::env::current_exe().context("cannot find the looksalive executable")?;
         let image =
             lab::docker::saved_image(&program).context("cannot read the looksalive executable")?;
-        let because = || format!("cannot write {}", self.file.display());
-        results::replace(&self.file, &image.archive).with_context(because)?;
+        files::write(&self.file, Kind::Image, &image.archive)?;
         output::print(&format!("{}\n", image.name))?;
         Ok(Exit::Good)
     }

@@ -1,16 +1,18 @@
 //! Writes the folder of `--report`: the standard files, and those that the lab file asks for.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs;
 use std::io;
 use std::path::Path;
 
-use anyhow::{Context, bail};
+use anyhow::Context;
 use file::model::{Keep, Lab, ReportFormat};
 use play::cluster_log::windows_file;
+use play::report::crash::{CrashState, Images};
 use play::report::{RunLog, RunReport, Verdict};
 use serde::Serialize;
 
 use super::{json, junit, libtest, tap};
+use crate::output::files::{Folder, Refusal};
 
 const JSON_FILE: &str = "report.json";
 const JUNIT_FILE: &str = "junit.xml";
@@ -47,34 +49,73 @@ impl Wanted {
     }
 }
 
-/// Checks before the run that the report can be written, and removes the verdicts of an earlier
-/// run, which after an interruption would be taken for this one's. Other contents are kept.
-pub(super) fn prepare(folder: &Path) -> anyhow::Result<()> {
-    if folder.exists() && !folder.is_dir() {
-        bail!("it is not a folder");
-    }
-    fs::create_dir_all(folder)?;
-    for name in [
+/// Checks before a run that the files of its report can be written.
+pub(super) fn check(folder: &Path, lab: &Lab, windows_logs: bool) -> anyhow::Result<()> {
+    let traced = (lab.report.keep_trace != Keep::Never).then_some(EVENTS_FILE);
+    let formats = lab.report.formats.iter().map(|it| file_of(*it));
+    let names = [JSON_FILE, JUNIT_FILE]
+        .into_iter()
+        .chain(traced)
+        .chain(formats);
+    let nodes = lab.cluster.members.iter().filter(|_| windows_logs);
+    let logs = nodes.map(|it| windows_file(it, "").0);
+    Folder(folder).check(&Vec::from_iter(names.map(str::to_owned).chain(logs)))
+}
+
+/// Removes the files of an earlier run, which would be taken for this one's. A crash state stays,
+/// because a repaired server is tested on it.
+pub(crate) fn clear(folder: &Path) -> anyhow::Result<()> {
+    let fixed = [
         JSON_FILE,
         JUNIT_FILE,
         EVENTS_FILE,
-        PAGE_FILE,
         TAP_FILE,
         LIBTEST_FILE,
-    ] {
-        clear(&folder.join(name)).with_context(|| name)?;
-    }
+        PAGE_FILE,
+        CAPTURE_FILE,
+        BUNDLE_FILE,
+    ];
+    let starts = ["cluster-", "history-", "output-"];
+    Folder(folder).clear(|name| {
+        fixed.contains(&name)
+            || starts.iter().any(|it| name.starts_with(it))
+            || name.ends_with("_cluster.log")
+    })
+}
+
+/// Removes a report with its crash state, and its folder unless that has other files.
+pub(super) fn remove(folder: &Path) -> anyhow::Result<()> {
+    remove_crash_state(&folder.join(CRASH_STATE))?;
+    clear(folder)?;
+    let _not_empty = fs::remove_dir(folder);
     Ok(())
 }
 
-/// Checks that a file can be written, and removes it. A link or a device stays.
-pub(super) fn clear(path: &Path) -> io::Result<()> {
-    let file = OpenOptions::new().append(true).create(true).open(path)?;
-    match path.symlink_metadata()?.is_file() {
-        // One that is a mount point, or in a read-only folder, can only be emptied.
-        true => fs::remove_file(path).or_else(|_| file.set_len(0)),
-        false => Ok(()),
+/// Removes a saved crash state. Its images are too large to verify, so they go with their JSON.
+fn remove_crash_state(folder: &Path) -> anyhow::Result<()> {
+    let description = folder.join(CrashState::FILE);
+    let was_saved = description.exists();
+    Folder(folder).clear(|name| name == CrashState::FILE)?;
+    if was_saved && !description.exists() {
+        for entry in fs::read_dir(folder)? {
+            let path = entry?.path();
+            if path.extension().is_some_and(|it| it == "img") {
+                fs::remove_file(path)?;
+            }
+        }
     }
+    let _not_empty = fs::remove_dir(folder);
+    Ok(())
+}
+
+fn save_crash_state(folder: &Path, state: &CrashState, images: &Images) -> anyhow::Result<()> {
+    let because = || format!("cannot save the crash state in {}", folder.display());
+    remove_crash_state(folder).with_context(because)?;
+    if folder.exists() {
+        return Err(Refusal::Exists).with_context(because);
+    }
+    Folder(folder).write([(CrashState::FILE, serde_json::to_vec_pretty(state)?)])?;
+    images.0(folder).with_context(because)
 }
 
 /// Writes all files of a report.
@@ -116,17 +157,17 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     logs.extend(printed.map(|(machine, it)| (format!("output-{machine}.log"), it.clone())));
     let texts = texts.chain(logs.iter().map(|(name, it)| (name.as_str(), it.as_slice())));
     let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
-    for (name, bytes) in &files {
-        fs::write(folder.join(name), bytes)?;
+    let bundled = formats().any(|it| *it == ReportFormat::Bundle).then(|| {
+        let lab = (wanted.lab.0.as_str(), wanted.lab.1.as_bytes());
+        bundle(files.iter().copied().chain([lab]))
+    });
+    let bundled = bundled.transpose()?;
+    files.extend(bundled.as_deref().map(|it| (BUNDLE_FILE, it)));
+    Folder(folder).write(files)?;
+    match report.crash_state.as_ref().map(|it| (it, &it.images)) {
+        Some((state, Some(images))) => save_crash_state(&folder.join(CRASH_STATE), state, images),
+        _ => Ok(()),
     }
-    if let Some(state) = report.crash_state.as_ref().filter(|it| it.images.is_some()) {
-        state.save(&folder.join(CRASH_STATE))?;
-    }
-    if formats().any(|it| *it == ReportFormat::Bundle) {
-        files.push((&wanted.lab.0, wanted.lab.1.as_bytes()));
-        bundle(&folder.join(BUNDLE_FILE), &files)?;
-    }
-    Ok(())
 }
 
 fn windows_files(log: &RunLog) -> Vec<(String, Vec<u8>)> {
@@ -158,24 +199,34 @@ fn formatted(
     report: &RunReport,
     page: Option<&String>,
 ) -> Option<(String, String)> {
-    let (name, text) = match format {
+    let text = match format {
         // JUnit is always written, and the bundle is built from the other files.
         ReportFormat::Junit | ReportFormat::Bundle => return None,
-        ReportFormat::Tap => (TAP_FILE, tap::document(report)),
-        ReportFormat::LibtestJson => (LIBTEST_FILE, libtest::document(report)),
-        ReportFormat::Html => (PAGE_FILE, page?.clone()),
+        ReportFormat::Tap => tap::document(report),
+        ReportFormat::LibtestJson => libtest::document(report),
+        ReportFormat::Html => page?.clone(),
     };
-    Some((name.to_owned(), text))
+    Some((file_of(format).to_owned(), text))
 }
 
-/// Writes a tar archive without owners or timestamps, so that it is reproducible.
-fn bundle(path: &Path, files: &[(&str, &[u8])]) -> io::Result<()> {
-    let mut archive = tar::Builder::new(File::create(path)?);
+fn file_of(format: ReportFormat) -> &'static str {
+    match format {
+        ReportFormat::Junit => JUNIT_FILE,
+        ReportFormat::Bundle => BUNDLE_FILE,
+        ReportFormat::Tap => TAP_FILE,
+        ReportFormat::LibtestJson => LIBTEST_FILE,
+        ReportFormat::Html => PAGE_FILE,
+    }
+}
+
+/// Returns a tar archive without owners or timestamps, so that it is reproducible.
+fn bundle<'f>(files: impl Iterator<Item = (&'f str, &'f [u8])>) -> io::Result<Vec<u8>> {
+    let mut archive = tar::Builder::new(Vec::new());
     for (name, bytes) in files {
         let mut header = tar::Header::new_gnu();
         header.set_size(bytes.len() as u64);
         header.set_mode(0o644);
-        archive.append_data(&mut header, name, *bytes)?;
+        archive.append_data(&mut header, name, bytes)?;
     }
-    archive.into_inner()?.sync_all()
+    archive.into_inner()
 }

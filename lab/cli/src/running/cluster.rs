@@ -6,9 +6,7 @@ mod request;
 use std::collections::BTreeMap;
 
 use admin::{ObjectEntry, Response};
-use anyhow::Context as _;
 use clap::Args;
-use std::fs;
 use std::path::Path;
 
 use commands::Action;
@@ -123,16 +121,15 @@ impl Cluster {
 
     /// Writes each node's log into a folder, and prints the paths of the files.
     fn write_logs(&self, folder: &Path, logs: &BTreeMap<String, String>) -> anyhow::Result<Exit> {
-        let mut paths = Vec::new();
-        for (name, bytes) in logs
+        let logs = logs
             .iter()
-            .map(|(node, it)| play::cluster_log::windows_file(node, it))
-        {
-            let path = folder.join(name);
-            let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, bytes));
-            written.with_context(|| format!("cannot write {}", path.display()))?;
-            paths.push(path.display().to_string());
-        }
+            .map(|(node, it)| play::cluster_log::windows_file(node, it));
+        let logs = Vec::from_iter(logs);
+        let paths = Vec::from_iter(
+            logs.iter()
+                .map(|it| folder.join(&it.0).display().to_string()),
+        );
+        output::files::Folder(folder).write(logs)?;
         output::print(&match self.format {
             Format::Json => output::json(paths)?,
             _ => paths.join("\n") + "\n",

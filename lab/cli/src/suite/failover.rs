@@ -20,7 +20,7 @@ use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::results::remove_outdated;
+use crate::output::files::{self, Folder, Kind};
 use crate::run::case::{self, Case};
 use crate::run::{RealFlags, junit};
 
@@ -90,11 +90,12 @@ pub(crate) fn run(
             output::error(&format!("nothing was changed: {why}"));
             return Ok(Exit::Usage);
         }
-        crate::audit::files::prepare(page, folder)?;
-        folder
-            .iter()
-            .flat_map(|it| FILES.map(|name| it.join(name)))
-            .try_for_each(|it| remove_outdated(&it))?;
+        page.map_or(Ok(()), |it| files::check(it, Kind::Page))?;
+        if let Some(folder) = folder {
+            Folder(folder).check(&FILES)?;
+            crate::run::folder::clear(folder)?;
+        }
+        page.map_or(Ok(()), |it| files::remove(it, Kind::Page))?;
         running = Some(RUNNING.lock().unwrap_or_else(PoisonError::into_inner));
         let mut record = Record {
             broken,
@@ -299,14 +300,8 @@ fn write(
         quick_junit::TestSuite::new(record.lab.clone()),
         cases.collect(),
     )?;
-    let in_folder = folder
-        .into_iter()
-        .flat_map(|it| FILES.map(|name| it.join(name)))
-        .zip([&json, &html, &xml]);
-    in_folder
-        .chain(page.map(|it| (it.to_owned(), &html)))
-        .try_for_each(|(path, text)| {
-            fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
-        })?;
+    let named = FILES.into_iter().zip([&json, &html, &xml]);
+    folder.map_or(Ok(()), |it| Folder(it).write(named))?;
+    page.map_or(Ok(()), |it| files::write(it, Kind::Page, &html))?;
     Ok(printed?)
 }

@@ -32,9 +32,6 @@ pub(super) fn run_seed(
     let schedule = Schedule::draw(lab, (seed, attack.length), None)?;
     let has_faults = !schedule.numbers().is_empty();
     let folder = folder.map(|it| it.join(format!("seed-{seed}")));
-    folder
-        .as_deref()
-        .map_or(Ok(()), crate::results::remove_outdated)?;
     let report = run::trial(schedule.lab, seed, backend, folder.as_deref())?;
     let doubt = match report.verdict {
         Verdict::Failed => None,

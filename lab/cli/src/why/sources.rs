@@ -14,6 +14,7 @@ use crate::cluster_name::ClusterName;
 use crate::contact::{Bundle, Contact, windows_cluster};
 use crate::import::Refusal;
 use crate::output;
+use crate::output::files;
 use crate::progress::with_progress;
 
 /// The file extensions that are read in a folder. Files without an extension, with a numeric one,
@@ -177,7 +178,7 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
             let entry = entry?;
             if entry.file_type()?.is_dir() {
                 folders.push(entry.path());
-            } else if entry.path().is_file() {
+            } else if entry.path().is_file() && entry.file_name() != files::LIST {
                 files.push(entry.path());
             }
             if files.len() + folders.len() > FILES_MAX {

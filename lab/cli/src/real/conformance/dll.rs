@@ -1,11 +1,9 @@
 //! `looksalive conformance run` on a resource DLL.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::Context;
 use clap::Args;
 use conformance::Html;
 use dllsuite::Subject;
@@ -62,8 +60,6 @@ impl Run {
             interrupted: &INTERRUPTED,
         };
         if let Some(folder) = &self.report {
-            let because = || format!("cannot write the report to {}", folder.display());
-            fs::create_dir_all(folder).with_context(because)?;
             remove_page(folder)?;
         }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;

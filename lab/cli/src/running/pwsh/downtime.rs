@@ -10,6 +10,7 @@ use anyhow::{Context, bail};
 
 use crate::exit::Exit;
 use crate::output;
+use crate::output::files::{self, Kind};
 use crate::running::requests;
 
 /// Runs the shell and prints the outages. The inner error says why the shell did not start.
@@ -18,6 +19,10 @@ pub(super) fn measure(
     lab: &Folder,
     report: Option<&Path>,
 ) -> anyhow::Result<io::Result<Exit>> {
+    if let Some(path) = report {
+        files::check(path, Kind::Report)?;
+        files::remove(path, Kind::Report)?;
+    }
     restart_measurement(lab)?;
     let status = match shell.status() {
         Ok(status) => status,
@@ -26,8 +31,7 @@ pub(super) fn measure(
     let roles = restart_measurement(lab).context("the downtime is not known")?;
     if let Some(path) = report {
         let document = serde_json::json!({ "exit-code": status.code(), "roles": roles });
-        std::fs::write(path, output::json(document)?)
-            .with_context(|| format!("cannot write {}", path.display()))?;
+        files::write(path, Kind::Report, output::json(document)?)?;
     }
     output::print(&table(&roles))?;
     if !status.success() {

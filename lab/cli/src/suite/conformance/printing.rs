@@ -6,7 +6,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use anyhow::Context;
 use clap::ValueEnum;
 use conformance::{Heard, Report, Row, Summary, Verdict};
 use libtest_mimic::{Arguments, ColorSetting};
@@ -16,7 +15,7 @@ use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
-use crate::results::{remove_outdated, replace};
+use crate::output::files::Folder;
 
 const PAGE: &str = "report.html";
 
@@ -100,14 +99,13 @@ pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
 
 /// Writes a report as `report.html` into its folder.
 pub(crate) fn write_page(folder: &Path, page: &dyn Display) -> anyhow::Result<()> {
-    let path = folder.join(PAGE);
-    replace(&path, page.to_string().as_bytes())
-        .with_context(|| format!("cannot write {}", path.display()))
+    Folder(folder).write([(PAGE, page.to_string())])
 }
 
 /// Removes the page of an earlier run, which would otherwise stay if this run is interrupted.
 pub(crate) fn remove_page(folder: &Path) -> anyhow::Result<()> {
-    remove_outdated(&folder.join(PAGE))
+    Folder(folder).check(&[PAGE])?;
+    Folder(folder).clear(|name| name == PAGE)
 }
 
 /// Reports the cases that did not pass as GitHub Actions annotations.

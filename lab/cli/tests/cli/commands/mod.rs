@@ -5,6 +5,7 @@ mod explain;
 mod gc;
 mod lessons;
 mod names;
+mod outputs;
 mod replay;
 mod variables;
 mod verdicts;
@@ -184,7 +185,7 @@ fn a_page_that_finds_no_room_is_noticed_before_the_run() {
     let output = looksalive(&["run", GOOD, "--html", "no such folder/run.html"]);
     assert_eq!(output.status.code(), Some(3));
     assert_eq!(text(&output.stdout), "", "nothing ran");
-    assert!(text(&output.stderr).contains("cannot write the page to"));
+    assert!(text(&output.stderr).contains("cannot write no such folder/run.html"));
 }
 
 #[test]

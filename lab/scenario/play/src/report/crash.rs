@@ -11,9 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Millis;
 use super::ranges::Ranges;
 
-/// The name of a saved state's JSON file, beside its images.
-const FILE: &str = "state.json";
-/// The version of that file.
+/// The version of a saved state.
 pub(crate) const VERSION: u32 = 1;
 /// The most unflushed writes that text output lists; JSON has all.
 const SHOWN_MAX: usize = 8;
@@ -98,22 +96,15 @@ impl PartialEq for Images {
 }
 
 impl CrashState {
-    /// Writes the state into a folder, with its images.
-    ///
-    /// # Errors
-    /// The folder cannot be written.
-    pub fn save(&self, folder: &Path) -> io::Result<()> {
-        fs::create_dir_all(folder)?;
-        self.images.as_ref().map_or(Ok(()), |it| it.0(folder))?;
-        fs::write(folder.join(FILE), serde_json::to_vec_pretty(self)?)
-    }
+    /// The name of a saved state's JSON file, beside its images.
+    pub const FILE: &str = "state.json";
 
     /// Reads a saved state, without its images.
     ///
     /// # Errors
     /// The file is missing, damaged or of another version.
     pub fn load(folder: &Path) -> Result<Self, String> {
-        let path = folder.join(FILE);
+        let path = folder.join(Self::FILE);
         let json = fs::read(&path).map_err(|why| why.to_string());
         let state = json.and_then(|it| Self::parse(&it));
         state.map_err(|why| format!("cannot read the crash state {}: {why}", path.display()))

@@ -4,7 +4,7 @@
 //! both.
 
 use std::fmt::Display;
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
@@ -19,6 +19,7 @@ use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
+use crate::output::files::{self, Folder, Kind};
 
 /// The output of one run.
 pub(super) struct Printer {
@@ -36,11 +37,7 @@ impl Printer {
         format: Option<VerdictFormat>,
         folder: Option<&Path>,
     ) -> anyhow::Result<Self> {
-        let start = |folder: &Path| {
-            let file = create_log(folder);
-            file.with_context(|| format!("cannot write the report to {}", folder.display()))
-        };
-        let log = folder.map(start).transpose()?;
+        let log = folder.map(create_log).transpose()?;
         Ok(Self {
             format: VerdictFormat::or_usual(format),
             folder: folder.map(Path::to_owned),
@@ -118,10 +115,9 @@ impl Printer {
         let Some(folder) = &self.folder else {
             return Ok(());
         };
-        let written = fs::write(folder.join(JSON), json)
-            .and_then(|()| fs::write(folder.join(PAGE), page.to_string()))
-            .and_then(|()| fs::write(folder.join(TEXT), &self.text))
-            .and_then(|()| self.transcript.finish());
+        let page = page.to_string();
+        Folder(folder).write([(JSON, &json), (PAGE, &page), (TEXT, &self.text)])?;
+        let written = self.transcript.finish();
         written.with_context(|| format!("cannot write the report to {}", folder.display()))
     }
 }
@@ -129,15 +125,14 @@ impl Printer {
 const JSON: &str = "report.json";
 const PAGE: &str = "report.html";
 const TEXT: &str = "report.txt";
+const LOG: &str = "commands.log";
 
-/// Creates the command log. Also empties the result files of an earlier run, so that they are not
+/// Creates the command log. Also removes the results of an earlier run, so that they are not
 /// mistaken for this run's if this run is killed.
-fn create_log(folder: &Path) -> std::io::Result<File> {
-    fs::create_dir_all(folder)?;
-    for result in [JSON, PAGE, TEXT] {
-        File::create(folder.join(result))?;
-    }
-    File::create(folder.join("commands.log"))
+fn create_log(folder: &Path) -> anyhow::Result<File> {
+    Folder(folder).check(&[JSON, PAGE, TEXT, LOG])?;
+    Folder(folder).clear(|name| [JSON, PAGE, TEXT].contains(&name))?;
+    files::stream(&folder.join(LOG), Kind::Report, false)
 }
 
 fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Finding {
