@@ -41,6 +41,27 @@ it 'restarts the node of a shell that reads its commands from standard input' {
 it 'restarts a node when another program starts shutdown' {
     restarts n2 { Invoke-Command n2 { sh -c 'shutdown -r now' } }
 }
+it 'has the stand-in in place of every program that stops this computer' {
+    $standIn = Get-Content -Raw "$env:LOOKSALIVE_MODULES/LabWindows/program.sh"
+    $names = 'shutdown', 'reboot', 'poweroff', 'halt', 'systemctl', 'init', 'telinit'
+    $real = '/sbin', '/usr/sbin', '/bin', '/usr/bin' | ForEach-Object -Parallel {
+        foreach ($name in $using:names) {
+            if ((Test-Path "$_/$name") -and (Get-Content -Raw "$_/$name") -ne $using:standIn) {
+                "$_/$name"
+            }
+        }
+    }
+    same "$real" ''
+}
+it 'does not start a shell that it cannot protect, unless it is told to' {
+    $without = 'echo 0 >/proc/sys/user/max_user_namespaces; ' +
+        'exec setpriv --bounding-set=-all --inh-caps=-all "$LOOKSALIVE" pwsh "$@" -- -c "exit 7"'
+    $codes = foreach ($flag in '--node=n1', '--unprotected') {
+        unshare --user --map-root-user sh -c $without sh $flag 2>$null
+        $LASTEXITCODE
+    }
+    same "$codes" '3 7'
+}
 it 'has our Restart-Computer in a job' {
     same (Start-Job { (Get-Command Restart-Computer).Source } | Receive-Job -Wait) LabWindows
 }

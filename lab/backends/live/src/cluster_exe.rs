@@ -29,15 +29,32 @@ pub fn install(program: &Path, below: &Path) -> io::Result<PathBuf> {
     Ok(directory)
 }
 
-/// Adds cluster.exe to the PATH of a command that runs on a node of backend `local`, and sets the
-/// environment variables that cluster.exe needs.
+/// Returns a directory for the PATH in which `reboot` and its like refuse to act: a machine of
+/// backend `local` would get the programs of this computer.
+fn refusals(below: &Path) -> io::Result<PathBuf> {
+    let script = "#!/bin/sh\necho \"${0##*/} would act on the real computer; use the fault \
+                  reboot or shut-down\" >&2\nexit 1\n";
+    let directory = below.join("commands").join("power");
+    fs::create_dir_all(&directory)?;
+    for name in ["halt", "poweroff", "reboot", "shutdown"] {
+        match platform::create_script(&directory.join(name), script) {
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(directory)
+}
+
+/// Adds cluster.exe and [`refusals`] to the PATH of a command that runs on a machine of backend
+/// `local`, and sets the environment variables that cluster.exe needs.
 ///
 /// # Errors
 /// As [`install`].
 pub fn provide(launch: &mut Launch, program: &Path, lab: &LabFolder, node: &str) -> io::Result<()> {
     let path = launch.environment.entry("PATH".to_owned());
     let path = path.or_insert_with(|| env::var("PATH").unwrap_or_default());
-    *path += &format!(":{}", install(program, lab.path())?.display());
+    let (first, last) = (refusals(lab.path())?, install(program, lab.path())?);
+    *path = format!("{}:{path}:{}", first.display(), last.display());
     for (name, value) in lab.environment(node) {
         launch.environment.entry(name).or_insert(value);
     }

@@ -1,5 +1,5 @@
-//! The Linux namespaces in which a PowerShell session has the host name of its node and resolves
-//! the names of labs.
+//! The Linux namespaces in which a PowerShell session has the host name of its node, resolves the
+//! names of labs, and cannot restart this computer.
 //!
 //! Our PowerShell module, not this code, fills the hosts file, because labs and roles come and go
 //! while a script runs.
@@ -10,9 +10,8 @@ use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
 use anyhow::Context;
-use rhs::launch::names;
+use rhs::launch::{names, power};
 
-use crate::output;
 use crate::running::pwsh::{first_in, module};
 
 /// The environment variable that gives the PowerShell module the folder passed to [`names::enter`];
@@ -21,11 +20,17 @@ const FOLDER: &str = "LOOKSALIVE_NAMES";
 
 /// Enters the namespaces; this is all that `--try-namespaces` does.
 pub(crate) fn attempt(modules: &Path, node: Option<&str>) -> io::Result<()> {
-    names::enter(&modules.join("names"), node)
+    names::enter(&modules.join("names"), node)?;
+    power::withdraw(&modules.join(module::PROGRAMS).join("shutdown"))
 }
 
-/// Moves this process, which is about to become `shell`, into namespaces, or warns that it cannot.
-fn enter(shell: &mut Command, modules: &Path, node: Option<&str>) -> anyhow::Result<()> {
+/// Moves this process, which is about to become `shell`, into namespaces. The inner error says why
+/// this computer allows none.
+pub(crate) fn protect(
+    shell: &mut Command,
+    modules: &Path,
+    node: Option<&str>,
+) -> anyhow::Result<Result<(), String>> {
     let folder = modules.join("names");
     fs::create_dir_all(&folder)?;
     // A failure may leave a process without its user id, so try in a child process first.
@@ -33,33 +38,24 @@ fn enter(shell: &mut Command, modules: &Path, node: Option<&str>) -> anyhow::Res
     trial.args(["pwsh", "--try-namespaces"]);
     let trial = trial.stdin(Stdio::null()).output()?;
     if !trial.status.success() {
-        output::error(&format!(
-            "warning: {}. .NET and programs see the name of this computer and cannot resolve the \
-             names of the lab; allow user namespaces, or accept that with --no-namespaces",
-            String::from_utf8_lossy(&trial.stderr).trim_end()
-        ));
-        return Ok(());
+        let why = String::from_utf8_lossy(&trial.stderr);
+        return Ok(Err(format!(
+            "the shell needs user namespaces ({})",
+            why.trim_end()
+        )));
     }
-    attempt(modules, node).context("cannot give the shell the name of its node")?;
+    attempt(modules, node).context("cannot give the shell its namespaces")?;
     // Without RESOLV_MULTI, glibc finds only the first address of a name.
     shell.env(FOLDER, folder).env("RESOLV_MULTI", "on");
-    Ok(())
+    Ok(Ok(()))
 }
 
-/// Gives a shell the stand-ins for Windows' programs and, with `has_namespaces`, the lab's names.
-pub(crate) fn prepare(
-    shell: &mut Command,
-    modules: &Path,
-    node: Option<&str>,
-    has_namespaces: bool,
-) -> anyhow::Result<()> {
+/// Gives a shell the stand-ins for Windows' programs.
+pub(crate) fn prepare(shell: &mut Command, modules: &Path) -> anyhow::Result<()> {
     let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
     path.push(":");
     path.push(lab::cluster_exe::install(&env::current_exe()?, modules)?);
-    shell.env("PATH", path);
-    if has_namespaces {
-        enter(shell, modules, node)?;
-    }
+    shell.env("PATH", path).env("LOOKSALIVE_MODULES", modules);
     Ok(())
 }
 

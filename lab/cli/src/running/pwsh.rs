@@ -7,7 +7,7 @@ pub(crate) mod module;
 use std::env;
 use std::io::{self, Write};
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use admin::{MachineState, Status};
@@ -32,7 +32,12 @@ pub(crate) struct Pwsh {
     /// Print the folder of the module, for `Import-Module` in a shell of your own
     #[arg(long, conflicts_with_all = ["lab", "node", "arguments"])]
     path: bool,
-    /// Keep the host name and the name resolution of this computer, for a script that needs sudo
+    /// Start even where a script could restart this computer: on Windows, and on a Linux that
+    /// allows no namespaces
+    #[arg(long)]
+    unprotected: bool,
+    /// Keep the host name and the name resolution of this computer, for a script that needs sudo;
+    /// the shell is then --unprotected
     #[arg(long)]
     no_namespaces: bool,
     /// When the shell has ended, print how long each role was down; exit with 1 if one still is
@@ -99,12 +104,10 @@ impl Pwsh {
             shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
             host_name = Some(node);
         }
-        system::prepare(
-            &mut shell,
-            &modules,
-            host_name.as_deref(),
-            !self.no_namespaces,
-        )?;
+        system::prepare(&mut shell, &modules)?;
+        if !self.protect(&mut shell, &modules, host_name.as_deref())? {
+            return Ok(Exit::NotBuilt);
+        }
         let first = modules.join("LabWindows/shell.ps1");
         let started = arguments::with(&first.to_string_lossy(), &self.arguments);
         if let Some(script) = &started.script {
@@ -119,6 +122,27 @@ impl Pwsh {
         }
         shell.args(started.arguments);
         self.start(shell, folder.as_ref())
+    }
+
+    /// Keeps the shell from this computer's power, if possible. Returns whether it may start.
+    fn protect(
+        &self,
+        shell: &mut Command,
+        modules: &Path,
+        node: Option<&str>,
+    ) -> anyhow::Result<bool> {
+        if self.no_namespaces {
+            return Ok(true);
+        }
+        let Err(why) = system::protect(shell, modules, node)? else {
+            return Ok(true);
+        };
+        let danger = format!("a script can restart or shut down this computer: {why}");
+        output::error(&match self.unprotected {
+            true => format!("warning: {danger}"),
+            false => format!("{danger}. Add --unprotected to start the shell anyway"),
+        });
+        Ok(self.unprotected)
     }
 
     fn start(&self, mut shell: Command, lab: Option<&Folder>) -> anyhow::Result<Exit> {
@@ -156,10 +180,7 @@ fn windows(shown: &Status) -> Option<String> {
 }
 
 /// Returns the search path in `variable` with `folder` prepended.
-pub(crate) fn first_in(
-    variable: &str,
-    folder: &std::path::Path,
-) -> anyhow::Result<std::ffi::OsString> {
+pub(crate) fn first_in(variable: &str, folder: &Path) -> anyhow::Result<std::ffi::OsString> {
     let others = env::var_os(variable).unwrap_or_default();
     let others: Vec<_> = env::split_paths(&others).collect();
     Ok(env::join_paths(

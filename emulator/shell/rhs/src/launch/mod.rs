@@ -11,6 +11,7 @@ pub mod mount_table;
 pub mod mounts;
 pub mod names;
 pub mod overlay;
+pub mod power;
 pub mod remote;
 pub mod shutdown;
 mod streams;

@@ -111,13 +111,18 @@ pub(crate) mod shell {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// Limits the shell to the cluster's cmdlets; the rest of it is the real computer's.
-    pub(crate) fn prepare(
-        shell: &mut Command,
+    pub(crate) fn protect(
+        _: &mut Command,
         _: &Path,
         _: Option<&str>,
-        _: bool,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Result<(), String>> {
+        Ok(Err(
+            "only the program for Linux, also in WSL 2, can prevent that".to_owned(),
+        ))
+    }
+
+    /// Limits the shell to the cluster's cmdlets; the rest of it is the real computer's.
+    pub(crate) fn prepare(shell: &mut Command, _: &Path) -> anyhow::Result<()> {
         shell.env("LOOKSALIVE_CLUSTER_ONLY", "1");
         // Ctrl-C is for the shell.
         Ok(ctrlc::set_handler(|| {})?)
