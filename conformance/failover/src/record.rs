@@ -301,6 +301,7 @@ impl Record {
     pub(crate) fn hide_secrets(&mut self, binding: &Binding) {
         let mut texts = Vec::from_iter(self.problems.iter_mut().chain(&mut self.warnings));
         for RecordedStep { step, reasons, .. } in &mut self.steps {
+            step.text = file::secrets::cut_at_arguments(&step.text);
             texts.push(&mut step.text);
             texts.extend(
                 reasons

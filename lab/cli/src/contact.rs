@@ -101,13 +101,16 @@ impl Contact {
         if std::mem::replace(&mut self.has_begun, true) {
             return Ok(());
         }
-        transcript::start(match &self.folder {
-            Some(folder) => {
-                Folder(folder).check(&[TRANSCRIPT])?;
-                files::stream(&folder.join(TRANSCRIPT), Kind::Report, true)?
-            }
-            None => tempfile::tempfile().context("cannot create a temporary file")?,
-        });
+        transcript::start(
+            match &self.folder {
+                Some(folder) => {
+                    Folder(folder).check(&[TRANSCRIPT])?;
+                    files::stream(&folder.join(TRANSCRIPT), Kind::Report, true)?
+                }
+                None => tempfile::tempfile().context("cannot create a temporary file")?,
+            },
+            output::secrets::hide,
+        );
         Ok(())
     }
 

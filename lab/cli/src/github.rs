@@ -61,7 +61,7 @@ pub(crate) fn tell(findings: &[Finding], title: &str, text: &str) -> anyhow::Res
 
 fn append(path: &Path, text: &str) -> io::Result<()> {
     let mut file = File::options().append(true).create(true).open(path)?;
-    file.write_all(text.as_bytes())
+    file.write_all(output::secrets::hide(text).as_bytes())
 }
 
 fn annotation(finding: &Finding, here: &Path, root: &Path) -> String {

@@ -3,6 +3,7 @@
 
 pub(crate) mod files;
 mod origin;
+pub(crate) mod secrets;
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
@@ -17,7 +18,7 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
     let mut stdout = io::stdout().lock();
     ignore_closed_pipe(
         stdout
-            .write_all(text.as_bytes())
+            .write_all(secrets::hide(text).as_bytes())
             .and_then(|()| stdout.flush()),
     )
 }
@@ -29,7 +30,8 @@ pub(crate) fn print_text(text: &str) -> io::Result<()> {
 
 fn fitted(text: &str, terminal: Option<(Width, Height)>) -> Cow<'_, str> {
     terminal.map_or(text.into(), |(width, _)| {
-        crate::wrapping::wrap(text, width.0.into()).into()
+        // A secret that is broken over two lines would not be found later.
+        crate::wrapping::wrap(&secrets::hide(text), width.0.into()).into()
     })
 }
 
@@ -51,7 +53,9 @@ pub(crate) fn json_line(document: &serde_json::Value) {
 /// Writes text to standard error as it is.
 pub(crate) fn error_text(text: &str) {
     // An error here could not be reported anywhere.
-    let _ = io::stderr().lock().write_all(text.as_bytes());
+    let _ = io::stderr()
+        .lock()
+        .write_all(secrets::hide(text).as_bytes());
 }
 
 /// Writes the errors and warnings of a lab file to standard error.

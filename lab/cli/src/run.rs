@@ -185,6 +185,7 @@ impl Run {
     }
 
     fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
+        output::secrets::keep_of(&lab);
         let folder = self.report.as_deref();
         if let Some(folder) = folder {
             folder::check(folder, &lab, self.windows_logs)?;

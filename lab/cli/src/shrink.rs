@@ -76,10 +76,12 @@ impl Shrink {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
-            Some(path) => match check::load_with(path, &self.variables) {
-                Some(lab) => Some(lab),
-                None => return Ok(Exit::Usage),
-            },
+            Some(path) => {
+                match check::load_with(path, &self.variables).inspect(output::secrets::keep_of) {
+                    Some(lab) => Some(lab),
+                    None => return Ok(Exit::Usage),
+                }
+            }
         };
         let live = lab
             .as_ref()
@@ -217,7 +219,7 @@ impl Shrink {
 /// Writes a plan as a lab file.
 pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
     let text = plan.to_lab_file().map_err(anyhow::Error::msg)?;
-    files::write(path, Kind::Lab, text)?;
+    files::write(path, Kind::Lab, file::secrets::redacted(&text).text)?;
     output::error(&format!("saved as {}", path.display()));
     Ok(())
 }
@@ -249,7 +251,7 @@ pub(crate) fn command(
     let name = file.map(|it| it.display().to_string());
     let file: String = name
         .into_iter()
-        .chain(variables.arguments())
+        .chain(variables.shown())
         .map(|it| quoted(it) + " ")
         .collect();
     format!(

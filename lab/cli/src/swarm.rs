@@ -109,7 +109,7 @@ impl Attack {
     pub(crate) fn argv(&self, file: Option<&Path>) -> Vec<String> {
         let mut argv = vec!["swarm".to_owned()];
         argv.extend(file.map(|it| it.display().to_string()));
-        argv.extend(self.variables.arguments());
+        argv.extend(self.variables.shown());
         let (seeds, first) = (self.seeds.to_string(), self.first_seed.to_string());
         argv.extend(["--seeds", &seeds, "--first-seed", &first].map(str::to_owned));
         argv.extend(self.options());
@@ -158,7 +158,9 @@ impl Swarm {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.attack.file {
             None => None,
-            Some(path) => match check::load_with(path, &self.attack.variables) {
+            Some(path) => match check::load_with(path, &self.attack.variables)
+                .inspect(output::secrets::keep_of)
+            {
                 Some(lab) => Some(lab),
                 None => return Ok(Exit::Usage),
             },

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use file::Overrides;
+use file::secrets::{HIDDEN, is_secret};
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Variables {
@@ -16,12 +17,32 @@ impl Variables {
         self.assignments.iter().cloned().collect()
     }
 
-    /// Returns the arguments that pass the same values to another command.
+    /// Returns the arguments that pass the same values to another process.
+    #[cfg(feature = "suite")]
     pub(crate) fn arguments(&self) -> Vec<String> {
-        let all = self.overrides().into_iter();
-        all.map(|(name, value)| format!("--var={name}={value}"))
+        self.overrides()
+            .iter()
+            .map(|(name, value)| argument(name, value))
             .collect()
     }
+
+    /// Drops the secrets, for a command whose lab file has their values.
+    #[cfg(live)]
+    pub(crate) fn drop_secrets(&mut self) {
+        self.assignments.retain(|it| !is_secret(&it.0));
+    }
+
+    /// Returns the arguments for a command that is printed or stored, without secrets.
+    pub(crate) fn shown(&self) -> Vec<String> {
+        let shown = |(name, value): (&String, &String)| {
+            argument(name, if is_secret(name) { HIDDEN } else { value })
+        };
+        self.overrides().iter().map(shown).collect()
+    }
+}
+
+fn argument(name: &str, value: &str) -> String {
+    format!("--var={name}={value}")
 }
 
 /// Makes `--var` need the argument `file`, for commands in which that is optional.

@@ -16,7 +16,8 @@ const HINT: &str = "  # This is what came of it. Change it to what must be true.
 /// Returns the text of the lab file that repeats a run.
 pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: &Names) -> String {
     // The text has already been parsed, so it is valid YAML.
-    let mut text = file::edit::without_scenario(&lab.text).unwrap_or_default();
+    let mut text =
+        file::edit::without_scenario(&file::secrets::redacted(&lab.text).text).unwrap_or_default();
     let _ = writeln!(text, "scenario:");
     let mut now = 0;
     let done = report.steps.iter();

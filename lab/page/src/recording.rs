@@ -99,7 +99,7 @@ pub struct Card {
     pub level: Option<&'static str>,
     /// Its learning objectives.
     pub objectives: Vec<String>,
-    /// The text of the lab file, from which the run can be repeated.
+    /// The text of the lab file without its secrets, from which the run can be repeated.
     pub text: String,
 }
 
@@ -112,7 +112,7 @@ impl Card {
             title: lab.about.title.clone(),
             level: lab.about.level.map(Level::label),
             objectives: lab.about.objectives.clone(),
-            text: lab.text.clone(),
+            text: file::secrets::redacted(&lab.text).text,
         }
     }
 }

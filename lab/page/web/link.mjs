@@ -43,7 +43,7 @@ const withQuestions = (place, translate) => ({
 /** @type {(run: Run) => Place} */
 function currentPlace({ lab, report, seed }) {
   const { request: { acts, deed, until }, time, frame, sentence, teach, draft, manager } = state;
-  if (manager) return { version: VERSION, lab: manager.lab, ...manager.start, history: manager.history, time };
+  if (manager) return { version: VERSION, lab: lab.text, ...manager.start, history: manager.history, time };
   const place = {
     version: VERSION, time, at: frame, stop: sentence, trace: report?.trace, seed, acts, deed, until, teach,
     build: Boolean(draft),

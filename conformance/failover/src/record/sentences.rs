@@ -8,6 +8,7 @@ use file::model::{
     NodeClaim, NodeFault, Partition, ResourceFault, Selector, Sides, Step, StepKind, WitnessState,
 };
 use file::position::Position;
+use file::secrets::{cut_at_arguments, program_of};
 use file::span_text;
 use play::report::{self, StepType};
 use remote::scenario::Binding;
@@ -23,7 +24,7 @@ pub(super) fn of(binding: &Binding, rows: &[report::Step]) -> Vec<String> {
     queues.values_mut().for_each(|it| it.reverse());
     let sentence = |row: &report::Step| {
         let own = queues.get_mut(&(row.line, row.column, row.step.label()));
-        let text = binding.hide_secrets(&row.text);
+        let text = binding.hide_secrets(&cut_at_arguments(&row.text));
         own.and_then(Vec::pop)
             .flatten()
             .unwrap_or_else(|| match row.step {
@@ -40,10 +41,10 @@ pub(super) fn of(binding: &Binding, rows: &[report::Step]) -> Vec<String> {
 fn add(steps: &[Step], binding: &Binding, queues: &mut Queues) {
     for step in steps.iter().filter(|it| it.backends == Backends::All) {
         let mut push = |at: Position, kind: StepType, text: Option<String>| {
-            let means = step
-                .by
-                .as_ref()
-                .map(|it| format!(", by `{}`", binding.hide_secrets(&it.text)));
+            let means = step.by.as_ref().map(|it| match it.is_command {
+                true => format!(", by {}", command(&it.text, at)),
+                false => format!(", by `{}`", binding.hide_secrets(&it.text)),
+            });
             let text = text.map(|it| it + &means.unwrap_or_default());
             queues
                 .entry((at.line, at.column, kind.label()))
@@ -51,7 +52,7 @@ fn add(steps: &[Step], binding: &Binding, queues: &mut Queues) {
                 .push(text);
         };
         match &step.kind {
-            StepKind::Do(it, _) => push(step.position, StepType::Do, action(it, binding)),
+            StepKind::Do(it, _) => push(step.position, StepType::Do, action(it, step.position)),
             StepKind::Fault(it) => push(it.position, StepType::Fault, fault(it)),
             StepKind::Run(time) => {
                 push(
@@ -74,12 +75,24 @@ fn add(steps: &[Step], binding: &Binding, queues: &mut Queues) {
     }
 }
 
-fn action(action: &Action, binding: &Binding) -> Option<String> {
+/// Names a command of the user's without its arguments, any of which may be a password.
+fn command(line: &str, at: Position) -> String {
+    format!("`{}` (line {})", program_of(line), at.line)
+}
+
+fn action(action: &Action, at: Position) -> Option<String> {
     let (operation, chosen) = match action {
         Action::Heal => return Some("End all faults".to_owned()),
-        Action::Exec { nodes, command, .. } => {
-            let command = binding.hide_secrets(command);
-            return Some(format!("Run `{command}` on {}", names(nodes, "node")));
+        Action::Exec {
+            nodes,
+            command: line,
+            ..
+        } => {
+            return Some(format!(
+                "Run {} on {}",
+                command(line, at),
+                names(nodes, "node")
+            ));
         }
         Action::Operation(it) => (it.clone(), None),
         Action::Selected {

@@ -9,9 +9,9 @@ use crate::surprise::Surprise;
 #[test]
 fn a_record_has_no_password_of_the_users_commands() {
     let steps = [
-        "{ do: exec, node: n1, command: tool -Password sesame }",
-        "expect: { exec: tool --token sesame, node: n1 }",
-        "{ do: move, role: db, to: n2, by: { command: mover pwd=sesame } }",
+        "{ do: exec, node: n1, command: tool -P sesame }",
+        "expect: { exec: X=sesame tool me:sesame@db, node: n1 }",
+        "{ do: move, role: db, to: n2, by: { command: mover sesame } }",
     ];
     let record = trial(&[DB], &steps, &[]).run().record.unwrap().unwrap();
     let json = serde_json::to_string(&record).unwrap();
@@ -19,13 +19,10 @@ fn a_record_has_no_password_of_the_users_commands() {
         assert!(!text.contains("sesame"), "{text}");
     }
     assert!(
-        json.contains("Run `tool -Password <hidden>` on n1."),
+        json.contains("Run `tool` (line ") && json.contains("exec: tool …"),
         "{json}"
     );
-    assert!(
-        json.contains("Move db to n2, by `mover pwd=<hidden>`."),
-        "{json}"
-    );
+    assert!(json.contains("Move db to n2, by `mover` (line "), "{json}");
 }
 
 #[test]

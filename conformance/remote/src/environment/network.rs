@@ -104,7 +104,17 @@ impl Environment for Network {
     fn send(&self, node: &str, channel: Channel, request: Request<'_>) -> Result<(), String> {
         if let Some(session) = session(channel) {
             let command = self.command(request)?;
-            self.sessions.lock().link(node, session)?.send(&command);
+            let name = match request {
+                Request::Line(line) => file::secrets::program_of(line),
+                Request::Operation(RemoteOperation::Manual(it)) => {
+                    file::secrets::program_of(&it.text)
+                }
+                _ => &command,
+            };
+            self.sessions
+                .lock()
+                .link(node, session)?
+                .send_as(&command, name);
         } else {
             let hook = self.start_here(node, request)?;
             self.hooks.lock().insert(node.to_owned(), hook);

@@ -147,14 +147,16 @@ impl Subject {
     /// # Errors
     /// The lab cannot be written without its scenario.
     pub fn of_lab(lab: &Lab) -> Result<Self, Error> {
+        // Findings quote the lab, and the simulator needs no secret.
+        let own = file::secrets::redacted(&lab.text).text;
         let text = match lab.scenario.as_slice() {
-            [first] if first.name.as_deref() == Some(SETUP_STEP) => lab.text.clone(),
+            [first] if first.name.as_deref() == Some(SETUP_STEP) => own,
             [first, ..] if first.name.as_deref() == Some(SETUP_STEP) => {
-                file::edit::with_first_step(&lab.text).map_err(Error::Lab)?
+                file::edit::with_first_step(&own).map_err(Error::Lab)?
             }
             _ => {
                 extended(
-                    &lab.text,
+                    &own,
                     &[format!("workload: []\nscenario: [{{ run: {FORMING} }}]\n")],
                 )?
                 .text

@@ -4,12 +4,28 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
 
+use file::secrets::{Masks, is_secret, redacted};
 use plan::{Machine, Plan};
 
 use crate::binds;
 
 /// The largest file. A command's whole environment has to fit into one variable of 128 KiB.
 const BYTES_MAX: usize = 64 << 10;
+
+/// Returns the secrets that the programs of a lab get from outside its file: from `env-files`, and
+/// from the environment of this process. An unreadable file has none, and ends the lab's set-up.
+#[must_use]
+pub fn secrets_outside(plan: &Plan, text: &str) -> Masks {
+    let files = crate::every_machine(plan)
+        .filter_map(|it| environment(plan, it).ok())
+        .flatten();
+    let own = std::env::vars_os().filter(|it| it.0 != "PWD" && it.0 != "OLDPWD");
+    let own = own.filter_map(|it| it.0.into_string().ok().zip(it.1.into_string().ok()));
+    let secret = Vec::from_iter(files.chain(own).filter(|it| is_secret(&it.0)));
+    let mut masks = Masks::default();
+    masks.add(secret.iter().map(|it| it.1.as_str()), &redacted(text).text);
+    masks
+}
 
 /// Returns the variables of a machine: those of its files, overridden by its `env`.
 pub(crate) fn environment(

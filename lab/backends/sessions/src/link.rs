@@ -157,7 +157,12 @@ impl Link {
 
     /// Sends a command without waiting for its answer.
     pub fn send(&mut self, command: &str) {
-        transcript::write(&self.node, "request", &self.secrets.hide(command));
+        self.send_as(command, command);
+    }
+
+    /// Sends a command like [`Self::send`], and writes only its `name` into the transcript.
+    pub fn send_as(&mut self, command: &str, name: &str) {
+        transcript::write(&self.node, "request", &self.secrets.hide(name));
         if self.open == 0 {
             self.silent_since = Instant::now();
         }

@@ -6,17 +6,6 @@
 use file::RealCluster;
 
 const HIDDEN: &str = "<hidden>";
-/// The endings of names whose values are secrets.
-const NAMES: [&str; 8] = [
-    "password",
-    "passwd",
-    "pwd",
-    "secret",
-    "token",
-    "key",
-    "sig",
-    "credential",
-];
 /// The minimum length of a Base64 string that is hidden as a key. The key of a storage account has
 /// 88 characters.
 const KEY_MIN: usize = 40;
@@ -90,7 +79,7 @@ fn hide_values(mut text: &str) -> String {
 /// Returns the separator and the secret that follow `name`, if it is the name of a secret.
 fn value_of<'a>(name: &str, rest: &'a str) -> Option<(&'a str, &'a str)> {
     // `op_key` in Pacemaker's status names a failed operation, and is not a secret.
-    if name == "op_key" || !NAMES.iter().any(|it| name.ends_with(it)) {
+    if name == "op_key" || !file::secrets::is_secret(name) {
         return None;
     }
     let (gap, value) = rest.split_at(rest.find(|it| !" =:'\"\\".contains(it))?);

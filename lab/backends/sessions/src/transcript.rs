@@ -3,6 +3,7 @@
 //! Each line is written at once, so the file is complete however the process ends. Callers remove
 //! secrets first.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, Write};
 
@@ -12,7 +13,10 @@ use parking_lot::Mutex;
 use serde::Serialize;
 
 /// The transcript file. It is global, because the rollback after a signal also writes to it.
-static TRANSCRIPT: Mutex<Option<File>> = Mutex::new(None);
+static TRANSCRIPT: Mutex<Option<(File, Filter)>> = Mutex::new(None);
+
+/// Hides the secrets in a text that only the caller of [`start`] knows.
+pub type Filter = fn(&str) -> Cow<'_, str>;
 
 #[derive(Serialize)]
 struct Line<'a> {
@@ -25,20 +29,20 @@ struct Line<'a> {
 }
 
 /// From now on, appends all traffic with real clusters to this file.
-pub fn start(file: File) {
-    *TRANSCRIPT.lock() = Some(file);
+pub fn start(file: File, filter: Filter) {
+    *TRANSCRIPT.lock() = Some((file, filter));
     write("", "start", &format!("looksalive {}", version::full()));
 }
 
 /// Ends the transcript, and returns its file.
 pub fn finish() -> Option<File> {
-    TRANSCRIPT.lock().take()
+    TRANSCRIPT.lock().take().map(|it| it.0)
 }
 
 /// Appends a line about a node to the transcript. With an empty `node`, the line is about the run.
 pub fn write(node: &str, kind: &str, text: &str) {
     let mut transcript = TRANSCRIPT.lock();
-    let Some(file) = transcript.as_mut() else {
+    let Some((file, filter)) = transcript.as_mut() else {
         return;
     };
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
@@ -46,7 +50,7 @@ pub fn write(node: &str, kind: &str, text: &str) {
         at_ms: since.unwrap_or_default().as_millis(),
         node,
         kind,
-        text,
+        text: &filter(text),
     };
     let line = serde_json::to_string(&line).unwrap_or_default() + "\n";
     // A full disk must not prevent a rollback.

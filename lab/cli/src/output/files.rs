@@ -14,6 +14,7 @@ use tempfile::NamedTempFile;
 
 use super::origin::{self, Checksum};
 pub(crate) use super::origin::{Kind, LIST};
+use super::secrets;
 
 /// The most room that [`check`] tries out on the disk.
 const PROBE_BYTES_MAX: u64 = 16 << 20;
@@ -69,7 +70,7 @@ pub(crate) fn protect(input: &Path) {
     inputs.extend(fs::canonicalize(input));
 }
 
-/// Writes an output.
+/// Writes an output, in which the [`secrets`] of the lab are masked.
 ///
 /// # Errors
 /// A [`Refusal`], or the file cannot be written. An earlier file is then unchanged.
@@ -78,10 +79,14 @@ pub(crate) fn write(
     replaces: impl Into<Replaces>,
     bytes: impl AsRef<[u8]>,
 ) -> anyhow::Result<()> {
-    copy(path, replaces.into(), io::Cursor::new(bytes.as_ref()))
+    copy(
+        path,
+        replaces.into(),
+        io::Cursor::new(secrets::hide_bytes(bytes.as_ref())),
+    )
 }
 
-/// Writes an output like [`write()`], from all of a file.
+/// Writes an output like [`write()`], from all of a file that has no secrets.
 pub(crate) fn copy(path: &Path, replaces: Replaces, from: impl Read + Seek) -> anyhow::Result<()> {
     put(path, replaces, from).with_context(|| cannot_write(path))
 }

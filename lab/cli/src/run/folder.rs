@@ -33,7 +33,7 @@ pub(super) struct Wanted {
     pub(super) page: Option<String>,
     /// The frames of the virtual NICs, if they were recorded.
     pub(super) capture: Option<Vec<u8>>,
-    /// The lab file's name inside `bundle.tar`, and its text.
+    /// The lab file's name inside `bundle.tar`, and its text without secrets.
     pub(super) lab: (String, String),
 }
 
@@ -44,7 +44,10 @@ impl Wanted {
             windows_logs,
             page: None,
             capture: None,
-            lab: (format!("{}.lab.yaml", lab.name), lab.text.clone()),
+            lab: (
+                format!("{}.lab.yaml", lab.name),
+                file::secrets::redacted(&lab.text).text,
+            ),
         }
     }
 }

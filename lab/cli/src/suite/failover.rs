@@ -58,6 +58,7 @@ pub(crate) fn run(
 ) -> anyhow::Result<Exit> {
     let earlier = flags.compare.as_deref().map(read_times).transpose()?;
     let mut running = None;
+    output::secrets::keep_of(lab);
     Contact::during("run", folder, |contact| {
         contact.begin()?;
         let Some(mut cluster) = name.find()? else {
@@ -79,6 +80,8 @@ pub(crate) fn run(
             }
             return Ok(Exit::Good);
         }
+        let plan = file::secrets::without_arguments(&lab.text);
+        output::secrets::keep(plan.masks);
         test.check_clients()
             .map_err(Error::msg)
             .context("nothing was changed")?;
@@ -101,7 +104,7 @@ pub(crate) fn run(
             broken,
             ..play(test, &cluster, contact)?
         };
-        record.circumstances.plan = Secrets::of(&cluster).hide(&lab.text);
+        record.circumstances.plan = Secrets::of(&cluster).hide(&plan.text);
         earlier.iter().for_each(|it| record.compare(it));
         write(&record, format, page, folder)?;
         Ok(match IS_INTERRUPTED.load(Ordering::Relaxed) {
@@ -117,7 +120,11 @@ fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Res
     let mut progress = |it: &Step| {
         if matches!(it.step, StepType::Fault | StepType::Do) {
             began = Instant::now();
-            output::error(&format!("{}: {}", it.place(), secrets.hide(&it.text)));
+            output::error(&format!(
+                "{}: {}",
+                it.place(),
+                secrets.hide(&file::secrets::cut_at_arguments(&it.text))
+            ));
         }
     };
     let mut record = test

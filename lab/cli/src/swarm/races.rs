@@ -45,7 +45,7 @@ fn totals(outcomes: &[RaceOutcome]) -> (usize, usize) {
 /// Returns the command that runs one seed again.
 fn command(attack: &Attack, seed: u64) -> String {
     let file = attack.file.iter().map(|it| it.display().to_string());
-    let argv: Vec<String> = file.chain(attack.variables.arguments()).collect();
+    let argv: Vec<String> = file.chain(attack.variables.shown()).collect();
     let lab = shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default();
     let command = format!("looksalive swarm --races --seeds 1 --first-seed {seed} {lab}");
     command.trim_end().to_owned()

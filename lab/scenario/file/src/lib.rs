@@ -20,6 +20,7 @@ mod resolve;
 pub mod rounds;
 mod rule;
 pub mod schema;
+pub mod secrets;
 pub mod settings;
 mod side_file;
 mod source;

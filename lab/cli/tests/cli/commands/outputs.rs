@@ -200,3 +200,39 @@ fn a_write_that_finds_no_room_leaves_the_earlier_file() {
         assert_eq!(fs::read_dir(desk.0.path()).unwrap().count(), 3, "{line}");
     }
 }
+
+#[test]
+fn no_output_of_the_simulator_has_a_secret() {
+    let desk = Desk::new();
+    let lab = LAB.replace("[lan] }", "[lan], env: { PGPASSWORD: Env.s3cret } }");
+    desk.write(
+        "one.lab.yaml",
+        lab + "vars: { api_key: { default: x } }\nreport: { formats: [bundle] }\n",
+    );
+    for line in [
+        "run one --report out --html out/run.html",
+        "audit one --report out --html out/audit.html",
+        "swarm one --seeds 1 --for 1m --report out --format json",
+        "replay one --seed 1 --for 1m --save out/seed.lab.yaml",
+    ] {
+        let output = desk.run(&format!("{line} --var api_key=Var.s3cret"));
+        assert!(
+            output.status.code() <= Some(1),
+            "{line}: {}",
+            text(&output.stderr)
+        );
+        assert!(!text(&output.stdout).contains("s3cret"), "{line}");
+    }
+    for file in fs::read_dir(desk.path("out")).unwrap() {
+        let path = file.unwrap().path();
+        let contents = fs::read(&path).unwrap();
+        assert!(
+            !String::from_utf8_lossy(&contents).contains("s3cret"),
+            "{path:?}"
+        );
+    }
+    assert!(text(&desk.read("out/bundle.tar")).contains("PGPASSWORD: HIDDEN"));
+    desk.ends_in(1, "run out/finding-1.lab.yaml");
+    desk.ends_in(0, "new copy --from one");
+    assert!(text(&desk.read("copy.lab.yaml")).contains("Env.s3cret"));
+}

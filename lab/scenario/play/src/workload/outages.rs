@@ -175,7 +175,7 @@ impl Record {
             .map(|it| (it.start, it.end.since(it.start)));
         let target = match (target, &self.workload.commands) {
             (Some((group, resource)), _) => format!("{group}/{resource}"),
-            (None, Some(commands)) => commands.write.split_whitespace().take(1).collect(),
+            (None, Some(commands)) => file::secrets::program_of(&commands.write).to_owned(),
             (None, None) => "the cluster".to_owned(),
         };
         WorkloadSeen {

@@ -18,6 +18,7 @@ mod played;
 mod plug_ins;
 mod programs;
 mod random;
+mod secrets;
 #[expect(dead_code, reason = "shared with the tests that need root")]
 mod software;
 mod targets;
