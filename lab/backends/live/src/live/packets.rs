@@ -10,7 +10,7 @@ use base::{Timestamp, WallTime};
 use directory::Entropy;
 use directory::computer::{Answer, Ask, Remote, Wire};
 use directory::gss::Initiator;
-use directory::kerberos::client::{Account, Host};
+use directory::kerberos::client::Account;
 use directory::store::{Call, Caller, Store};
 use directoryd::{Random, wall_time};
 use nameservice::dns;
@@ -151,12 +151,15 @@ impl Services for Packets {
             .execute(&mut self.sockets, (&account, ask), times, &mut Random)
     }
 
-    fn dns_context(&mut self, host: Host<'_>, _now: WallTime) -> Option<(Initiator, Vec<u8>)> {
-        let (server, now) = (format!("{HOST}.{}", host.domain), wall_time());
+    fn dns_context(
+        &mut self,
+        account: &Account,
+        domain: &str,
+        _now: WallTime,
+    ) -> Option<(Initiator, Vec<u8>)> {
+        let (server, now) = (format!("{HOST}.{domain}"), wall_time());
         let mut kdc = |request: &[u8], _: &mut dyn Entropy| self.sockets.kerberos(request);
-        let ticket = host
-            .account()
-            .ticket(["DNS", &server], &mut kdc, now, &mut Random);
+        let ticket = account.ticket(["DNS", &server], &mut kdc, now, &mut Random);
         Some(Initiator::begin(&ticket.ok()?, now, &mut Random))
     }
 

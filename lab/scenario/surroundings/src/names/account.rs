@@ -56,13 +56,20 @@ pub(super) struct LifecycleResult {
 type Begun = (Result<Caller, Event>, Next);
 
 impl Accounts {
-    /// Returns the CNO's credentials for signing DNS updates, if it has a password.
+    /// Returns the account that signs DNS updates: the CNO, if it has a password, or in 2003 the
+    /// service account.
     pub(super) fn signer(&self) -> Option<Signer> {
-        let kept = self.cluster_object.as_ref()?;
+        let (name, password) = match self.generation.has(Feature::ClusterNameObject) {
+            true => (
+                self.cluster.as_str(),
+                Some(self.cluster_object.as_ref()?.password.clone()?),
+            ),
+            false => (SERVICE_ACCOUNT, None),
+        };
         Some(Signer {
-            name: self.cluster.clone(),
+            name: name.to_owned(),
             domain: self.domain.clone(),
-            password: kept.password.clone()?,
+            password,
         })
     }
 
@@ -218,9 +225,7 @@ impl Accounts {
         entropy: &mut dyn Entropy,
     ) -> Option<(Caller, Computer)> {
         if !self.generation.has(Feature::ClusterNameObject) {
-            if store.by_account(SERVICE_ACCOUNT).is_none() {
-                add_service_account(store, now, entropy);
-            }
+            service_account(store, now, entropy);
             return None;
         }
         match self.prestaged.iter().find(|it| self.is_own(it)) {
@@ -381,7 +386,16 @@ fn administrator(store: &Store) -> Option<Caller> {
     Some(Caller::Account(object.guid))
 }
 
-fn add_service_account(store: &mut Store, now: WallTime, entropy: &mut dyn Entropy) {
+/// Returns the service account of 2003, which it creates at the first call. Network names report
+/// an account that is missing.
+pub(super) fn service_account(
+    store: &mut Store,
+    now: WallTime,
+    entropy: &mut dyn Entropy,
+) -> Option<Guid> {
+    if let Some(found) = store.by_account(SERVICE_ACCOUNT) {
+        return Some(found.guid);
+    }
     let value = |text: &str| vec![text.as_bytes().to_vec()];
     let users = store.domain().base().child("CN", "Users");
     let new = NewObject {
@@ -392,8 +406,9 @@ fn add_service_account(store: &mut Store, now: WallTime, entropy: &mut dyn Entro
             ("userAccountControl".into(), value(NORMAL_ACCOUNT)),
         ],
     };
-    // Ignore a failure: network names report the missing account when they come online.
-    let _named_when_it_is_missed = store.create(&new, &mut Call::new(Caller::System, now, entropy));
+    store
+        .create(&new, &mut Call::new(Caller::System, now, entropy))
+        .ok()
 }
 
 /// Converts a lifecycle event to the event that the cluster reports.

@@ -104,8 +104,9 @@ impl Names {
         clocks: Clocks,
     ) -> Option<ResourceId> {
         let answers = !self.lacks_controller(from, networks);
-        let signer = self.accounts.as_ref().filter(|_| answers)?.signer()?;
-        let ticket = self.services.dns_context(signer.host(), clocks.directory);
+        let signer = self.accounts.as_ref().filter(|_| answers)?.signer();
+        let signer = signer.filter(|it| it.password.is_some())?;
+        let ticket = signer.log_on(self.services.as_mut(), clocks.directory);
         let mut labels = self.labels.iter();
         let (own, _) = labels.find(|(_, name)| name.eq_ignore_ascii_case(&signer.name))?;
         ticket.is_none().then_some(*own)

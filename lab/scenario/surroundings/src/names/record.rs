@@ -1,21 +1,23 @@
 //! Registers a name's DNS records, and chooses the event to log when that fails.
 //!
 //! Facts: RFC 2136, reference sections 8 and 9. An update is sent unsigned first. If it is refused,
-//! it is signed as the cluster's computer object, which then owns the records. Windows Server
-//! chooses between 1195 and 1196, and between 1260 and 1261, by how the status is formatted; one of
-//! each pair is used here.
+//! it is signed as the cluster's computer object, or in 2003 as its service account, which then
+//! owns the records. Windows Server chooses between 1195 and 1196, and between 1260 and 1261, by
+//! how the status is formatted; one of each pair is used here.
 
 use std::net::IpAddr;
 
 use base::{WallTime, code};
 use directory::gss::Initiator;
-use directory::kerberos::client::Host;
+use directory::kerberos::client::{Account, Host};
 use nameservice::GssContext;
 use nameservice::dns::client::{self, Signature};
 use nameservice::dns::{Name, Rtype, name};
 use top::restype::{NameEvent, NameSettings};
 
 use super::Services;
+use super::account::service_account;
+use super::services::with_store;
 
 /// Event id: the zone takes no dynamic updates.
 const NOT_DYNAMIC: u16 = 1256;
@@ -60,21 +62,36 @@ pub(super) struct Registration<'a> {
     pub(super) lacks_logon: bool,
 }
 
-/// The computer that the cluster registers records as.
+/// The account that the cluster registers records as.
 #[derive(Clone)]
 pub(super) struct Signer {
     pub(super) name: String,
     pub(super) domain: String,
-    pub(super) password: String,
+    /// The password of the cluster's computer object; `None` for the service account of 2003.
+    pub(super) password: Option<String>,
 }
 
 impl Signer {
-    pub(super) fn host(&self) -> Host<'_> {
-        Host {
-            name: &self.name,
-            domain: &self.domain,
-            password: &self.password,
-        }
+    /// Gets a ticket to the DNS server; returns the new GSS context and its token.
+    pub(super) fn log_on(
+        &self,
+        services: &mut dyn Services,
+        now: WallTime,
+    ) -> Option<(Initiator, Vec<u8>)> {
+        let (name, domain) = (self.name.as_str(), self.domain.as_str());
+        let account = match &self.password {
+            Some(password) => Host {
+                name,
+                domain,
+                password,
+            }
+            .account(),
+            None => with_store(services, |store, entropy| {
+                let own = service_account(store, now, entropy)?;
+                Account::of(store, own, now)
+            })??,
+        };
+        services.dns_context(&account, domain, now)
     }
 }
 
@@ -219,7 +236,7 @@ impl Registration<'_> {
     fn agree(&mut self) -> Option<Signature> {
         let signer = self.signer.take().filter(|_| !self.is_cut)?;
         let now = self.now;
-        let ticket = self.services.dns_context(signer.host(), now);
+        let ticket = signer.log_on(self.services, now);
         self.lacks_logon = ticket.is_none();
         let (context, token) = ticket?;
         let id = self.id.wrapping_add(2);

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use base::{Rng, Timestamp, WallTime};
 use directory::computer::{Answer, Ask, execute, status};
 use directory::gss::{Acceptor, Context, Initiator, Step};
-use directory::kerberos::client::Host;
+use directory::kerberos::client::Account;
 use directory::store::{self, Call, Caller, Store};
 use directory::{Entropy, kerberos};
 use file::model::Directory;
@@ -53,16 +53,19 @@ pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
     fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
         ask_store(self, caller, ask, clocks)
     }
-    /// Gets a ticket to the DNS server for a computer; returns the new GSS context and its token.
-    fn dns_context(&mut self, host: Host<'_>, now: WallTime) -> Option<(Initiator, Vec<u8>)> {
+    /// Gets a ticket to the DNS server for an account; returns the new GSS context and its token.
+    fn dns_context(
+        &mut self,
+        account: &Account,
+        _domain: &str,
+        now: WallTime,
+    ) -> Option<(Initiator, Vec<u8>)> {
         with_store(self, |store, entropy| {
             let server = store.domain().controller();
             let mut kdc = |asked: &[u8], entropy: &mut dyn Entropy| {
                 kerberos::answer(store, asked, kerberos::Transport::Stream, now, entropy)
             };
-            let ticket = host
-                .account()
-                .ticket(["DNS", &server], &mut kdc, now, entropy);
+            let ticket = account.ticket(["DNS", &server], &mut kdc, now, entropy);
             Some(Initiator::begin(&ticket.ok()?, now, entropy))
         })?
     }

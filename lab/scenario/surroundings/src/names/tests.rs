@@ -328,11 +328,9 @@ fn in_a_secure_zone_the_cluster_signs_and_its_records_stay_its_own() {
         labels: std::mem::take(&mut lab.names.labels),
         ..Names::with(&secure, "CLU1", Generation::V2003, in_memory(&secure))
     };
-    let unsigned = lab.online(FS1);
-    assert_eq!(
-        (unsigned.report.dns, events(&unsigned)),
-        (Some(9005), vec![1257])
-    );
+    let signed = lab.online(FS1);
+    assert_eq!((signed.report.dns, events(&signed)), (Some(0), vec![]));
+    assert_eq!(lab.names.resolve("FS1"), ["10.0.0.9"]);
 }
 
 #[test]
