@@ -135,10 +135,21 @@ impl Live {
             self.write_etc(machine, RESOLVER, &self.resolver_configuration(machine))?;
             self.write_etc(machine, SWITCH, &self.switch())?;
             if let Ok(realm) = &realm {
-                self.write_etc(machine, KERBEROS, realm)?;
+                self.write_etc(machine, KERBEROS, &self.with_own_tickets(realm, machine))?;
             }
         }
         self.write_hosts()
+    }
+
+    /// Gives a machine of backend `local` a ticket cache of its own. It shares the temporary files
+    /// of this computer, where `kinit` would replace the user's real tickets.
+    fn with_own_tickets(&self, realm: &str, machine: &Machine) -> String {
+        if self.options.backend != Backend::Local {
+            return realm.to_owned();
+        }
+        let cache = self.folder.node(&machine.name).join("krb5cc_%{uid}");
+        let own = format!("[libdefaults]\n    default_ccache_name = FILE:{}", cache.display());
+        realm.replacen("[libdefaults]", &own, 1)
     }
 
     /// Brings `hosts` up to date with the network names, in labs where that file stands in for DNS.
