@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
-# A clustered file server that real clients use. On backend `local`, as root, each machine is a
-# network namespace: smbclient on `cli` reaches FS1 at its address and finds the files that stand on
-# the clustered disk, whichever node owns it. Takes about half a minute of real time.
+# A clustered file server that real clients use. On backend `docker`, or `local` as root, a user on
+# `cli` resolves FS1, logs on with Kerberos and finds her file on the clustered disk, whichever node
+# owns it. That needs kinit and smbclient on this computer, and takes half a minute of real time.
 lab: 6
 name: file-server
 about:
@@ -25,7 +25,7 @@ storage:
   san: { kind: iscsi, luns: { quorum: 512MiB, data: 64MiB } }
 
 directory:
-  ad: { domain: corp.example, controllers: [dc] }
+  ad: { domain: corp.example, controllers: [dc], users: { anna: Passw0rd } }
   dns: { updates: secure }
 
 cluster:
@@ -36,7 +36,7 @@ cluster:
   service-restart: 2s
   witness: { disk: san/quorum }
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
+    same-subnet: { every: 250ms, missed: 5 }
   roles:
     fs1:
       resources:
@@ -59,12 +59,24 @@ cluster:
             sh -c '"$LOOKSALIVE" shares --set-flags FS1/data=0x0800 && exec sleep 1000000'
           depends: share
 
+workload:
+  - { name: user, from: cli, kind: connect-by-name, target: fs1 }
+
 scenario:
   - name: form
     expect:
       - { cluster: quorate, within: 30s }
       - { role: "*", is: online, within: 30s }
       - { role: fs1, owners: { at-most: 1 }, always: true }
+
+  - name: a-user-saves-a-file
+    backends: [local, docker]
+    serial:
+      - expect: { exec: getent hosts fs1 | grep 10.60.1.101, node: cli, within: 30s }
+      - { do: exec, node: cli, command: echo Passw0rd | kinit anna }
+      - do: exec
+        node: cli
+        command: echo survives | smbclient --use-kerberos=required -N //fs1/data -c 'put - note.txt'
 
   # Somebody removes the share: LooksAlive finds that, and the resource is started again.
   - name: the-share-goes
@@ -76,5 +88,11 @@ scenario:
   - name: the-owner-dies
     fault: { node: owner-of(fs1), do: power-off }
   - expect: { role: fs1, is: online, node: changed, within: 30s }
+  - name: the-file-is-there
+    backends: [local, docker]
+    expect:
+      exec: smbclient --use-kerberos=required -N //fs1/data -c 'get note.txt -' | grep survives
+      node: cli
+      within: 30s
   - do: heal
   - expect: { node: "n*", is: up, within: 2m }

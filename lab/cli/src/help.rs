@@ -2,12 +2,13 @@
 
 use clap::Command;
 
-/// The commands for beginners, which get a line each. Every build has them.
-const FIRST_DAY: [(&str, &[&str]); 2] = [
+/// The commands for beginners, which get a line each.
+const FIRST_DAY: [(&str, &[&str]); 3] = [
     (
         "Write and run labs",
         &["run", "new", "check", "open", "lessons", "explain"],
     ),
+    ("Keep a lab running", &["up", "ps", "down"]),
     (
         "Test a real cluster or array",
         &["why", "audit", "import", "conformance", "doctor"],
@@ -18,11 +19,9 @@ const FIRST_DAY: [(&str, &[&str]); 2] = [
 const OTHERS: [(&str, &[&str]); 7] = [
     (
         "Running labs",
-        &[
-            "up", "ps", "inspect", "events", "logs", "capture", "down", "gc",
-        ],
+        &["inspect", "events", "logs", "capture", "gc"],
     ),
-    ("Keep a lab", &["stop", "start", "snapshot", "restore"]),
+    ("Save a lab", &["stop", "start", "snapshot", "restore"]),
     (
         "Act on a running lab",
         &[
@@ -99,7 +98,7 @@ mod tests {
         let described = first_day
             .lines()
             .filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
-        assert_eq!(described.clone().count(), 11);
+        assert_eq!(described.clone().count(), 14);
         let others = others
             .lines()
             .map_while(|it| Some(it.split_once(':')?.1.trim()));
