@@ -57,17 +57,18 @@ pub const FILES: [(&str, &str); 43] = files!["":
 ];
 
 /// The labs that run real servers.
-pub const APPLICATIONS: [(&str, &str); 6] = files!["applications/":
+pub const APPLICATIONS: [(&str, &str); 7] = files!["applications/":
     "web-server.lab.yaml",
     "postgres.lab.yaml",
     "redis.lab.yaml",
     "etcd.lab.yaml",
     "sqlite-disk.lab.yaml",
     "sqlite.lab.yaml",
+    "ctdb.lab.yaml",
 ];
 /// The scripts of those labs.
-pub const SCRIPTS: [(&str, &str); 3] =
-    files!["applications/": "serve-page", "sqlite-server", "start-postgres"];
+pub const SCRIPTS: [(&str, &str); 4] =
+    files!["applications/": "ctdb-node", "serve-page", "sqlite-server", "start-postgres"];
 
 /// The tickets. Their names must not give their causes away.
 pub const TICKETS: [(&str, &str); 15] = files!["tickets/":
