@@ -34,17 +34,14 @@ pub fn is_corrupt(boot: &[u8]) -> bool {
     has(boot, CORRUPT)
 }
 
-/// Returns the write that sets the dirty bit on a disk with the content `laid_out`, or `None` if
-/// the disk has no volume.
+/// Returns the write that sets the dirty bit in the boot sector `boot`, which is at the byte offset
+/// `at` of its disk, or `None` if that is too short.
 #[must_use]
-pub fn corruption(laid_out: &[Piece], block_bytes: u32) -> Option<Piece> {
-    let volume = crate::partition(&laid_out.first()?.bytes)?;
-    let at = u64::from(volume.lba) * u64::from(block_bytes);
-    let boot = laid_out.iter().find(|piece| piece.offset == at)?;
-    let place = flags_at(&boot.bytes);
+pub fn corruption(boot: &[u8], at: u64) -> Option<Piece> {
+    let place = flags_at(boot);
     Some(Piece {
         offset: at + u64::try_from(place).ok()?,
-        bytes: vec![boot.bytes.get(place)? | CORRUPT],
+        bytes: vec![boot.get(place)? | CORRUPT],
     })
 }
 
@@ -74,7 +71,7 @@ mod tests {
 
     #[test]
     fn each_flag_is_set_and_cleared_by_itself_in_a_volume_of_any_size() {
-        for (mib, flags_at) in [(64, FLAGS), (1024, FLAGS_FAT32)] {
+        for (mib, flags_at) in [(16, FLAGS), (1024, FLAGS_FAT32)] {
             let disk = crate::Disk {
                 blocks: (mib << 20) / 512,
                 block_bytes: 512,
@@ -94,7 +91,7 @@ mod tests {
             assert_eq!(boot[flags_at], clean[flags_at] | 3);
             mark_in_use(&mut boot, false);
             assert!(!is_in_use(&boot) && is_corrupt(&boot));
-            let corruption = corruption(&pieces, 512).unwrap();
+            let corruption = corruption(&clean, at).unwrap();
             let at = usize::try_from(corruption.offset - at).unwrap();
             assert_eq!((at, corruption.bytes), (flags_at, vec![boot[flags_at]]));
             mark_corrupt(&mut boot, false);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, SeekFrom, Write};
 
+use crate::boot::ENTRY_BYTES;
 use crate::shared::{SHARED_FILE, SHARED_FILE_BYTES};
 use crate::table::{self, COPY_BYTES, COPY_OFFSET, KIND_COPY, KIND_FAT, KIND_LINUX, Partition};
 
@@ -10,6 +11,11 @@ use crate::table::{self, COPY_BYTES, COPY_OFFSET, KIND_COPY, KIND_FAT, KIND_LINU
 const START: u64 = 1 << 20;
 /// The byte offset of the Linux partition.
 const LINUX_START: u64 = 16 << 20;
+/// The blocks that FAT32 needs: one for each of its 65,525 clusters, and two tables.
+const FAT32_BLOCKS_MIN: u32 = 66_600;
+/// The sizes of a root folder on FAT12 and FAT16. Both fill whole blocks of 4096 bytes.
+const ROOT_ENTRIES_MIN: u16 = 512;
+const ROOT_ENTRIES_MAX: u16 = 65_408;
 
 /// The size and signature of the disk to format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,7 +84,7 @@ pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, F
         at: 0,
         blocks: BTreeMap::new(),
     };
-    let options = fatfs::FormatVolumeOptions::new()
+    let options = root_options(volume.blocks, disk.block_bytes)
         .bytes_per_sector(u16::try_from(disk.block_bytes).unwrap_or(u16::MAX))
         .total_sectors(volume.blocks)
         .volume_id(disk.signature)
@@ -94,6 +100,18 @@ pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, F
         bytes,
     };
     Ok(window.blocks.into_iter().map(piece).collect())
+}
+
+/// Returns the options that keep the root folder from filling up before the volume does. On FAT32
+/// it grows like any folder. A volume that is too small for FAT32 gives it a sixteenth of its size.
+fn root_options(blocks: u32, block_bytes: u32) -> fatfs::FormatVolumeOptions {
+    let options = fatfs::FormatVolumeOptions::new();
+    if blocks >= FAT32_BLOCKS_MIN {
+        return options.fat_type(fatfs::FatType::Fat32);
+    }
+    let entries = blocks / 16 * (block_bytes / ENTRY_BYTES);
+    let entries = u16::try_from(entries).unwrap_or(ROOT_ENTRIES_MAX);
+    options.max_root_dir_entries(entries.max(ROOT_ENTRIES_MIN))
 }
 
 /// Creates the shared file as one contiguous extent of zeros.

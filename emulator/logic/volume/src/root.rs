@@ -1,13 +1,12 @@
 //! A state machine that lists the root directory of a volume. The caller performs the reads.
 
+use std::collections::BTreeSet;
+
 use crate::boot::{Boot, ENTRY_BYTES, Place};
 use crate::flags::is_corrupt;
 use crate::number;
 use crate::table::{self, Partition};
 
-/// The largest number of entries in a root directory. A cluster chain with more entries is taken to
-/// have a cycle.
-const ENTRIES_MAX: u32 = 65_536;
 /// The largest number of blocks in one read.
 const BLOCKS_MAX: u32 = 8;
 /// The smallest FAT32 entry that ends a cluster chain. Only the low 28 bits of an entry count.
@@ -96,7 +95,8 @@ struct Extent {
 pub struct RootReader {
     block_bytes: u32,
     state: State,
-    seen: u32,
+    /// The clusters that have been read, by which a cycle in their chain is found.
+    seen: BTreeSet<u32>,
     root: Root,
 }
 
@@ -107,7 +107,7 @@ impl RootReader {
         let reader = Self {
             block_bytes,
             state: State::Table,
-            seen: 0,
+            seen: BTreeSet::new(),
             root: Root::default(),
         };
         (reader, Step::Read { lba: 0, blocks: 1 })
@@ -164,7 +164,7 @@ impl RootReader {
     }
 
     fn follow(&mut self, boot: Boot, cluster: u32) -> Step {
-        match boot.cluster(cluster) {
+        match boot.cluster(cluster).filter(|_| self.seen.insert(cluster)) {
             Some((lba, left)) => self.ask(
                 boot,
                 Extent {
@@ -190,8 +190,7 @@ impl RootReader {
             if entry[0] == 0 {
                 return self.listed();
             }
-            self.seen += 1;
-            if self.seen > ENTRIES_MAX || !self.entry(&boot, entry) {
+            if !self.entry(&boot, entry) {
                 return Step::Damaged(Damage::Corrupt);
             }
         }

@@ -96,6 +96,21 @@ fn files_that_another_program_wrote_are_listed() {
 }
 
 #[test]
+fn a_disk_of_any_size_is_laid_out_with_a_root_that_grows_or_takes_a_sixteenth() {
+    let sizes = (1..=36).chain([64, 255, 256, 257, 258, 259, 260, 261, 262, 263, 511, 513]);
+    for (mib, block_bytes) in sizes.flat_map(|it| [(it, 512), (it, 4096)]) {
+        let pieces = format(disk(mib, block_bytes), "data", Reserve::SharedFile).unwrap();
+        let volume = crate::partition(&pieces[0].bytes).unwrap();
+        let root_bytes = u64::from(crate::number(&pieces[1].bytes, 17, 2)) * 32;
+        let bytes = u64::from(volume.blocks) * u64::from(block_bytes);
+        match mib >= if block_bytes == 512 { 34 } else { 262 } {
+            true => assert_eq!(root_bytes, 0, "{mib} MiB"),
+            false => assert!(root_bytes + 4096 >= (bytes / 16).min(2 << 20), "{mib} MiB"),
+        }
+    }
+}
+
+#[test]
 fn a_witness_keeps_room_for_the_copy_in_front_of_its_volume() {
     let image = image(disk(64, 512), Reserve::Copy);
     let copy = &image[1 << 20..10 << 20];

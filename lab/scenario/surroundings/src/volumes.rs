@@ -4,6 +4,8 @@ use base::DiskId;
 use middle::settings::Witness;
 use plan::Plan;
 
+use crate::contents::ReadAt;
+
 /// The base of disk signatures, to which the disk's id is added.
 const SIGNATURE: u32 = 0x4c41_0000;
 
@@ -33,9 +35,14 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
 /// Returns the writes that mark a disk's volume as corrupt and, on the witness, make the copy of
 /// the cluster database unreadable.
 #[must_use]
-pub fn corruption_of(plan: &Plan, disk: DiskId) -> Vec<volume::Piece> {
+pub fn corruption_of(plan: &Plan, disk: DiskId, read: ReadAt<'_>) -> Vec<volume::Piece> {
     let known = plan.disks.iter().find(|it| it.id == disk);
-    let marks = known.and_then(|it| volume::corruption(&volume_of(plan, it), it.block_bytes));
+    let marks = known.and_then(|it| {
+        let volume = volume::partition(&volume_of(plan, it).first()?.bytes)?;
+        let at = u64::from(volume.lba) * u64::from(it.block_bytes);
+        // The disk of a kept lab may have another kind of FAT than a new one would.
+        volume::corruption(&read(at, it.block_bytes as usize)?, at)
+    });
     let piece = |(offset, bytes)| volume::Piece { offset, bytes };
     let garbage = middle::database::witness_garbage().map(piece);
     let is_witness = plan.settings.witness == Witness::Disk(disk);

@@ -12,7 +12,8 @@ use crate::backend::{Backend, FaultCommand, Unable};
 
 /// Sets the dirty bit of a volume; only a check of the volume clears it.
 pub(super) fn mark_corrupt(lab: &mut dyn Backend, disk: DiskId) -> Result<(), Unable> {
-    let mut pieces = corruption_of(&lab.plan, disk).into_iter();
+    let read = |offset, count| lab.read_disk(disk, offset, count);
+    let mut pieces = corruption_of(&lab.plan, disk, &read).into_iter();
     pieces.try_for_each(|it| lab.apply(FaultCommand::WriteDisk(disk, it.offset, &it.bytes)))
 }
 

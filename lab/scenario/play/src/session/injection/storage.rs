@@ -113,10 +113,11 @@ impl Probe {
                 }
             }
             Self::DirtyBit(disk) => {
-                let pieces = corruption_of(&world.plan, disk);
-                let is_written = pieces.iter().all(|it| {
-                    world.read_disk(disk, it.offset, it.bytes.len()).as_ref() == Some(&it.bytes)
-                });
+                let read = |offset, count| world.read_disk(disk, offset, count);
+                let pieces = corruption_of(&world.plan, disk, &read);
+                let is_written = pieces
+                    .iter()
+                    .all(|it| read(it.offset, it.bytes.len()).as_ref() == Some(&it.bytes));
                 match pieces.is_empty() {
                     true => Finding::missed("it has no volume with a dirty bit"),
                     false => Finding::shown(is_written, "its dirty bit is set"),
