@@ -23,6 +23,7 @@ pub use ::directory::store::Policy;
 pub use control::FORMS;
 pub use events::{Event, Listener};
 pub use inside::Inside;
+pub use loopback::Users;
 pub use options::{KeyOption, Options, OptionsError, ServicePorts, UserOption};
 pub use server::{Server, StartError, wall_time};
 pub use shares::Random;

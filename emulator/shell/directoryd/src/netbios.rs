@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use base::{Now, Timestamp};
+use loopback::Gate;
 use nameservice::netbios::{Destination, KeptName, NetbiosName, Outgoing, Server, Timing};
 use parking_lot::Mutex;
 use tokio::net::UdpSocket;
@@ -113,12 +114,16 @@ impl Netbios {
     }
 
     /// Serves until the task is ended.
-    pub(crate) async fn serve(self: Arc<Self>, socket: UdpSocket, segment: Option<UdpSocket>) {
+    pub(crate) async fn serve(
+        self: Arc<Self>,
+        (socket, gate): (UdpSocket, Gate),
+        segment: Option<UdpSocket>,
+    ) {
         let (mut buffer, mut aloud) = (vec![0; PACKET_BYTES_MAX], vec![0; PACKET_BYTES_MAX]);
         loop {
             let sent = tokio::select! {
-                received = socket.recv_from(&mut buffer) => self.handle(received, &buffer),
-                received = broadcast(segment.as_ref(), &mut aloud) => self.handle(received, &aloud),
+                received = socket.recv_from(&mut buffer) => self.handle(&gate, received, &buffer),
+                received = broadcast(segment.as_ref(), &mut aloud) => self.handle(&gate, received, &aloud),
                 () = self.due() => self.expire(),
             };
             for outgoing in sent {
@@ -129,6 +134,7 @@ impl Netbios {
 
     fn handle(
         &self,
+        gate: &Gate,
         received: std::io::Result<(usize, SocketAddr)>,
         buffer: &[u8],
     ) -> Vec<Outgoing> {
@@ -136,6 +142,9 @@ impl Netbios {
         let Ok((length, SocketAddr::V4(from))) = received else {
             return Vec::new();
         };
+        if !gate.admits(from.into()) {
+            return Vec::new();
+        }
         let packet = buffer.get(..length).unwrap_or_default();
         tokio::task::block_in_place(|| self.take(from, packet))
     }

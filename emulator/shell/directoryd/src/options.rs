@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use directory::store::Policy;
+use loopback::Users;
 use nameservice::dns::{Algorithm, Name, Updates, name};
 
 /// The start-up options of a directory.
@@ -37,6 +38,8 @@ pub struct Options {
     pub export_keytab: Option<PathBuf>,
     /// The path for an additional copy of `krb5.conf`.
     pub krb5_conf: Option<PathBuf>,
+    /// The users of this computer who are admitted on loopback.
+    pub admitted: Users,
     /// The path of the control socket, for faults.
     pub control: Option<PathBuf>,
 }

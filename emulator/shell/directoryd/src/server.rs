@@ -10,6 +10,7 @@ use std::{fs, io};
 use base::WallTime;
 use control::{Control, Fields};
 use directory::ldap::Connection;
+use loopback::{Gate, Protocol};
 use nameservice::dns::Transport;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::runtime::{Builder, Runtime};
@@ -166,7 +167,10 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
         ),
     ] {
         let at = SocketAddr::new(options.listen, port);
-        let (udp, tcp) = (bind_udp(name, at).await?, bind_tcp(name, at).await?);
+        let (udp, tcp) = (
+            bind_udp(options, name, at).await?,
+            bind_tcp(options, name, at).await?,
+        );
         tokio::spawn(datagrams(
             udp,
             service(services, of, at, Transport::Datagram),
@@ -182,7 +186,7 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
         ("catalogue", ports.catalogue, Connection::of_catalogue),
     ] {
         let at = SocketAddr::new(options.listen, at);
-        let tcp = bind_tcp(name, at).await?;
+        let tcp = bind_tcp(options, name, at).await?;
         let accounts = Arc::clone(&services.accounts);
         tokio::spawn(accept(tcp, move |stream, _| {
             ldap::serve(stream, Arc::clone(&accounts), client())
@@ -192,7 +196,7 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
     listen_for_pings(options, services).await?;
     if let Some(netbios) = &services.netbios {
         let at = SocketAddr::new(options.listen, ports.netbios);
-        let udp = bind_udp("NetBIOS names", at).await?;
+        let udp = bind_udp(options, "NetBIOS names", at).await?;
         // Without the broadcast socket, clients can still reach the server by unicast.
         let segment = match segment_of(options.listen) {
             Some(to) => UdpSocket::bind((to, ports.netbios)).await.ok(),
@@ -207,7 +211,7 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
 /// Starts answering LDAP pings over UDP.
 async fn listen_for_pings(options: &Options, services: &Arc<Services>) -> Result<(), StartError> {
     let at = SocketAddr::new(options.listen, options.ports().ldap);
-    let udp = bind_udp("LDAP", at).await?;
+    let udp = bind_udp(options, "LDAP", at).await?;
     let accounts = Arc::clone(&services.accounts);
     let ping: Service = Arc::new(move |_, asked| ldap::ping(&accounts, asked));
     tokio::spawn(datagrams(udp, ping));
@@ -234,14 +238,24 @@ fn service(services: &Arc<Services>, of: Of, at: SocketAddr, transport: Transpor
     }
 }
 
-async fn bind_udp(service: &'static str, at: SocketAddr) -> Result<UdpSocket, StartError> {
+async fn bind_udp(
+    options: &Options,
+    service: &'static str,
+    at: SocketAddr,
+) -> Result<(UdpSocket, Gate), StartError> {
     let socket = UdpSocket::bind(at).await;
-    socket.map_err(|error| StartError::Listen(service, at, error))
+    let socket = socket.map_err(|error| StartError::Listen(service, at, error))?;
+    Ok((socket, Gate::new(options.admitted, Protocol::Udp, at)?))
 }
 
-async fn bind_tcp(service: &'static str, at: SocketAddr) -> Result<TcpListener, StartError> {
+async fn bind_tcp(
+    options: &Options,
+    service: &'static str,
+    at: SocketAddr,
+) -> Result<(TcpListener, Gate), StartError> {
     let socket = TcpListener::bind(at).await;
-    socket.map_err(|error| StartError::Listen(service, at, error))
+    let socket = socket.map_err(|error| StartError::Listen(service, at, error))?;
+    Ok((socket, Gate::new(options.admitted, Protocol::Tcp, at)?))
 }
 
 /// Returns the machine's wall-clock time, which the directory uses.

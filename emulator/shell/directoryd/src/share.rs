@@ -70,7 +70,7 @@ impl VirtualServers {
             .enable_all()
             .build()?;
         Ok(Self {
-            shares: Shares::new(Arc::clone(&clients) as Arc<dyn Admission>),
+            shares: Shares::new(Arc::clone(&clients) as Arc<dyn Admission>, options.admitted),
             clients,
             dns,
             netbios,

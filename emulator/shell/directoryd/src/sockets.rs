@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use loopback::Gate;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::Semaphore;
@@ -45,7 +46,11 @@ pub(crate) type Service = Arc<dyn Fn(SocketAddr, &[u8]) -> Answers + Send + Sync
 const TURN: usize = 64;
 
 /// Answers datagrams until the task is ended.
-pub(crate) async fn datagrams(socket: UdpSocket, service: Service) {
+pub(crate) async fn datagrams((socket, gate): (UdpSocket, Gate), service: Service) {
+    let service: Service = Arc::new(move |peer, asked| match gate.admits(peer) {
+        true => service(peer, asked),
+        false => Answers::default(),
+    });
     let socket = Arc::new(socket);
     let waiting = Arc::new(Semaphore::new(WAITING_MAX));
     let mut buffer = vec![0; DATAGRAM_BYTES_MAX];
@@ -121,8 +126,10 @@ pub(crate) enum Prefix {
 }
 
 /// Accepts connections until the task is ended; each runs `serve`.
-pub(crate) async fn accept<F>(listener: TcpListener, serve: impl Fn(TcpStream, SocketAddr) -> F)
-where
+pub(crate) async fn accept<F>(
+    (listener, gate): (TcpListener, Gate),
+    serve: impl Fn(TcpStream, SocketAddr) -> F,
+) where
     F: Future<Output = ()> + Send + 'static,
 {
     let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
@@ -135,6 +142,9 @@ where
             sleep(Duration::from_millis(50)).await;
             continue;
         };
+        if !gate.admits(peer) {
+            continue;
+        }
         let served = serve(stream, peer);
         tokio::spawn(async move {
             served.await;
@@ -221,7 +231,8 @@ mod tests {
         for number in 0..count {
             client.send_to(&[number], at).await.unwrap();
         }
-        let server = tokio::spawn(datagrams(server, echo));
+        let gate = Gate::new(loopback::Users::Owner, loopback::Protocol::Udp, at).unwrap();
+        let server = tokio::spawn(datagrams((server, gate), echo));
         let mut buffer = [0; 1];
         for number in 0..count {
             let heard = timeout(Duration::from_secs(10), client.recv(&mut buffer)).await;

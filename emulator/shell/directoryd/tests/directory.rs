@@ -27,6 +27,7 @@ fn options(state: &Path, port_base: u16) -> Options {
         policy: Policy::default(),
         export_keytab: None,
         krb5_conf: Some(state.join("elsewhere.conf")),
+        admitted: directoryd::Users::Owner,
         control: Some(state.join("control")),
     }
 }

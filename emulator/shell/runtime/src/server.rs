@@ -72,7 +72,7 @@ impl ServerService {
         };
         let clients = Everybody::default();
         let service = Arc::new(Service {
-            shares: Shares::new(Arc::new(clients.clone())),
+            shares: Shares::new(Arc::new(clients.clone()), shares::Users::from_environment()),
             clients,
             has_adapters: options.has_adapters,
             own,

@@ -30,6 +30,7 @@ mod volume;
 
 pub use admission::Everybody;
 pub use disk::{BlockDisk, ImageFile, lay_out_blank};
+pub use loopback::Users;
 pub use lun::{Execute, Lun, LunAddress, LunError, Outcomes};
 pub use mount::Mount;
 pub use proxy::Admission;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use directory::Entropy;
 use directory::crypto::nt_hash;
+use loopback::{Gate, Protocol, Users};
 use smb_server::{ConfigHandle, ShutdownHandle, SmbServer};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -33,10 +34,12 @@ impl Listener {
         name: &str,
         at: SocketAddr,
         admission: Arc<dyn Admission>,
+        users: Users,
     ) -> Result<Self, ShareError> {
         let failed = |error| ShareError::Listen(at, error);
         let listener = TcpListener::bind(at).await.map_err(failed)?;
         let at = listener.local_addr().map_err(failed)?;
+        let gate = Gate::new(users, Protocol::Tcp, at).map_err(failed)?;
         let mut secret = [0; 16];
         Random.fill(&mut secret);
         let password = hex::encode(secret);
@@ -58,7 +61,7 @@ impl Listener {
             asker,
             stop: server.shutdown_handle(),
             backend_task: tokio::spawn(server.serve()),
-            proxy_task: tokio::spawn(Arc::clone(&proxy).serve(listener)),
+            proxy_task: tokio::spawn(Arc::clone(&proxy).serve(listener, gate)),
             proxy,
         })
     }

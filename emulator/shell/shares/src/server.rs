@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use loopback::Users;
 use smb_server::{Access, BuildError, ConfigError, Share, SmbError, SmbPath};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
@@ -142,6 +143,7 @@ struct VirtualServer {
 /// The virtual servers of this process. Names are compared without regard to case.
 pub struct Shares {
     admission: Arc<dyn Admission>,
+    users: Users,
     servers: Mutex<BTreeMap<String, VirtualServer>>,
 }
 
@@ -152,11 +154,13 @@ impl std::fmt::Debug for Shares {
 }
 
 impl Shares {
-    /// Creates an empty set of virtual servers. Every admitted client may use every share.
+    /// Creates an empty set of virtual servers. Every admitted client may use every share. On
+    /// loopback, only the clients of `users` can connect.
     #[must_use]
-    pub fn new(admission: Arc<dyn Admission>) -> Self {
+    pub fn new(admission: Arc<dyn Admission>, users: Users) -> Self {
         Self {
             admission,
+            users,
             servers: Mutex::default(),
         }
     }
@@ -181,7 +185,10 @@ impl Shares {
                 other.listener.proxy.add_name(name);
                 Arc::clone(&other.listener)
             }
-            None => Arc::new(Listener::start(name, at, Arc::clone(&self.admission)).await?),
+            None => {
+                let admission = Arc::clone(&self.admission);
+                Arc::new(Listener::start(name, at, admission, self.users).await?)
+            }
         };
         let at = listener.at;
         let online = VirtualServer {

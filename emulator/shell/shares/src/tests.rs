@@ -1,5 +1,6 @@
 //! Tests that the contents of a share persist for whichever node serves it next.
 
+
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -285,6 +286,7 @@ async fn a_file_put_before_a_failover_is_read_after_it_and_the_old_owner_writes_
         units: vec!["0=16MiB,thin".parse().unwrap()],
         chap: None,
         mutual_chap: None,
+        admitted: targetd::Users::Owner,
         control: None,
     };
     let array = targetd::Server::start(&options, Arc::new(|_| {})).unwrap();
@@ -368,7 +370,7 @@ async fn shares_come_and_go_with_their_virtual_server() {
         is_read_only: false,
         contents: Contents::Folder(root.path().into()),
     };
-    let shares = Shares::new(Arc::new(Everybody::default()));
+    let shares = Shares::new(Arc::new(Everybody::default()), crate::Users::Owner);
     let lost = shares.add("FS1", spec("data")).await;
     assert!(matches!(lost, Err(ShareError::NoServer(_))));
     let at = shares

@@ -21,5 +21,6 @@ mod vault;
 
 pub use control::FORMS;
 pub use events::{Event, Listener};
+pub use loopback::Users;
 pub use options::{Options, OptionsError, UnitOptions, check_name, check_portal};
 pub use server::{Server, StartError};

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use loopback::Users;
 use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
 use target::UnitConfig;
@@ -25,6 +26,8 @@ pub struct Options {
     pub chap: Option<Credentials>,
     /// The credentials that the target presents for mutual CHAP.
     pub mutual_chap: Option<Credentials>,
+    /// The users of this computer who are admitted on loopback.
+    pub admitted: Users,
     /// The path of the control socket, for faults.
     pub control: Option<PathBuf>,
 }

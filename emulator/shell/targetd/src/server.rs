@@ -9,6 +9,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use control::Control;
+use loopback::{Gate, Protocol};
 use scsi::iscsi::login::Policy;
 use scsi::iscsi::negotiation::Parameters;
 use target::{Config, ConfigError, Connection, ImageError, PortId, Portal, Target, UnitConfig};
@@ -130,7 +131,10 @@ impl Server {
         let core = open(options)?;
         let mut sockets = Vec::new();
         for address in &options.listen {
-            let socket = TcpListener::bind(address);
+            let socket = TcpListener::bind(address).and_then(|socket| {
+                let gate = Gate::new(options.admitted, Protocol::Tcp, socket.local_addr()?)?;
+                Ok((socket, gate))
+            });
             sockets.push(socket.map_err(|error| StartError::Listen {
                 address: *address,
                 error,
@@ -138,7 +142,7 @@ impl Server {
         }
         let addresses: Vec<SocketAddr> = sockets
             .iter()
-            .filter_map(|socket| socket.local_addr().ok())
+            .filter_map(|(socket, _)| socket.local_addr().ok())
             .collect();
         let portals = Portals {
             listening: addresses.clone(),
@@ -178,13 +182,13 @@ impl Server {
         &self.addresses
     }
 
-    fn listen(&mut self, port: PortId, socket: TcpListener) {
+    fn listen(&mut self, port: PortId, (socket, gate): (TcpListener, Gate)) {
         let shared = Arc::clone(&self.shared);
         shared.report(&Event::Listening {
             address: self.addresses[usize::from(port.0)],
         });
         self.threads
-            .push(thread::spawn(move || accept(&shared, port, &socket)));
+            .push(thread::spawn(move || accept(&shared, port, &socket, &gate)));
     }
 
     /// Closes all connections, stops listening, and makes everything durable.
@@ -314,7 +318,7 @@ fn portal(shared: &Shared, port: PortId, came_to: SocketAddr) -> Portal {
     }
 }
 
-fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener) {
+fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener, gate: &Gate) {
     let mut threads: Vec<JoinHandle<()>> = Vec::new();
     loop {
         let accepted = control::accepted(socket.accept());
@@ -322,7 +326,7 @@ fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener) {
             break;
         }
         threads.retain(|thread| !thread.is_finished());
-        let Some((stream, peer)) = accepted else {
+        let Some((stream, peer)) = accepted.filter(|(_, peer)| gate.admits(*peer)) else {
             continue;
         };
         shared.report(&Event::Connected { peer });

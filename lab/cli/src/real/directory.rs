@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
 
 use clap::{Args, ValueEnum};
-use directoryd::{Event, KeyOption, Options, Policy, Server, StartError, UserOption};
+use directoryd::{Event, KeyOption, Options, Policy, Server, StartError, UserOption, Users};
 use serde_json::json;
 
 use crate::exit::Exit;
@@ -59,6 +59,9 @@ pub(crate) struct Directory {
     /// Also write a krb5.conf for clients to this file
     #[arg(long, value_name = "FILE")]
     krb5_conf: Option<PathBuf>,
+    /// On loopback, admit every user of this computer, and not only you and root
+    #[arg(long)]
+    all_users: bool,
     /// Socket to listen on for `looksalive fault --control`
     #[arg(long, value_name = "PATH")]
     control: Option<PathBuf>,
@@ -138,6 +141,10 @@ impl Directory {
             },
             export_keytab: self.export_keytab,
             krb5_conf: self.krb5_conf,
+            admitted: match self.all_users {
+                true => Users::All,
+                false => Users::from_environment(),
+            },
             control: self.control,
         }
     }

@@ -9,7 +9,7 @@ use std::sync::{Arc, mpsc};
 use clap::{Args, ValueEnum};
 use scsi::iscsi::chap::Credentials;
 use serde_json::json;
-use targetd::{Event, Options, Server, UnitOptions};
+use targetd::{Event, Options, Server, UnitOptions, Users};
 
 use crate::exit::Exit;
 use crate::output;
@@ -44,6 +44,9 @@ pub(crate) struct Target {
     /// CHAP credentials that the target presents (mutual CHAP)
     #[arg(long, value_name = "USER:SECRET", value_parser = credentials)]
     mutual_chap: Option<Credentials>,
+    /// On loopback, admit every user of this computer, and not only you and root
+    #[arg(long)]
+    all_users: bool,
     /// Socket to listen on for `looksalive fault --control`
     #[arg(long, value_name = "PATH")]
     control: Option<PathBuf>,
@@ -140,6 +143,7 @@ impl Target {
         self.state = self.state.take().or(filed.state);
         self.chap = self.chap.take().or(filed.chap);
         self.mutual_chap = self.mutual_chap.take().or(filed.mutual_chap);
+        self.all_users |= filed.all_users;
         self.control = self.control.take().or(filed.control);
         self.format = self.format.or(filed.format);
     }
@@ -169,6 +173,10 @@ impl Target {
             units: self.units,
             chap: self.chap,
             mutual_chap: self.mutual_chap,
+            admitted: match self.all_users {
+                true => Users::All,
+                false => Users::from_environment(),
+            },
             control: self.control,
         })
     }

@@ -40,6 +40,7 @@ impl Array {
             units: vec!["0=16MiB,thin".parse().expect("a unit")],
             chap: None,
             mutual_chap: None,
+            admitted: targetd::Users::Owner,
             control: None,
         };
         change(&mut options);

@@ -33,6 +33,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use base::WallTime;
 use directory::logon::{Authority, hint};
 use directory::moment::file_time;
+use loopback::Gate;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -120,14 +121,17 @@ impl Proxy {
     }
 
     /// Serves clients until the future is dropped, which closes all their connections.
-    pub(crate) async fn serve(self: Arc<Self>, listener: TcpListener) {
+    pub(crate) async fn serve(self: Arc<Self>, listener: TcpListener, gate: Gate) {
         let room = Arc::new(Semaphore::new(CLIENTS_MAX));
         let mut clients = JoinSet::new();
         loop {
-            let Ok((stream, _)) = listener.accept().await else {
+            let Ok((stream, peer)) = listener.accept().await else {
                 sleep(PAUSE).await;
                 continue;
             };
+            if !gate.admits(peer) {
+                continue;
+            }
             while clients.try_join_next().is_some() {}
             // A connection beyond the limit is closed at once.
             if let Ok(place) = Arc::clone(&room).try_acquire_owned() {

@@ -22,7 +22,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 /// Starts the virtual server `FS1` with the share `data` in a temporary folder.
 pub(super) async fn server() -> (Shares, TempDir, SocketAddr) {
     let root = tempfile::tempdir().unwrap();
-    let shares = Shares::new(Arc::new(Everybody::default()));
+    let shares = Shares::new(Arc::new(Everybody::default()), crate::Users::Owner);
     let at = "127.0.0.1:0".parse().unwrap();
     let at = shares.bring_online("FS1", at).await.unwrap();
     let spec = ShareSpec {

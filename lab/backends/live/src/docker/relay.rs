@@ -10,6 +10,8 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
 
+use loopback::{Gate, Protocol, Users};
+
 /// Relays connections from a new Unix socket to `port`, in the background.
 ///
 /// # Errors
@@ -27,13 +29,20 @@ pub(crate) fn listen(socket: &Path) -> io::Result<UnixListener> {
 }
 
 /// Relays connections from `port` to `socket`, in the background; returns the port's address.
+/// It checks the users of clients, since the service sees only the relay.
 ///
 /// # Errors
 /// When the port is not free.
 pub(crate) fn reach(port: SocketAddr, socket: PathBuf) -> io::Result<SocketAddr> {
     let listener = TcpListener::bind(port)?;
     let address = listener.local_addr()?;
-    let accept = move || listener.accept().map(|(stream, _)| stream);
+    let gate = Gate::new(Users::from_environment(), Protocol::Tcp, address)?;
+    let accept = move || loop {
+        let (stream, peer) = listener.accept()?;
+        if gate.admits(peer) {
+            return Ok(stream);
+        }
+    };
     spawn_relay("reach", accept, move || UnixStream::connect(&socket))?;
     Ok(address)
 }

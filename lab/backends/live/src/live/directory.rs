@@ -224,6 +224,7 @@ fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabErro
         policy: surroundings::names::policy_of(directory),
         export_keytab: Some(folder.keytab()),
         krb5_conf: None,
+        admitted: loopback::Users::from_environment(),
         control: None,
         state,
     })

@@ -15,11 +15,11 @@ use crate::output;
 /// The description of the file in `--help`.
 pub(super) const HELP: &str = "\
 The file has the same settings: listen and portal (lists), iqn, state, luns, chap, mutual-chap, \
-control, format. A LUN is written as after --lun, `0: 1GiB,thin`, or as a mapping with size, \
-block, physical, thin, removable, read-only, no-reservations, null and file. Paths are relative \
-to the file's folder.";
+all-users, control, format. A LUN is written as after --lun, `0: 1GiB,thin`, or as a mapping with \
+size, block, physical, thin, removable, read-only, no-reservations, null and file. Paths are \
+relative to the file's folder.";
 
-const KEYS: [&str; 9] = [
+const KEYS: [&str; 10] = [
     "listen",
     "portal",
     "iqn",
@@ -27,6 +27,7 @@ const KEYS: [&str; 9] = [
     "luns",
     "chap",
     "mutual-chap",
+    "all-users",
     "control",
     "format",
 ];
@@ -58,6 +59,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Result<Target, String>> {
             units: Vec::new(),
             chap: None,
             mutual_chap: None,
+            all_users: false,
             control: None,
             format: None,
             log_reservations: false,
@@ -136,6 +138,13 @@ impl Filed {
             }
             "chap" => credentials(text).map(|it| target.chap = Some(it)),
             "mutual-chap" => credentials(text).map(|it| target.mutual_chap = Some(it)),
+            "all-users" => match text.parse() {
+                Ok(all) => {
+                    target.all_users = all;
+                    Ok(())
+                }
+                Err(_) => Err("write true or false".to_owned()),
+            },
             "format" => match Format::from_str(text, false) {
                 Ok(format) => {
                     target.format = Some(format);
