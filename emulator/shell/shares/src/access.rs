@@ -18,8 +18,10 @@ use smb_server::{
     BackendCapabilities, Bytes, DirEntry, DirWatch, FileInfo, FileTimes, Handle, LocalFsBackend,
     OpenAction, OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult, VolumeInfo,
 };
+use tokio::sync::Mutex;
 
 use crate::fat::{Fat, matches};
+use crate::names::below;
 use crate::proxy::Asker;
 use crate::readers::{Readers, is_own};
 use crate::server::FLAG_ACCESS_BASED_ENUMERATION;
@@ -45,6 +47,8 @@ struct Rights {
     flags: AtomicU32,
     asker: Asker,
     readers: RwLock<Readers>,
+    /// Held while names or lists change, since the two must change together.
+    changing: Mutex<()>,
 }
 
 impl Rights {
@@ -67,12 +71,6 @@ impl Rights {
         let readers = self.readers.read();
         let everyone = self.place(path).is_none_or(|place| is_readable(&place));
         everyone && !is_own(path) && readers.admit(path, self.asker.user().as_deref())
-    }
-
-    fn change<T>(&self, change: impl FnOnce(&mut Readers) -> T) -> (T, Readers) {
-        let mut readers = self.readers.write();
-        let changed = change(&mut readers);
-        (changed, readers.clone())
     }
 }
 
@@ -101,6 +99,7 @@ impl AccessChecked {
             flags: AtomicU32::new(flags),
             asker,
             readers,
+            changing: Mutex::default(),
         };
         Ok(Self {
             contents,
@@ -118,8 +117,25 @@ impl AccessChecked {
 
     /// Restricts reading a path to these users; an empty list allows everyone.
     pub(crate) async fn set_readers(&self, path: &SmbPath, users: &[String]) -> SmbResult<()> {
-        let ((), readers) = self.rights.change(|it| it.set(path, users));
-        readers.store(self.contents.as_ref()).await
+        let _changing = self.rights.changing.lock().await;
+        self.change_readers(|it| it.set(path, users)).await
+    }
+
+    /// Changes the lists of readers, if they can be stored.
+    async fn change_readers(&self, change: impl FnOnce(&mut Readers)) -> SmbResult<()> {
+        let mut readers = self.rights.readers.read().clone();
+        change(&mut readers);
+        if readers != *self.rights.readers.read() {
+            readers.store(self.contents.as_ref()).await?;
+            *self.rights.readers.write() = readers;
+        }
+        Ok(())
+    }
+
+    /// Removes the lists of a path that is gone. If the disk has no room for that they stay, and
+    /// restrict the next file of that name, as lists that were set ahead of it do.
+    async fn forget_readers(&self, path: &SmbPath) {
+        let _they_stay = self.change_readers(|it| it.forget(path)).await;
     }
 }
 
@@ -177,31 +193,42 @@ impl ShareBackend for AccessChecked {
         if is_own(path) {
             return Err(SmbError::AccessDenied);
         }
+        let _changing = self.rights.changing.lock().await;
         self.contents.unlink(path).await?;
-        match self.rights.change(|it| it.forget(path)) {
-            (true, readers) => readers.store(self.contents.as_ref()).await,
-            (false, _) => Ok(()),
-        }
+        self.forget_readers(path).await;
+        Ok(())
     }
 
     async fn rename(&self, from: &SmbPath, to: &SmbPath, replace_if_exists: bool) -> SmbResult<()> {
+        let _changing = self.rights.changing.lock().await;
         let (from, there) = (
-            self.rights.spelled(from).await,
-            self.rights.spelled(to).await,
+            &self.rights.spelled(from).await,
+            &self.rights.spelled(to).await,
         );
-        // A rename that changes only the letter case must keep the requested spelling.
-        let to = match (there == from, there.parent(), to.file_name()) {
-            (true, Some(folder), Some(name)) => folder.join(name)?,
-            _ => there,
+        let (Some(folder), Some(name)) = (there.parent(), to.file_name()) else {
+            return Err(SmbError::AccessDenied);
         };
-        let (from, to) = (&from, &to);
-        if is_own(to) || !self.rights.admit(from) {
+        let to = &folder.join(name)?;
+        if !self.rights.admit(from) || !self.rights.admit(there) {
             return Err(SmbError::AccessDenied);
         }
-        self.contents.rename(from, to, replace_if_exists).await?;
-        match self.rights.change(|it| it.rename(from, to)) {
-            (true, readers) => readers.store(self.contents.as_ref()).await,
-            (false, _) => Ok(()),
+        if there == from {
+            return self.contents.rename(from, to, replace_if_exists).await;
+        }
+        // The lists come first, so that a full disk leaves the file as it was, and still restricted.
+        let before = self.rights.readers.read().clone();
+        self.change_readers(|it| it.copy(from, to)).await?;
+        if let Err(error) = self.contents.rename(from, there, replace_if_exists).await {
+            let _the_copies_stay = self.change_readers(|it| *it = before).await;
+            return Err(error);
+        }
+        if below(to, from).is_none() {
+            self.forget_readers(from).await;
+        }
+        // In a local folder, the replaced file may have had its name in another letter case.
+        match there == to {
+            true => Ok(()),
+            false => self.contents.rename(there, to, false).await,
         }
     }
 
@@ -270,6 +297,11 @@ impl Handle for Seen {
     }
 
     async fn set_times(&self, times: FileTimes) -> SmbResult<()> {
+        // Linux cannot set a creation time, and the library would drop it silently.
+        let settable = times.last_write_time.or(times.last_access_time);
+        if self.rights.root.is_some() && times.creation_time.is_some() && settable.is_none() {
+            return Err(SmbError::NotSupported);
+        }
         self.handle.set_times(times).await
     }
 

@@ -9,7 +9,7 @@ use crate::disk::BlockDisk;
 
 /// The number of blocks in a chunk, which has a bit for each.
 const CHUNK_BLOCKS: u64 = u128::BITS as u64;
-/// The size above which the cache is written out and emptied, in bytes.
+/// The size above which the cache drops its unchanged blocks, in bytes.
 const BYTES_MAX: usize = 32 << 20;
 /// The most chunks that one read takes ahead, once reads have followed each other.
 const AHEAD_MAX: u64 = 16;
@@ -20,7 +20,16 @@ struct Chunk {
     valid: u128,
 }
 
-/// The cache. Writes reach the disk at [`Self::write_out`].
+/// The place of a changed block among the writes, which decides what a crash between them leaves.
+#[derive(Clone, Copy)]
+pub(crate) enum Turn {
+    /// For an entry that gives clusters up, so that no file has free clusters.
+    First = 0,
+    /// For the old entry of a renamed file, so that the file always has a name.
+    Last = isize::MAX,
+}
+
+/// The cache. Writes reach the disk only at [`Self::write_out`].
 pub(crate) struct Cache {
     disk: Box<dyn BlockDisk>,
     block_bytes: usize,
@@ -33,6 +42,7 @@ pub(crate) struct Cache {
     changes: u64,
     /// The blocks of the last read from the disk.
     last_read: Range<u64>,
+    read_end: u64,
     is_synced: bool,
 }
 
@@ -46,6 +56,7 @@ impl Cache {
             changed: BTreeMap::new(),
             changes: 0,
             last_read: 0..0,
+            read_end: 0,
             is_synced: true,
         }
     }
@@ -84,12 +95,18 @@ impl Cache {
         let blocks = (chunk.valid >> (block % CHUNK_BLOCKS)).trailing_ones() as usize;
         let count = (blocks * self.block_bytes - within % self.block_bytes).min(into.len());
         into[..count].copy_from_slice(&chunk.bytes[within..within + count]);
+        self.read_end = at + count as u64;
         Ok(count)
+    }
+
+    /// Returns the byte offset at which the last read has ended.
+    pub(crate) fn read_end(&self) -> u64 {
+        self.read_end
     }
 
     /// Writes at a byte offset within the partition; returns how many bytes were written.
     pub(crate) fn write(&mut self, at: u64, from: &[u8]) -> io::Result<usize> {
-        self.make_room()?;
+        self.make_room();
         let ((block, within), size) = (self.locate(at), self.block_bytes);
         let (count, blocks) = if within % size == 0 && from.len() >= size {
             let blocks = ((from.len() / size) as u64).min(CHUNK_BLOCKS - block % CHUNK_BLOCKS);
@@ -129,17 +146,31 @@ impl Cache {
         self.changed.insert(blocks.start, run);
     }
 
-    fn make_room(&mut self) -> io::Result<()> {
-        if self.chunks.len() * u128::BITS as usize * self.block_bytes >= BYTES_MAX {
-            self.write_out()?;
-            self.clear();
+    /// Gives the changed block at a byte offset its turn in the next [`Self::write_out`].
+    pub(crate) fn order(&mut self, at: u64, turn: Turn) {
+        let (block, _) = self.locate(at);
+        if let Some((_, (end, change))) = self.changed.range_mut(..=block).next_back()
+            && block < *end
+        {
+            *change = turn as u64;
         }
-        Ok(())
+    }
+
+    fn make_room(&mut self) {
+        if self.chunks.len() * u128::BITS as usize * self.block_bytes >= BYTES_MAX {
+            self.chunks.retain(|number, _| {
+                let last = self
+                    .changed
+                    .range(..(number + 1) * CHUNK_BLOCKS)
+                    .next_back();
+                last.is_some_and(|(_, (end, _))| *end > number * CHUNK_BLOCKS)
+            });
+        }
     }
 
     /// Reads a block with the rest of its chunk, and more if it follows the last read.
     fn fetch(&mut self, first: u64) -> io::Result<()> {
-        self.make_room()?;
+        self.make_room();
         let chunks = match first == self.last_read.end {
             true => (first - self.last_read.start).div_ceil(CHUNK_BLOCKS) * 2,
             false => 1,
@@ -172,6 +203,8 @@ impl Cache {
     fn write_changes(&mut self) -> io::Result<()> {
         let mut changed = Vec::from_iter(std::mem::take(&mut self.changed));
         changed.sort_by_key(|(_, (_, change))| *change);
+        let is_first = |(_, (_, change)): &(u64, (u64, u64))| *change == Turn::First as u64;
+        let first = changed.partition_point(is_first);
         let mut runs = Vec::new();
         for (start, (end, _)) in changed {
             let mut bytes = vec![0; (start..end).count() * self.block_bytes];
@@ -183,7 +216,9 @@ impl Cache {
             runs.push((self.partition.start + start, bytes));
         }
         self.is_synced &= runs.is_empty();
-        let (earlier, latest) = runs.split_at(runs.len().saturating_sub(1));
+        let (first, rest) = runs.split_at(first);
+        let (earlier, latest) = rest.split_at(rest.len().saturating_sub(1));
+        self.disk.write_together(first)?;
         self.disk.write_together(earlier)?;
         self.disk.write_together(latest)
     }
@@ -198,7 +233,11 @@ impl Cache {
 
     /// Returns whether all writes are durable.
     pub(crate) fn is_synced(&self) -> bool {
-        self.is_synced && self.changed.is_empty()
+        self.is_synced && !self.has_changes()
+    }
+
+    pub(crate) fn has_changes(&self) -> bool {
+        !self.changed.is_empty()
     }
 
     /// Drops all blocks, with changes that were not written out.

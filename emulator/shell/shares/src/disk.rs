@@ -125,6 +125,12 @@ const SIGNATURE: u32 = 0x1005_a11e;
 /// A cache that is shared between the file system and the code that writes it out.
 pub(crate) type SharedCache = Rc<RefCell<Cache>>;
 
+pub(crate) fn boot_sector(cache: &SharedCache) -> io::Result<[u8; 512]> {
+    let mut boot = [0; 512];
+    Window::new(Rc::clone(cache)).read_exact(&mut boot)?;
+    Ok(boot)
+}
+
 /// The part of a disk that a volume is on, as a stream of bytes.
 pub(crate) struct Window {
     cache: SharedCache,

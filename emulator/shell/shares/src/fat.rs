@@ -1,8 +1,8 @@
 //! A share backend on the FAT volume of a disk.
 //!
 //! An open file is represented by its path, which is looked up for each request; a rename updates
-//! the paths of open files. Attributes other than archive are not stored, and access times equal
-//! the write times.
+//! the paths of open files. Of the attributes only read-only is stored, and access times equal the
+//! write times.
 
 use std::sync::{Arc, Weak};
 
@@ -13,8 +13,11 @@ use smb_server::{
     OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult, VolumeInfo,
 };
 
-use crate::volume::{self, Mounted, Volume};
+use crate::files::Mounted;
+use crate::names::below;
+use crate::volume::Volume;
 
+const ATTRIBUTE_READ_ONLY: u32 = 0x01;
 /// The archive attribute, which every file has, so it need not be stored.
 const ATTRIBUTE_ARCHIVE: u32 = 0x20;
 
@@ -68,21 +71,10 @@ impl Fat {
     }
 }
 
-/// Returns the components of `path` below `folder`.
-fn below(path: &SmbPath, folder: &SmbPath) -> Option<Vec<String>> {
-    let (whole, start) = (path.components(), folder.components());
-    let head = whole.get(..start.len())?;
-    let same = |(a, b): (&String, &String)| a.to_lowercase() == b.to_lowercase();
-    head.iter()
-        .zip(start)
-        .all(same)
-        .then(|| whole[start.len()..].to_vec())
-}
-
 /// Opens or creates a file or folder. Runs on the volume's thread.
 fn open(mounted: &Mounted<'_>, path: &SmbPath, options: OpenOptions) -> SmbResult<OpenAction> {
     let there = match mounted.stat(path) {
-        Ok(stat) => Some(stat.info),
+        Ok(info) => Some(info),
         Err(SmbError::NotFound) => None,
         Err(error) => return Err(error),
     };
@@ -105,10 +97,13 @@ fn open(mounted: &Mounted<'_>, path: &SmbPath, options: OpenOptions) -> SmbResul
         OpenIntent::Truncate | OpenIntent::OverwriteOrCreate if there.is_directory => {
             Err(SmbError::IsDirectory)
         }
-        OpenIntent::Truncate | OpenIntent::OverwriteOrCreate => {
-            volume::truncate(mounted.files(), path, 0).map(|()| OpenAction::Overwritten)
+        OpenIntent::Truncate | OpenIntent::OverwriteOrCreate if there.read_only => {
+            Err(SmbError::AccessDenied)
         }
-        _ if there.read_only && options.write => Err(SmbError::AccessDenied),
+        OpenIntent::Truncate | OpenIntent::OverwriteOrCreate => {
+            mounted.truncate(path, 0).map(|()| OpenAction::Overwritten)
+        }
+        _ if there.read_only && options.write && !there.is_directory => Err(SmbError::AccessDenied),
         _ => Ok(OpenAction::Opened),
     }
 }
@@ -129,7 +124,7 @@ impl ShareBackend for Fat {
     async fn unlink(&self, path: &SmbPath) -> SmbResult<()> {
         let path = self.place(path)?;
         let remove = move |it: &Mounted<'_>| {
-            volume::remove(it.files(), &path)?;
+            it.remove(&path)?;
             it.sync()
         };
         self.volume.run(remove).await
@@ -139,7 +134,7 @@ impl ShareBackend for Fat {
         let (from, to) = (self.place(from)?, self.place(to)?);
         let (source, target) = (from.clone(), to.clone());
         let rename = move |it: &Mounted<'_>| {
-            volume::rename(it.files(), &source, &target, replace_if_exists)?;
+            it.rename(&source, &target, replace_if_exists)?;
             it.sync()
         };
         self.volume.run(rename).await?;
@@ -152,7 +147,7 @@ impl ShareBackend for Fat {
     }
 
     async fn volume_info(&self) -> SmbResult<VolumeInfo> {
-        let clusters = |it: &Mounted<'_>| volume::clusters(it.files());
+        let clusters = |it: &Mounted<'_>| it.clusters();
         let (all, free, cluster_bytes) = self.volume.run(clusters).await?;
         let mut info = VolumeInfo::default();
         info.total_allocation_units = all;
@@ -204,30 +199,34 @@ impl Handle for FatHandle {
     }
 
     async fn stat(&self) -> SmbResult<FileInfo> {
-        self.run(|it, path| it.stat(path)).await.map(|it| it.info)
+        self.run(|it, path| it.stat(path)).await
     }
 
     async fn set_times(&self, times: FileTimes) -> SmbResult<()> {
         let (created, written) = (times.creation_time, times.last_write_time);
-        self.run(move |it, path| volume::set_times(it, path, created, written))
+        if times.last_access_time.is_some() && created.or(written).is_none() {
+            return Err(SmbError::NotSupported);
+        }
+        self.run(move |it, path| it.set_times(path, created, written))
             .await
     }
 
     async fn set_attributes(&self, attributes: u32) -> SmbResult<()> {
-        match attributes & !ATTRIBUTE_ARCHIVE {
-            0 => Ok(()),
-            _ => Err(SmbError::NotSupported),
-        }
-    }
-
-    async fn truncate(&self, len: u64) -> SmbResult<()> {
-        self.run(move |it, path| volume::truncate(it.files(), path, len))
+        let is_read_only = match attributes & !ATTRIBUTE_ARCHIVE {
+            0 => false,
+            ATTRIBUTE_READ_ONLY => true,
+            _ => return Err(SmbError::NotSupported),
+        };
+        self.run(move |it, path| it.set_read_only(path, is_read_only))
             .await
     }
 
+    async fn truncate(&self, len: u64) -> SmbResult<()> {
+        self.run(move |it, path| it.truncate(path, len)).await
+    }
+
     async fn list_dir(&self, pattern: Option<&str>) -> SmbResult<Vec<DirEntry>> {
-        let stats = self.run(|it, path| volume::list(it.files(), path)).await?;
-        let all = stats.into_iter().map(|it| it.info);
+        let all = self.run(|it, path| it.list(path)).await?.into_iter();
         let matching = all.filter(|it| pattern.is_none_or(|pattern| matches(pattern, &it.name)));
         Ok(matching.map(|info| DirEntry { info }).collect())
     }
@@ -299,9 +298,9 @@ mod tests {
         };
         assert_eq!(
             below(&path("A\\b\\c"), &path("a\\B")),
-            Some(vec!["c".into()])
+            Some(&["c".to_owned()][..])
         );
         assert_eq!(below(&path("ab"), &path("a")), None);
-        assert_eq!(below(&path("a"), &path("a")), Some(vec![]));
+        assert_eq!(below(&path("a"), &path("a")), Some(&[][..]));
     }
 }

@@ -42,10 +42,17 @@ pub(crate) fn ticks(moment: DateTime) -> u64 {
     (seconds + SECONDS_TO_1970) * TICKS + u64::from(time.millis) * (TICKS / 1000)
 }
 
-/// Converts a file time to a FAT timestamp.
-pub(crate) fn from_ticks(ticks: u64) -> DateTime {
-    let since = ticks.saturating_sub(SECONDS_TO_1970 * TICKS);
-    from_unix(Duration::from_millis(since / (TICKS / 1000)))
+/// Converts a file time to the five bytes of a FAT entry's creation time: hundredths, time and date.
+/// Returns `None` if FAT lacks its year.
+pub(crate) fn encode(ticks: u64) -> Option<[u8; 5]> {
+    let seconds = i64::try_from((ticks / TICKS).checked_sub(SECONDS_TO_1970)?).ok()?;
+    let at = chrono::DateTime::from_timestamp(seconds, 0)?;
+    let year = Some(at.year_ce().1).filter(|it| YEARS.contains(it))? - YEARS.start();
+    let date = year << 9 | at.month() << 5 | at.day();
+    let time = at.hour() << 11 | at.minute() << 5 | (at.second() / 2);
+    let hundredths = u8::try_from(ticks % (2 * TICKS) / (TICKS / 100)).ok()?;
+    let [a, b, c, d] = (date << 16 | time).to_le_bytes();
+    Some([hundredths, a, b, c, d])
 }
 
 fn from_unix(since: Duration) -> DateTime {
@@ -64,17 +71,4 @@ fn from_unix(since: Duration) -> DateTime {
         millis: small(since.subsec_millis()),
     };
     DateTime { date, time }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_moment_of_the_protocol_comes_back_to_the_millisecond() {
-        // 2009-07-25 23:00:00 UTC.
-        let moment = 128_930_364_000_000_000;
-        assert_eq!(ticks(from_ticks(moment)), moment);
-        assert_eq!(ticks(from_ticks(moment + 1_239_999)), moment + 1_230_000);
-    }
 }

@@ -6,7 +6,8 @@ use smb_server::{SmbError, SmbPath, SmbResult};
 use tokio::time::timeout;
 
 use crate::disk::BlockDisk;
-use crate::volume::{self, MountError, Mounted, Unmounted, Volume};
+use crate::files::Mounted;
+use crate::volume::{MountError, Unmounted, Volume};
 
 /// The timeout for unmounting a volume.
 pub(crate) const UNMOUNT_MAX: Duration = Duration::from_secs(10);
@@ -43,10 +44,7 @@ impl Mount {
             it.drop_cache();
             it.stat(&path)
         };
-        self.volume
-            .run(stat)
-            .await
-            .is_ok_and(|it| it.info.is_directory)
+        self.volume.run(stat).await.is_ok_and(|it| it.is_directory)
     }
 
     /// Returns whether the first file of a folder can be opened and read; true if it has no files.
@@ -56,11 +54,11 @@ impl Mount {
         };
         let open = move |it: &Mounted<'_>| {
             it.drop_cache();
-            let files = volume::list(it.files(), &path)?;
-            let Some(first) = files.into_iter().find(|it| !it.info.is_directory) else {
+            let files = it.list(&path)?;
+            let Some(first) = files.into_iter().find(|it| !it.is_directory) else {
                 return Ok(());
             };
-            let first = path.join(&first.info.name)?;
+            let first = path.join(&first.name)?;
             it.read(&first, 0, 1).map(drop)
         };
         self.volume.run(open).await.is_ok()
@@ -94,7 +92,7 @@ fn make_folders(mounted: &Mounted<'_>, path: &SmbPath) -> SmbResult<()> {
     for name in path.components() {
         at = at.join(name)?;
         match mounted.stat(&at) {
-            Ok(there) if there.info.is_directory => {}
+            Ok(there) if there.is_directory => {}
             Ok(_) => return Err(SmbError::NotADirectory),
             Err(SmbError::NotFound) => {
                 mounted.create(&at, true)?;

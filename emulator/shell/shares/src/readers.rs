@@ -10,6 +10,8 @@ use smb_server::{OpenIntent, OpenOptions, ShareBackend, SmbError, SmbPath, SmbRe
 
 /// The file that stores the lists.
 const FILE: &str = "$Readers";
+/// The file that new lists are written to, so that a full disk leaves the old ones.
+const NEW_FILE: &str = "$Readers.new";
 /// The maximum size of that file.
 const FILE_BYTES_MAX: u32 = 1 << 20;
 
@@ -17,13 +19,25 @@ const FILE_BYTES_MAX: u32 = 1 << 20;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Readers(BTreeMap<String, BTreeSet<String>>);
 
-/// Returns whether a path is the file that stores the lists.
+/// Returns whether a path is one of the files that store the lists.
 pub(crate) fn is_own(path: &SmbPath) -> bool {
-    matches!(path.components(), [name] if name.eq_ignore_ascii_case(FILE))
+    // In upper case, as the FAT library compares names.
+    let is_it = |name: &String| {
+        [FILE, NEW_FILE]
+            .map(str::to_uppercase)
+            .contains(&name.to_uppercase())
+    };
+    matches!(path.components(), [name] if is_it(name))
 }
 
 fn key(path: &SmbPath) -> String {
     path.components().join("\\").to_lowercase()
+}
+
+/// Returns the rest of a key that is `folder` or below it.
+fn below<'a>(key: &'a str, folder: &str) -> Option<&'a str> {
+    let rest = key.strip_prefix(folder)?;
+    (rest.is_empty() || rest.starts_with('\\')).then_some(rest)
 }
 
 fn place() -> SmbResult<SmbPath> {
@@ -34,11 +48,7 @@ impl Readers {
     /// Returns whether a user may read a path. A client without an account is on no list.
     pub(crate) fn admit(&self, path: &SmbPath, user: Option<&str>) -> bool {
         let whole = key(path);
-        let covers = |at: &str| {
-            let rest = whole.strip_prefix(at);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('\\'))
-        };
-        let lists = self.0.iter().filter(|(at, _)| covers(at));
+        let lists = self.0.iter().filter(|(at, _)| below(&whole, at).is_some());
         let mut named = lists.map(|(_, users)| user.is_some_and(|user| users.contains(user)));
         named.all(|is_named| is_named)
     }
@@ -52,27 +62,20 @@ impl Readers {
         };
     }
 
-    /// Removes the list of a deleted path, and returns whether it had one.
-    pub(crate) fn forget(&mut self, path: &SmbPath) -> bool {
-        self.0.remove(&key(path)).is_some()
+    /// Removes the lists at and below a path.
+    pub(crate) fn forget(&mut self, path: &SmbPath) {
+        let path = key(path);
+        self.0.retain(|at, _| below(at, &path).is_none());
     }
 
-    /// Moves the lists at and below a renamed path, and returns whether there were any.
-    pub(crate) fn rename(&mut self, from: &SmbPath, to: &SmbPath) -> bool {
+    /// Gives the lists at and below `from` also to the same places below `to`.
+    pub(crate) fn copy(&mut self, from: &SmbPath, to: &SmbPath) {
         let (from, to) = (key(from), key(to));
-        let moved = |at: &str| {
-            let rest = at.strip_prefix(&from)?;
-            let is_below = rest.is_empty() || rest.starts_with('\\');
-            is_below.then(|| format!("{to}{rest}"))
+        let copy = |(at, users): (&String, &BTreeSet<String>)| {
+            Some((format!("{to}{}", below(at, &from)?), users.clone()))
         };
-        let before = std::mem::take(&mut self.0);
-        let mut changes = false;
-        for (at, users) in before {
-            let new = moved(&at);
-            changes |= new.is_some();
-            self.0.insert(new.unwrap_or(at), users);
-        }
-        changes
+        let copies: Vec<_> = self.0.iter().filter_map(copy).collect();
+        self.0.extend(copies);
     }
 
     /// Reads the lists of a share; a share without the file has none.
@@ -94,9 +97,25 @@ impl Readers {
             intent: OpenIntent::OverwriteOrCreate,
             ..OpenOptions::default()
         };
-        let (file, _) = contents.open(&place()?, options).await?;
-        file.write_owned(0, self.text().into_bytes()).await?;
-        file.close().await
+        let (new, text) = (SmbPath::root().join(NEW_FILE)?, self.text().into_bytes());
+        let length = u32::try_from(text.len())
+            .ok()
+            .filter(|it| *it <= FILE_BYTES_MAX);
+        let length = length.ok_or(SmbError::QuotaExceeded)?;
+        let (file, _) = contents.open(&new, options).await?;
+        let stored = async {
+            if file.write_owned(0, text).await? < length {
+                return Err(SmbError::DiskFull);
+            }
+            file.flush().await?;
+            file.close().await?;
+            contents.rename(&new, &place()?, true).await
+        };
+        let stored = stored.await;
+        if stored.is_err() {
+            let _hidden_and_overwritten_later = contents.unlink(&new).await;
+        }
+        stored
     }
 
     /// Formats one line per path: the path, a tab, and the users separated by commas.
@@ -146,7 +165,8 @@ mod tests {
             assert_eq!(readers.admit(&path(at), user), may, "{at} {user:?}");
         }
         assert_eq!(Readers::read(&readers.text()), readers);
-        assert!(readers.rename(&path("board"), &path("x")));
+        readers.copy(&path("board"), &path("x"));
+        readers.forget(&path("board"));
         assert!(!readers.admit(&path("x\\plans"), None));
         readers.set(&path("x\\plans"), &[]);
         assert_eq!(readers, Readers::default());
