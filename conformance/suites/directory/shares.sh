@@ -139,6 +139,21 @@ files() {
     expect "what may not be read is refused" 'NT_STATUS_ACCESS_DENIED' smb data 'get hidden.txt -'
 }
 
+# keeps SHARE: what fails changes nothing, and what succeeds is stored.
+keeps() {
+    LC_ALL=C.UTF-8 smb "$1" "put $folder/sent party.jpg; rename party.jpg \"party 🎉.jpg\"" \
+        >/dev/null 2>&1 || true
+    expect "$1: a rename to an odd name keeps the file" '\.jpg .* 3000001 ' smb "$1" 'ls party*'
+    expect "$1: a change of letter case is stored" '^  README.md ' smb "$1" \
+        "put $folder/client.conf readme.md; rename readme.md README.md; ls *.md"
+    expect "$1: read-only is stored" ' README.md +A?R ' smb "$1" 'setmode README.md +r; ls *.md'
+    expect "$1: the time of a folder is stored" '10:20:30 2020' smb "$1" \
+        'mkdir d; utimes d -1 -1 2020:01:17-10:20:30 -1; ls d'
+    expect "$1: a folder does not move into itself" '^  d +D ' smb "$1" 'rename d d/e; ls d'
+    lacks "$1: all of it is deleted" 'NT_STATUS' smb "$1" \
+        'setmode README.md -r; rm *.md; rm party*; rmdir d'
+}
+
 enumeration() {
     lacks "with the flag what may not be read is not seen" 'hidden.txt' smb "$1" ls
     expect "with the flag the rest is seen" 'seen.txt' smb "$1" ls
@@ -228,6 +243,7 @@ failover() {
     order "{server: FS1, share: disk, do: add, $disk, initiator: 'iqn.2024-01.example:n1', key: 1}"
     expect "a file is put on the clustered disk" 'putting file' \
         smb disk "mkdir a; put $folder/sent a/here"
+    keeps disk
     order '{server: FS1, do: offline}'
     await_unmount
     order '{server: FS1, do: online, at: 127.0.0.2}'
@@ -249,6 +265,7 @@ case $INSIDE in
 ours)
     start_ours
     files
+    keeps data
     torture
     order '{server: FS1, share: data, do: flags, flags: 0x0800}'
     enumeration data

@@ -1,5 +1,7 @@
 //! Tests that the contents of a share persist for whichever node serves it next.
 
+mod model;
+mod storing;
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
