@@ -58,6 +58,16 @@ impl Command {
         Self::reading(&transfer(0x28, block, count), bytes)
     }
 
+    /// Reads with READ(10), or with READ(16) where the block's number needs that.
+    pub(super) fn read_anywhere(block: u64, count: u16, block_bytes: usize) -> Self {
+        if let Ok(block) = u32::try_from(block) {
+            return Self::read(block, count, block_bytes);
+        }
+        let (block, blocks) = (block.to_be_bytes(), u32::from(count).to_be_bytes());
+        let cdb = [&[0x88, 0], &block[..], &blocks, &[0, 0]].concat();
+        Self::reading(&cdb, usize::from(count) * block_bytes)
+    }
+
     /// Writes one block.
     pub(super) fn write(block: u32, data: &[u8]) -> Self {
         Self::writing(&transfer(0x2a, block, 1), data.to_vec())

@@ -45,9 +45,12 @@ running="$running $!"
 listens "$port"
 
 report=$folder/report/report.txt
+lun=iscsi://127.0.0.1:$port/iqn.2024-01.example:suite/0
+# The LUN has data, so this run is refused and tells the serial number.
+serial=$("$program" conformance run storage/access --destructive --subject "$lun" 2>&1 |
+    sed -n 's/.* add --serial //p' | head -1)
 fails "all cases run in time" '^1006 runs on .*: failed' timeout 1800 "$program" conformance run \
-    storage --destructive --subject "iscsi://127.0.0.1:$port/iqn.2024-01.example:suite/0" \
-    --report "$folder/report"
+    storage --destructive --subject "$lun" --serial "$serial" --report "$folder/report"
 cat "$report"
 shows "it is not fit" 'clustering: not fit$' cat "$report"
 shows "the command that it ignores fails one case" \

@@ -22,9 +22,13 @@ prefix=iqn.2024-01.example
 first=iscsi://127.0.0.1:$((port + 1))/$prefix
 second=iscsi://127.0.0.1:$((port + 2))/$prefix
 
+unnamed() { "$program" conformance run storage --profile windows "$@"; }
+
+# The guest's LUNs hold random data, so a first run is refused and tells the serial number.
 profile() {
+    serial=$(unnamed "$@" 2>&1 | sed -n 's/.* add --serial //p' | tr -d "'" | head -1)
     started=$(date +%s) code=0
-    "$program" conformance run storage --profile windows "$@" || code=$?
+    unnamed "$@" ${serial:+--serial "$serial"} || code=$?
     echo "exit code $code after $(($(date +%s) - started)) s" | tee -a "$folder/times"
     return "$code"
 }
@@ -49,6 +53,11 @@ ssh guest '/guest/lio && /guest/nvmet && /guest/attach a lio node1 && /guest/att
     { cat "$folder/setup.log" && exit 1; }
 state >"$folder/before"
 shows "the state has checksums and keys" 'None' grep -A9 lio.img "$folder/before"
+
+for pair in 'a b' 'host0-ns1 host1-ns1'; do
+    fails "$pair: data is a sign of use" 'data of an unknown format' unnamed \
+        --subject "ssh://guest/dev/${pair% *}" --subject "ssh://guest/dev/${pair#* }"
+done
 
 fit='clustering: fit$'
 shows "LIO is fit over iSCSI" "$fit" profile --subject "$first:lio/0" --subject "$second:lio/0"

@@ -56,6 +56,13 @@ fill() {
     cp "$1" "$1.before"
 }
 
+# serial OFFSET LUN: the serial number of a LUN with data, which its refusal tells.
+serial() {
+    expect "serial-$1" 2 'data of an unknown format' storage/access --destructive \
+        --subject "$(at "$1" "$2")" >&2
+    sed -n 's/.* add --serial //p' "$folder/serial-$1.out"
+}
+
 unchanged() {
     cmp "$1" "$1.before" || fail "$1 was changed"
 }
@@ -65,7 +72,7 @@ whole() {
     offset=$1
     shift
     expect "whole-$offset" 0 ' 0 failed, 0 inconclusive' storage --destructive --reset-target \
-        --subject "$(at "$offset" 0)" "$@"
+        --subject "$(at "$offset" 0)" --serial "$(serial "$offset" 0)" "$@"
     grep -q 'clustering: fit$' "$folder/whole-$offset.out" || fail "our target is not fit"
     echo "ours: $(grep '^SPC cases' "$folder/whole-$offset.out")"
     unchanged "$folder/$offset.disk"
@@ -99,9 +106,11 @@ logins() {
 
 resets() {
     case=storage/survival/reservations-survive-target-cold-reset
-    expect reset 2 'allow that with --reset-target' "$case" --destructive --subject "$(at 6 0)"
+    expect reset 2 'allow that with --reset-target' "$case" --destructive --subject "$(at 6 0)" \
+        --serial "$fifth"
     ! grep -q refused "$folder/proxy.log" || fail "the target was reset without the flag"
-    expect reset 0 ': passed$' "$case" --destructive --reset-target --subject "$(at 6 0)"
+    expect reset 0 ': passed$' "$case" --destructive --reset-target --subject "$(at 6 0)" \
+        --serial "$fifth"
     grep -q refused "$folder/proxy.log" || fail "the proxy refused no login"
 }
 
@@ -109,6 +118,7 @@ refusals() {
     expect plain 2 'no reservation was tested' storage --subject "$(at 5 0)"
     expect none 1 'clustering: not fit' storage --destructive --subject "$(at 5 1)"
     expect dry 0 'nothing was sent' storage --destructive --dry-run --subject "$(at 9 0)"
+    expect raw 2 'data of an unknown format' storage --profile windows --subject "$(at 5 0)"
     expect used 2 'MBR partition table' storage --profile windows --subject "$(at 5 2)"
     serial=$(sed -n 's/.* add --serial //p' "$folder/used.out")
     expect named 0 ': passed$' storage/access --destructive --serial "$serial" \
@@ -118,7 +128,7 @@ refusals() {
 
 # stopped SIGNAL: starts the profile, and stops it when it has overwritten its block.
 stopped() {
-    "$program" conformance run storage --profile windows --subject "$(at 5 0)" \
+    "$program" conformance run storage --profile windows --subject "$(at 5 0)" --serial "$fifth" \
         >"$folder/stopped.out" 2>&1 &
     within 60 grep -q 'looksalive scratch' "$folder/5.disk" || fail "the profile wrote nothing"
     kill -"$1" "$!"
@@ -131,7 +141,8 @@ interrupts() {
     [ "$code" = 130 ] || fail "an interrupted run ends with $code"
     unchanged "$folder/5.disk"
     stopped KILL
-    expect recovery 0 'restoring block' storage/clustering --destructive --subject "$(at 5 0)"
+    expect recovery 0 'restoring block' storage/clustering --destructive --subject "$(at 5 0)" \
+        --serial "$fifth"
     unchanged "$folder/5.disk"
 }
 
@@ -139,7 +150,7 @@ interrupts() {
 # unit attention, and lets outsiders reserve by SPC-2 beside registrants. Windows needs none of it.
 on_tgt() {
     expect tgt 1 'clustering: fit$' storage --destructive --subject "$(at 2 1)" \
-        --report "$folder/tgt-report"
+        --serial "$(serial 2 1)" --report "$folder/tgt-report"
     echo "tgt: $(grep '^SPC cases' "$folder/tgt.out")"
     python3 -c 'import json, sys
 for cause in json.load(sys.stdin)["causes"]:
@@ -191,6 +202,7 @@ if has_optional tgtd tgt; then
     on_tgt &
     parts="$parts $!"
 fi
+fifth=$(serial 5 0)
 logins
 resets
 refusals

@@ -37,7 +37,7 @@ const RESTORE_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Usage {
     /// Reservation keys that looksalive did not leave, in hexadecimal.
     pub foreign_keys: Vec<String>,
-    /// The partition table or file system on it.
+    /// The partition table, file system or other data on it.
     pub data: Option<String>,
 }
 

@@ -40,12 +40,21 @@ pub(super) fn digest(data: &[u8]) -> String {
     hex::encode(Sha256::digest(data))
 }
 
+/// Returns the number of the scratch block on a LUN of this size.
+fn place(size: Capacity) -> u32 {
+    SCRATCH_BLOCK.min(u32::try_from(size.blocks - 1).unwrap_or(u32::MAX))
+}
+
+/// Returns whether a block is the scratch block, with the mark of a run that was killed.
+pub(super) fn is_leftover(size: Capacity, number: u64, contents: &[u8]) -> bool {
+    number == u64::from(place(size)) && contents.starts_with(MAGIC)
+}
+
 impl Scratch {
     /// Reads the block.
     pub(super) fn read(host: &mut Host, size: Capacity) -> Result<Self, Problem> {
-        let last = u32::try_from(size.blocks - 1).unwrap_or(u32::MAX);
         let mut scratch = Self {
-            block: SCRATCH_BLOCK.min(last),
+            block: place(size),
             is_long: size.needs_long_commands(),
             original: vec![0; size.block_bytes],
             copy: None,

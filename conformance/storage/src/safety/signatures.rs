@@ -1,5 +1,10 @@
-//! Recognises partition tables, file systems and volume managers by their magic numbers.
+//! Looks for data in a sample of a LUN's blocks, and names partition tables, file systems and
+//! volume managers by their magic numbers.
 
+use std::collections::BTreeSet;
+use std::iter::successors;
+
+use super::scratch;
 use crate::answer::{GOOD, MEDIUM_ERROR, Want, explained};
 use crate::command::Command;
 use crate::host::{Host, Problem};
@@ -44,37 +49,62 @@ const SIGNATURES: &[(&str, usize, &[u8])] = &[
 ];
 const ZFS: &[u8] = &[0x11, 0x7a, 0x0c, 0xb1, 0x7a, 0xda, 0x10, 0x02];
 
-/// The size of the LUN's start that is read in one piece, since most signatures are there.
-const HEAD_BYTES: usize = 36 * KIB;
+/// The size of one read of the sample, which is at least one block.
+const PIECE_BYTES: usize = 64 * KIB;
+/// The number of pieces at the LUN's start, which cover all signatures and the start of a usual
+/// first partition; at its end, where RAID and GPT have labels; and at even distances in between.
+const HEAD_PIECES: u64 = 17;
+const TAIL_PIECES: u64 = 4;
+const SPREAD_PIECES: u64 = 32;
 
-/// Returns the description of the first known format found on the LUN.
+/// Returns the description of the data on the LUN, or `None` if the sample has only zeros.
 pub(super) fn find(host: &mut Host, size: Capacity) -> Result<Option<&'static str>, Problem> {
-    let block_bytes = size.block_bytes;
-    let head = read(host, size, 0, HEAD_BYTES.div_ceil(block_bytes))?;
-    let mut last = (usize::MAX, Vec::new());
-    for (what, offset, magic) in SIGNATURES {
-        let block = offset / block_bytes;
-        if *offset >= head.len() && block != last.0 {
-            last = (block, read(host, size, block, 1)?);
+    let piece_blocks = PIECE_BYTES / size.block_bytes;
+    let piece_bytes = piece_blocks * size.block_bytes;
+    let (mut head, mut has_data) = (Vec::new(), false);
+    for piece in sample(size.blocks.div_ceil(piece_blocks as u64)) {
+        if has_data && piece >= HEAD_PIECES {
+            break;
         }
-        let found = head.get(*offset..).filter(|it| !it.is_empty());
-        let found = found.or(last.1.get(offset % block_bytes..));
-        if found.is_some_and(|it| it.starts_with(magic)) {
-            return Ok(Some(what));
+        let first = piece * piece_blocks as u64;
+        let mut data = read(host, size, first, piece_blocks)?;
+        let mut blocks = (first..).zip(data.chunks(size.block_bytes));
+        has_data |= blocks.any(|(number, block)| {
+            block.iter().any(|it| *it != 0) && !scratch::is_leftover(size, number, block)
+        });
+        if piece < HEAD_PIECES {
+            data.resize(piece_bytes, 0);
+            head.extend(data);
         }
     }
-    Ok(None)
+    let is_at = |offset, magic| {
+        head.get(offset..)
+            .is_some_and(|it: &[u8]| it.starts_with(magic))
+    };
+    let known = SIGNATURES.iter().find(|it| is_at(it.1, it.2));
+    Ok(has_data.then(|| known.map_or("data of an unknown format", |it| it.0)))
+}
+
+/// Returns the numbers of the pieces to read, out of so many. Since disks fill from their start,
+/// each power of two is among them.
+fn sample(pieces: u64) -> BTreeSet<u64> {
+    let spread = (0..SPREAD_PIECES)
+        .map(|it| pieces / SPREAD_PIECES * it + pieces % SPREAD_PIECES * it / SPREAD_PIECES);
+    let powers = successors(Some(1_u64), |it| it.checked_mul(2));
+    let tail = pieces.saturating_sub(TAIL_PIECES)..pieces;
+    let all = (0..HEAD_PIECES).chain(powers).chain(spread).chain(tail);
+    all.filter(|it| *it < pieces).collect()
 }
 
 /// Reads blocks. Those beyond the end and those with a medium error hold nothing that a test could
 /// destroy, and give no data.
-fn read(host: &mut Host, size: Capacity, first: usize, count: usize) -> Result<Vec<u8>, Problem> {
-    let count = (count as u64).min(size.blocks.saturating_sub(first as u64));
-    let (Ok(first), Ok(count @ 1..)) = (u32::try_from(first), u16::try_from(count)) else {
+fn read(host: &mut Host, size: Capacity, first: u64, count: usize) -> Result<Vec<u8>, Problem> {
+    let count = (count as u64).min(size.blocks.saturating_sub(first));
+    let Ok(count @ 1..) = u16::try_from(count) else {
         return Ok(Vec::new());
     };
     let rule = "the disk must be readable";
-    let command = Command::read(first, count, size.block_bytes);
+    let command = Command::read_anywhere(first, count, size.block_bytes);
     let reply = host.ask(rule, &command, Want::Good)?;
     match (reply.status, reply.sense) {
         (GOOD, _) => Ok(reply.data),

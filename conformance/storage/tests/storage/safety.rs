@@ -4,6 +4,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
 use arraysuite::{Fitness, Options, Subject};
+use scsi::Lun;
+use target::UnitConfig;
 
 use crate::array::{Array, Host, Nexus, options, pass, subject, validate};
 
@@ -72,7 +74,27 @@ fn partition_tables_and_file_systems_need_the_serial_number() {
         refused(&array, &with_serial("two", &options), "check the address");
         fit_and_unchanged(&array, &with_serial("one", &options));
     }
-    fit_and_unchanged(&filled(), &options);
+}
+
+#[test]
+fn any_data_in_the_sample_needs_the_serial_number() {
+    let (options, _folder) = options();
+    for (blocks, block_bytes) in [(4096, 512), (1 << 22, 4096), (3 << 31, 512)] {
+        let bytes = blocks * u64::from(block_bytes);
+        let new = || {
+            let mut unit = UnitConfig::disk(Lun(0), blocks, "one");
+            unit.block_bytes = block_bytes;
+            Array::of(unit)
+        };
+        fit_and_unchanged(&new(), &options);
+        for offset in [0, SCRATCH, 1 << 20, bytes / 2, bytes / 4 * 3, bytes - 1] {
+            let array = new();
+            array.put(offset, &[1]);
+            refused(&array, &options, "data of an unknown format");
+        }
+    }
+    refused(&filled(), &options, "--serial one");
+    fit_and_unchanged(&filled(), &with_serial("one", &options));
 }
 
 #[test]
@@ -112,9 +134,10 @@ fn a_lun_under_a_reservation_of_spc_2_is_in_use() {
 
 #[test]
 fn keys_of_a_released_program_are_removed_but_do_not_hide_data() {
-    let (array, (options, _folder)) = (filled(), options());
+    let (array, (options, _folder)) = (Array::new("one"), options());
     for (verdict, magic) in [
-        (Fitness::Fit, b"nothing."),
+        (Fitness::Fit, &[0; 8]),
+        (Fitness::Undetermined, b"unknown."),
         (Fitness::Undetermined, b"EFI PART"),
     ] {
         array.put(512, magic);
@@ -128,7 +151,7 @@ fn keys_of_a_released_program_are_removed_but_do_not_hide_data() {
 
 #[test]
 fn a_key_that_appears_during_the_run_is_left_alone() {
-    let (array, (options, _folder)) = (filled(), options());
+    let (array, (options, _folder)) = (Array::new("one"), options());
     let newcomer = array.nexus(7, 0);
     let writes = Arc::new(AtomicUsize::new(0));
     let hosts = watched(&array, move |cdb| {
@@ -141,11 +164,12 @@ fn a_key_that_appears_during_the_run_is_left_alone() {
     assert!(array.state().1.ends_with(&KEY.to_be_bytes()));
 }
 
-/// Calls `act` before the command with this number.
+/// Calls `act` before the command with this number, not counting the reads of the sample.
 fn at_command(array: &Array, number: usize, act: impl Fn() + Send + Sync + 'static) -> Subject {
     let (count, act) = (Arc::new(AtomicUsize::new(0)), Arc::new(act));
-    subject(watched(array, move |_| {
-        if count.fetch_add(1, SeqCst) == number {
+    subject(watched(array, move |cdb| {
+        let is_sample = cdb[0] == 0x28 && cdb[8] > 1;
+        if !is_sample && count.fetch_add(1, SeqCst) == number {
             act();
         }
     }))
@@ -183,11 +207,12 @@ fn the_next_run_restores_what_a_killed_run_left() {
                 std::fs::copy(file.path(), to.join(file.file_name())).unwrap();
             }
         });
-        arraysuite::validate(hosts, &first, &|_| {}).unwrap();
+        arraysuite::validate(hosts, &with_serial("one", &first), &|_| {}).unwrap();
         assert!(killed.state() != before);
         // Without the copy, as on another machine, only zeros come back.
         validate(killed.hosts(2), &options().0);
         assert_eq!(killed.state() == before, !has_copy);
+        // Our own test data is no sign of use.
         assert_eq!(validate(killed.hosts(2), &second).verdict, Fitness::Fit);
         assert!(killed.state() == before);
     }
@@ -195,7 +220,7 @@ fn the_next_run_restores_what_a_killed_run_left() {
 
 #[test]
 fn a_second_run_on_the_same_lun_is_refused() {
-    let (array, (options, _folder)) = (filled(), options());
+    let (array, (options, _folder)) = (Array::new("one"), options());
     let (same, again) = (array.clone(), options.clone());
     let hosts = at_command(&array, 100, move || refused(&same, &again, "another run"));
     let report = arraysuite::validate(hosts, &options, &|_| {}).unwrap();
