@@ -123,7 +123,9 @@ impl Netbios {
         loop {
             let sent = tokio::select! {
                 received = socket.recv_from(&mut buffer) => self.handle(&gate, received, &buffer),
-                received = broadcast(segment.as_ref(), &mut aloud) => self.handle(&gate, received, &aloud),
+                received = broadcast(segment.as_ref(), &mut aloud) => {
+                    self.handle(&gate, received, &aloud)
+                }
                 () = self.due() => self.expire(),
             };
             for outgoing in sent {

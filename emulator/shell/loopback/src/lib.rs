@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use kernel::Sockets;
 
 /// The environment variable that admits all users, also to the services of a lab.
-const ALL_USERS: &str = "LOOKSALIVE_ALL_USERS";
+pub const ALL_USERS: &str = "LOOKSALIVE_ALL_USERS";
 const ROOT: u32 = 0;
 
 /// The users of this computer that a service on loopback admits.

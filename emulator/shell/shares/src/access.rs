@@ -215,7 +215,7 @@ impl ShareBackend for AccessChecked {
         if there == from {
             return self.contents.rename(from, to, replace_if_exists).await;
         }
-        // The lists come first, so that a full disk leaves the file as it was, and still restricted.
+        // The lists come first, so that a full disk leaves the file as it was, and restricted.
         let before = self.rights.readers.read().clone();
         self.change_readers(|it| it.copy(from, to)).await?;
         if let Err(error) = self.contents.rename(from, there, replace_if_exists).await {

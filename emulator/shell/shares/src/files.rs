@@ -141,7 +141,7 @@ impl<'a> Mounted<'a> {
     pub(crate) fn create(&self, path: &SmbPath, is_directory: bool) -> SmbResult<()> {
         check_name(path)?;
         let is_indexed = self.with_index(path, |index, name| {
-            // Reads the folder to its end, so that the index finds the new entry only if it is last.
+            // Reads to the end, so that the index finds the new entry only if it is the last.
             index.find(name)?;
             match is_directory {
                 true => drop(index.folder.create_dir(name)?),
@@ -251,7 +251,7 @@ impl<'a> Mounted<'a> {
         Ok(())
     }
 
-    /// Extends a file with zeros to at least `len` bytes, for a request that needs room up to `end`.
+    /// Extends a file with zeros to at least `len` bytes, for a request that writes up to `end`.
     fn grow(&self, open: &mut OpenFile<'a>, len: u64, end: u64) -> SmbResult<()> {
         let OpenFile { file, size, .. } = open;
         // More zeros than the cache holds reach the disk in steps, which cannot be dropped again.

@@ -42,7 +42,7 @@ pub(crate) fn ticks(moment: DateTime) -> u64 {
     (seconds + SECONDS_TO_1970) * TICKS + u64::from(time.millis) * (TICKS / 1000)
 }
 
-/// Converts a file time to the five bytes of a FAT entry's creation time: hundredths, time and date.
+/// Converts a file time to the bytes of a FAT entry's creation time: hundredths, time and date.
 /// Returns `None` if FAT lacks its year.
 pub(crate) fn encode(ticks: u64) -> Option<[u8; 5]> {
     let seconds = i64::try_from((ticks / TICKS).checked_sub(SECONDS_TO_1970)?).ok()?;

@@ -78,7 +78,8 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
         relay::offer(socket, *port)?;
     }
     for (port, socket) in &options.reaches {
-        relay::reach(*port, socket.clone())?;
+        // Only the lab's programs reach a container's loopback, and they may have any user.
+        relay::reach(*port, socket.clone(), loopback::Users::All)?;
     }
     let beside = run_beside(&options.beside)?;
     options
@@ -213,6 +214,7 @@ impl Agent {
         command
             .args(arguments)
             .envs(environment)
+            .env(loopback::ALL_USERS, "1")
             .stdin(Stdio::null())
             .stdout(OwnedFd::from(output))
             .stderr(errors);

@@ -342,7 +342,8 @@ impl Machines for Docker {
             Some(known) => *known,
             None => {
                 let any = SocketAddr::from(([127, 0, 0, 1], 0));
-                let made = relay::reach(any, portal_socket(&self.sockets, array));
+                let socket = portal_socket(&self.sockets, array);
+                let made = relay::reach(any, socket, loopback::Users::from_environment());
                 made.map_err(LabError::system("cannot offer an array on loopback"))?
             }
         };

@@ -33,10 +33,10 @@ pub(crate) fn listen(socket: &Path) -> io::Result<UnixListener> {
 ///
 /// # Errors
 /// When the port is not free.
-pub(crate) fn reach(port: SocketAddr, socket: PathBuf) -> io::Result<SocketAddr> {
+pub(crate) fn reach(port: SocketAddr, socket: PathBuf, users: Users) -> io::Result<SocketAddr> {
     let listener = TcpListener::bind(port)?;
     let address = listener.local_addr()?;
-    let gate = Gate::new(Users::from_environment(), Protocol::Tcp, address)?;
+    let gate = Gate::new(users, Protocol::Tcp, address)?;
     let accept = move || loop {
         let (stream, peer) = listener.accept()?;
         if gate.admits(peer) {
@@ -137,7 +137,7 @@ mod tests {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let service = TcpListener::bind(any).unwrap();
         offer(&socket, service.local_addr().unwrap()).unwrap();
-        let port = reach(any, socket).unwrap();
+        let port = reach(any, socket, Users::Owner).unwrap();
         let mut client = TcpStream::connect(port).unwrap();
         client.write_all(b"ping").unwrap();
         let (mut server, _) = service.accept().unwrap();
@@ -155,7 +155,7 @@ mod tests {
     fn a_connection_to_nobody_ends_at_once() {
         let folder = tempfile::tempdir().unwrap();
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
-        let port = reach(any, folder.path().join("nobody")).unwrap();
+        let port = reach(any, folder.path().join("nobody"), Users::Owner).unwrap();
         let mut client = TcpStream::connect(port).unwrap();
         assert_eq!(client.read(&mut [0; 1]).unwrap_or_default(), 0);
     }
