@@ -9,7 +9,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-const FILE: &str = "identity";
+pub(crate) const FILE: &str = "identity";
 const VERSION: &str = "1";
 
 /// Returns whether a target has used this folder before. Every release creates `lock` first.

@@ -17,6 +17,7 @@ mod portals;
 mod registry;
 mod server;
 mod shared;
+mod stored;
 mod vault;
 
 pub use control::FORMS;

@@ -3,12 +3,14 @@
 use std::fs;
 use std::io::{self, Read};
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use control::Control;
+use durable::seal::Damage;
 use loopback::{Gate, Protocol};
 use scsi::iscsi::login::Policy;
 use scsi::iscsi::negotiation::Parameters;
@@ -18,12 +20,12 @@ use crate::connection::ServedConnection;
 use crate::control::answer;
 use crate::events::{Event, Listener};
 use crate::file_store::FileStore;
-use crate::identity;
 use crate::options::{Options, UnitOptions};
 use crate::portals::Portals;
 use crate::registry::ConnectionId;
 use crate::shared::{Core, Shared};
 use crate::vault::FileVault;
+use crate::{identity, stored};
 
 /// The reason why a target failed to start.
 #[derive(Debug, thiserror::Error)]
@@ -42,6 +44,20 @@ pub enum StartError {
     /// Another target uses the state folder.
     #[error("another target uses the state folder {0}: stop it, or give this one its own")]
     InUse(String),
+    /// A file in the state folder is damaged.
+    #[error("{}. {}", .0, .0.way_out())]
+    Damaged(Damage),
+    /// The disk is gone to which the reservations in this file belong.
+    #[error("{}. {}, or delete {} for an empty disk", .0, .0.way_out(), .1.display())]
+    LostDisk(Damage, PathBuf),
+    /// The file with a unit's reservations is damaged.
+    #[error("the saved reservations of LUN {lun} cannot be used: {damage}. {}", damage.way_out())]
+    LostReservations {
+        /// The unit.
+        lun: u16,
+        /// The damage to the file.
+        damage: Damage,
+    },
     /// A unit's file cannot be used.
     #[error("cannot use {path} for LUN {lun}: {error}")]
     Disk {
@@ -64,7 +80,8 @@ pub enum StartError {
     /// Saved reservations cannot be read back.
     #[error(
         "the saved reservations of LUN {lun} cannot be used, so that nobody could say who may \
-         write: {error}. Put the file back from a copy, or remove it if nobody uses the unit"
+         write: {error}. Put lun-{lun}.reservations back from a copy, or remove it and its seal if \
+         nobody uses the unit"
     )]
     Reservations {
         /// The unit.
@@ -124,11 +141,13 @@ impl Server {
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
         let is_used = identity::is_used(&options.state);
         let lock = lock(options)?;
+        stored::verify(options)?;
         let salt =
             |random: [u8; 17]| identity::create(&options.state, (!is_used).then_some(&random[..8]));
         let created = entropy().and_then(salt);
         created.map_err(|error| state_error(options, error))?;
         let core = open(options)?;
+        stored::seal(options).map_err(|error| state_error(options, error))?;
         let mut sockets = Vec::new();
         for address in &options.listen {
             let socket = TcpListener::bind(address).and_then(|socket| {
@@ -259,8 +278,8 @@ fn lock(options: &Options) -> Result<fs::File, StartError> {
     if fs::metadata(&options.state).is_ok_and(|it| !it.is_dir()) {
         return Err(StartError::NoFolder(options.state.display().to_string()));
     }
-    fs::create_dir_all(&options.state).map_err(unusable)?;
-    let file = fs::File::create(options.state.join("lock")).map_err(unusable)?;
+    durable::private::folder(&options.state, stored::is_ours).map_err(unusable)?;
+    let file = durable::private::create(&options.state.join("lock")).map_err(unusable)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(fs::TryLockError::WouldBlock) => {
@@ -286,7 +305,7 @@ fn open_unit(
         let bytes = unit.bytes.ok_or(StartError::Size { lun: unit.lun.0 })?;
         return Ok((unit.config(seed, bytes), FileStore::Null));
     }
-    let own = options.state.join(format!("lun-{}.disk", unit.lun.0));
+    let own = stored::disk(options, unit);
     let path = unit.file.clone().unwrap_or(own);
     let existing = fs::metadata(&path).map(|it| it.len()).ok();
     let bytes = unit

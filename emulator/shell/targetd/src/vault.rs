@@ -1,12 +1,14 @@
 //! Persists reservations across power loss, in one atomically replaced file per unit.
 //!
 //! The new file is written beside the old one, synced and renamed over it, and then the folder is
-//! synced. After a crash, either the old record or the new one is there in full.
+//! synced. After a crash, either the old record or the new one is there in full. An empty record
+//! means no reservations, so any other has a seal, by which its loss is noticed.
 
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use durable::seal::{self, Seal};
 use scsi::Lun;
 use target::{SaveFailed, Vault};
 
@@ -23,7 +25,7 @@ impl FileVault {
         }
     }
 
-    fn path(&self, lun: Lun) -> PathBuf {
+    pub(crate) fn path(&self, lun: Lun) -> PathBuf {
         self.folder.join(format!("lun-{}.reservations", lun.0))
     }
 
@@ -34,10 +36,27 @@ impl FileVault {
             other => other,
         }
     }
+
+    fn write(&self, lun: Lun, record: &[u8]) -> io::Result<()> {
+        let path = self.path(lun);
+        if record.is_empty() {
+            seal::remove(&path)?;
+        }
+        durable::write(&path, record)?;
+        self.seal(lun)
+    }
+
+    /// Seals the record of a unit, unless that is empty.
+    pub(crate) fn seal(&self, lun: Lun) -> io::Result<()> {
+        match self.load(lun)?.is_empty() {
+            true => Ok(()),
+            false => Seal::Trailer.set(&self.path(lun)),
+        }
+    }
 }
 
 impl Vault for FileVault {
     fn save(&mut self, lun: Lun, record: &[u8]) -> Result<(), SaveFailed> {
-        durable::write(&self.path(lun), record).map_err(|_| SaveFailed)
+        self.write(lun, record).map_err(|_| SaveFailed)
     }
 }
