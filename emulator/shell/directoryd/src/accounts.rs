@@ -2,7 +2,6 @@
 //! file and to the services that query it.
 
 use std::net::{IpAddr, SocketAddr};
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -10,9 +9,7 @@ use std::{fmt, io};
 
 use base::WallTime;
 use directory::gss::{Acceptor, Context, Step};
-use directory::store::{
-    AccountDamage, Call, Caller, Damage, Domain, Fault, Guid, NewObject, Store,
-};
+use directory::store::{AccountDamage, Call, Caller, Domain, Fault, Guid, NewObject, Store};
 use directory::{Entropy, kerberos};
 use nameservice::dns::Transport;
 use nameservice::{GssAcceptor, GssContext, GssStep};
@@ -20,13 +17,11 @@ use parking_lot::Mutex;
 use shares::Random;
 
 use crate::events::{Event, Listener};
-use crate::journal::{self, Journal};
+use crate::journal::Journal;
 use crate::options::{Options, UserOption};
 use crate::server::{StartError, wall_time};
 use crate::sockets::Answers;
-
-/// The accounts' file in the state folder.
-const FILE: &str = "accounts.der";
+use crate::stored::ACCOUNTS;
 
 /// The account store, its journal, and the listener for write failures.
 pub(crate) struct Accounts {
@@ -48,14 +43,17 @@ impl fmt::Debug for Accounts {
 }
 
 impl Accounts {
-    /// Loads the accounts from the state folder, or provisions a new domain if there are none.
-    pub(crate) fn open(options: &Options, listener: Listener) -> Result<Self, StartError> {
-        let path = options.state.join(FILE);
+    /// Continues with the accounts that were `kept`, or provisions a new domain.
+    pub(crate) fn open(
+        options: &Options,
+        kept: Option<Store>,
+        listener: Listener,
+    ) -> Result<Self, StartError> {
+        let path = options.state.join(ACCOUNTS);
         let failed = |error| StartError::State(path.clone(), error);
-        let kept = journal::read(&path).map_err(failed)?;
-        let mut store = match kept.is_empty() {
-            true => provision_store(options),
-            false => replay_store(options, &kept, &path)?,
+        let mut store = match kept {
+            None => provision_store(options),
+            Some(store) => check_domain(options, store)?,
         };
         store.policy = options.policy;
         if let IpAddr::V4(address) = options.listen {
@@ -210,12 +208,7 @@ fn provision_store(options: &Options) -> Store {
     Store::provision(domain, wall_time(), &mut Random)
 }
 
-fn replay_store(options: &Options, kept: &[u8], path: &Path) -> Result<Store, StartError> {
-    let damaged = |why: String| StartError::Damaged(path.to_owned(), why);
-    let store = Store::replay(kept).map_err(|damage| match damage {
-        Damage::Unreadable { .. } => damaged(damage.to_string()),
-        Damage::Later(_) => StartError::State(path.to_owned(), io::Error::other(damage)),
-    })?;
+fn check_domain(options: &Options, store: Store) -> Result<Store, StartError> {
     let Domain { dns, netbios, .. } = store.domain();
     let is_it = |one: &str, other: &str| one.eq_ignore_ascii_case(other);
     match is_it(dns, &options.domain) && is_it(netbios, &options.netbios) {

@@ -4,21 +4,21 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use durable::seal::Flaw;
 use nameservice::GssAcceptor;
 use nameservice::dns::{self, Change, Data, Domain, Fault, Ports, Transport, Zone, client};
 use parking_lot::Mutex;
 
 use crate::accounts::{self, Accounts};
 use crate::events::{Event, Listener};
-use crate::journal::{self, Journal};
+use crate::journal::Journal;
 use crate::options::Options;
 use crate::server::{StartError, wall_time};
 use crate::sockets::Answers;
+use crate::stored::ZONES;
 
 /// The TTL of a network name's records (HostRecordTTL).
 const HOST_TTL_SECONDS: u32 = 1_200;
-/// The zones' file in the state folder.
-const FILE: &str = "zones.jsonl";
 
 /// The DNS server, its journal, and the listener for its events.
 pub(crate) struct Dns {
@@ -36,9 +36,10 @@ impl std::fmt::Debug for Dns {
 }
 
 impl Dns {
-    /// Creates the server and restores its zones from the state folder.
+    /// Creates the server and restores the zones that were `kept`.
     pub(crate) fn open(
         options: &Options,
+        kept: &[Change],
         accounts: Arc<Accounts>,
         listener: Listener,
     ) -> Result<Self, StartError> {
@@ -47,12 +48,11 @@ impl Dns {
         for key in &options.keys {
             server.add_key(&key.name, key.algorithm, key.secret.clone());
         }
-        let path = options.state.join(FILE);
+        let path = options.state.join(ZONES);
         let failed = |error| StartError::State(path.clone(), error);
-        let kept = journal::read(&path).map_err(failed)?;
-        let damaged = |why| StartError::Damaged(path.clone(), why);
-        for change in changes(&kept).map_err(damaged)? {
-            server.restore(&change).map_err(damaged)?;
+        let damaged = |why| Flaw::Invalid(why).of(&path);
+        for change in kept {
+            server.restore(change).map_err(damaged)?;
         }
         put_controller(&mut server, options, &domain)?;
         let journal = Journal::create(&path, &lines(&server.kept())).map_err(failed)?;
@@ -100,7 +100,8 @@ impl Dns {
             changes.extend(server.put(&dns::reverse(*address), HOST_TTL_SECONDS, pointer));
         }
         let written = self.journal.write(&lines(&changes));
-        written.map(drop).map_err(|error| error.to_string())
+        let synced = written.and_then(|it| self.journal.sync(it));
+        synced.map_err(|error| error.to_string())
     }
 
     /// Runs `ask` on the server, and persists its changes before returning the answer.
@@ -153,24 +154,6 @@ impl Dns {
     pub(crate) fn set_delay(&self, delay: Duration) {
         *self.delay.lock() = delay;
     }
-}
-
-/// Parses a journal with one JSON change per line. A torn last line is ignored, because that change
-/// was never acknowledged.
-fn changes(kept: &[u8]) -> Result<Vec<Change>, String> {
-    let mut lines = kept
-        .split_inclusive(|byte| *byte == b'\n')
-        .enumerate()
-        .peekable();
-    let mut changes = Vec::new();
-    while let Some((index, line)) = lines.next() {
-        match serde_json::from_slice(line) {
-            Ok(change) => changes.push(change),
-            Err(_) if lines.peek().is_none() => {}
-            Err(error) => return Err(format!("line {}: {error}", index + 1)),
-        }
-    }
-    Ok(changes)
 }
 
 fn lines(changes: &[Change]) -> Vec<u8> {
@@ -235,28 +218,4 @@ fn put_controller(
     let apex = dns::name(&options.domain).map_err(StartError::Name)?;
     let _kept_with_all = server.replace_addresses(&apex, &[options.listen]);
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn change(name: &str) -> Change {
-        Change {
-            zone: "a.".into(),
-            name: name.into(),
-            owner: None,
-            sets: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn a_torn_line_at_the_end_is_passed_over_and_one_before_others_is_told() {
-        let both = [change("one"), change("two")];
-        let text = lines(&both);
-        assert_eq!(changes(&text).unwrap(), both);
-        assert_eq!(changes(&text[..text.len() - 5]).unwrap(), [change("one")]);
-        let damaged = changes(&text[1..]).unwrap_err();
-        assert!(damaged.starts_with("line 1"), "{damaged}");
-    }
 }

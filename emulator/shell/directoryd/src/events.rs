@@ -1,6 +1,7 @@
 //! The events that the emulated Active Directory reports to its caller.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// An event of a running directory.
@@ -32,6 +33,11 @@ pub enum Event {
         peer: SocketAddr,
         /// The client's principal name.
         principal: String,
+    },
+    /// The start has dropped an incomplete last record, which was never acknowledged.
+    Repaired {
+        /// The journal that had it.
+        file: PathBuf,
     },
     /// A change could not be persisted, and was not acknowledged.
     Failed {

@@ -1,39 +1,31 @@
 //! An append-only file of changes.
 //!
 //! Records are written in the order of the changes and synced before a response is sent; concurrent
-//! responses share one sync. The file is rewritten at every start. The caller defines the record
-//! format.
+//! responses share one sync. The file's seal then covers them, so that only a record which was
+//! never acknowledged can count as torn. The file is rewritten at every start. The caller defines
+//! the record format.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use durable::seal::{self, Seal, Sum};
 use parking_lot::Mutex;
 
 /// The file that changes are appended to.
 #[derive(Debug)]
 pub(crate) struct Journal {
+    path: PathBuf,
     file: File,
-    /// The number of writes so far.
-    written: Mutex<u64>,
-    /// The number of writes that are durable.
+    /// All that was written so far.
+    written: Mutex<Sum>,
+    /// The number of bytes that are durable.
     synced: Mutex<u64>,
 }
 
-/// The sequence number of a write that may not be durable yet.
+/// The end of a write that may not be durable yet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Written(u64);
-
-/// Returns the content of a file, which is empty if the file does not exist.
-///
-/// # Errors
-/// When the file cannot be read.
-pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
-    match fs::read(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        other => other,
-    }
-}
 
 impl Journal {
     /// Atomically replaces the file with one that contains only `all`.
@@ -41,12 +33,13 @@ impl Journal {
     /// # Errors
     /// When a file or its folder cannot be written.
     pub(crate) fn create(path: &Path, all: &[u8]) -> io::Result<Self> {
-        durable::write(path, all)?;
-        let file = OpenOptions::new().append(true).open(path)?;
+        Seal::write(Seal::Prefix, path, all)?;
+        let sum = Sum::of(all);
         Ok(Self {
-            file,
-            written: Mutex::new(0),
-            synced: Mutex::new(0),
+            path: path.to_owned(),
+            file: OpenOptions::new().append(true).open(path)?,
+            written: Mutex::new(sum),
+            synced: Mutex::new(sum.length),
         })
     }
 
@@ -57,9 +50,13 @@ impl Journal {
     /// When they cannot be written.
     pub(crate) fn write(&self, records: &[u8]) -> io::Result<Written> {
         let mut written = self.written.lock();
-        (&self.file).write_all(records)?;
-        *written += 1;
-        Ok(Written(*written))
+        if let Err(error) = (&self.file).write_all(records) {
+            // A full disk may have taken a part, which later records must not follow.
+            self.file.set_len(written.length)?;
+            return Err(error);
+        }
+        *written = written.and(records);
+        Ok(Written(written.length))
     }
 
     /// Waits until all writes up to `up_to` are durable.
@@ -71,25 +68,21 @@ impl Journal {
         if *synced < up_to.0 {
             let written = *self.written.lock();
             self.file.sync_data()?;
-            *synced = written;
+            seal::extend(&self.path, written)?;
+            *synced = written.length;
         }
         Ok(())
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_was_written_is_read_again() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("zones.jsonl");
-        assert!(read(&path).unwrap().is_empty());
-        let journal = Journal::create(&path, b"one").unwrap();
-        journal.sync(journal.write(b"two").unwrap()).unwrap();
-        assert_eq!(read(&path).unwrap(), b"onetwo");
-        Journal::create(&path, b"three").unwrap();
-        assert_eq!(read(&path).unwrap(), b"three");
-    }
+#[test]
+fn what_was_synced_is_sealed() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("zones.jsonl");
+    let journal = Journal::create(&path, b"one").unwrap();
+    journal.sync(journal.write(b"two").unwrap()).unwrap();
+    journal.write(b"three").unwrap();
+    assert_eq!(std::fs::read(&path).unwrap(), b"onetwothree");
+    let sealed = Seal::Prefix(Sum::of(b"onetwo"));
+    assert_eq!(Seal::of(&path).unwrap(), Some(sealed));
 }

@@ -18,6 +18,7 @@ mod options;
 mod server;
 mod share;
 mod sockets;
+mod stored;
 
 pub use ::directory::store::Policy;
 pub use control::FORMS;
@@ -27,3 +28,4 @@ pub use loopback::Users;
 pub use options::{KeyOption, Options, OptionsError, ServicePorts, UserOption};
 pub use server::{Server, StartError, wall_time};
 pub use shares::Random;
+pub use stored::verify;

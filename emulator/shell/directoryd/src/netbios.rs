@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use base::{Now, Timestamp};
+use durable::seal::Flaw;
 use loopback::Gate;
 use nameservice::netbios::{Destination, KeptName, NetbiosName, Outgoing, Server, Timing};
 use parking_lot::Mutex;
@@ -13,9 +14,10 @@ use tokio::net::UdpSocket;
 use tokio::time::sleep;
 
 use crate::events::{Event, Listener};
-use crate::journal::{self, Journal};
+use crate::journal::Journal;
 use crate::options::Options;
 use crate::server::{StartError, wall_time};
+use crate::stored::NAMES;
 
 /// The maximum packet size, enough for a name, a record and 25 addresses.
 const PACKET_BYTES_MAX: usize = 4096;
@@ -28,9 +30,6 @@ pub(crate) struct Netbios {
     listener: Listener,
 }
 
-/// The registered names' file in the state folder.
-const FILE: &str = "names.jsonl";
-
 impl std::fmt::Debug for Netbios {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Netbios").finish_non_exhaustive()
@@ -39,7 +38,11 @@ impl std::fmt::Debug for Netbios {
 
 impl Netbios {
     /// Creates the domain controller's name server. Returns `None` for an IPv6 listen address.
-    pub(crate) fn open(options: &Options, listener: Listener) -> Result<Option<Self>, StartError> {
+    pub(crate) fn open(
+        options: &Options,
+        kept: &[KeptName],
+        listener: Listener,
+    ) -> Result<Option<Self>, StartError> {
         let IpAddr::V4(address) = options.listen else {
             return Ok(None);
         };
@@ -54,15 +57,14 @@ impl Netbios {
         ] {
             server.own(NetbiosName::new(name, suffix), is_group);
         }
-        let path = options.state.join(FILE);
+        let path = options.state.join(NAMES);
         let failed = |error| StartError::State(path.clone(), error);
-        let damaged = |why| StartError::Damaged(path.clone(), why);
-        let kept = read(&journal::read(&path).map_err(failed)?).map_err(damaged)?;
+        let damaged = |why| Flaw::Invalid(why).of(&path);
         let now = Now {
             mono: Timestamp::ZERO,
             wall: wall_time(),
         };
-        server.restore(now, &kept).map_err(damaged)?;
+        server.restore(now, kept).map_err(damaged)?;
         let journal = Journal::create(&path, &lines(&server.kept(now))).map_err(failed)?;
         Ok(Some(Self {
             server: Mutex::new(server),
@@ -234,16 +236,6 @@ fn lines(names: &[KeptName]) -> Vec<u8> {
     names.iter().map(line).collect::<String>().into_bytes()
 }
 
-/// Parses the name journal. A torn last line is ignored, because it was never acknowledged.
-fn read(bytes: &[u8]) -> Result<Vec<KeptName>, String> {
-    let text = String::from_utf8_lossy(bytes);
-    let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    let parse = |(index, line): (usize, &str)| {
-        serde_json::from_str(line).map_err(|error| format!("line {}: {error}", index + 1))
-    };
-    whole.lines().enumerate().map(parse).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -259,19 +251,5 @@ mod tests {
         assert_eq!(found("10.0.1.7"), Some(Ipv4Addr::new(10, 0, 1, 255)));
         assert_eq!(found("10.9.9.9"), Some(Ipv4Addr::new(10, 255, 255, 255)));
         assert_eq!(found("192.0.2.1"), None);
-    }
-
-    #[test]
-    fn a_torn_last_line_was_never_told_and_any_other_is_damage() {
-        let name = KeptName {
-            name: "20".into(),
-            flags: 0,
-            addresses: Vec::new(),
-        };
-        let mut bytes = lines(&[name.clone(), name]);
-        assert_eq!(read(&bytes).unwrap().len(), 2);
-        bytes.truncate(bytes.len() - 3);
-        assert_eq!(read(&bytes).unwrap().len(), 1);
-        assert!(read(b"no\n{}\n").unwrap_err().contains("line 1"));
     }
 }

@@ -1,15 +1,16 @@
 //! Starts and stops the emulated Active Directory ("the directory"): binds its sockets, and spawns
 //! one task per socket.
 
+use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
-use std::{fs, io};
 
 use base::WallTime;
 use control::{Control, Fields};
 use directory::ldap::Connection;
+use durable::seal::Damage;
 use loopback::{Gate, Protocol};
 use nameservice::dns::Transport;
 use tokio::net::{TcpListener, UdpSocket};
@@ -18,12 +19,13 @@ use tokio::runtime::{Builder, Runtime};
 use crate::accounts::Accounts;
 use crate::control::perform;
 use crate::dns::Dns;
-use crate::events::Listener;
+use crate::events::{Event, Listener};
 use crate::inside::Inside;
 use crate::netbios::{Netbios, segment_of};
 use crate::options::Options;
 use crate::share::VirtualServers;
 use crate::sockets::{Prefix, Service, accept, datagrams, framed};
+use crate::stored::{Lock, Stored};
 use crate::{files, ldap};
 
 /// The reason why a directory failed to start.
@@ -38,12 +40,21 @@ pub enum StartError {
     /// A file in the state folder cannot be read or written.
     #[error("cannot use {}: {}", .0.display(), .1)]
     State(PathBuf, io::Error),
-    /// A file in the state folder is corrupt.
-    #[error("{} is damaged: {}. Remove it to start again", .0.display(), .1)]
-    Damaged(PathBuf, String),
+    /// Another directory uses the state folder.
+    #[error("another directory uses {}: stop it, or name another --state", .0.display())]
+    InUse(PathBuf),
+    /// A file in the state folder is damaged.
+    #[error("{}. {}; or name another --state for a new domain", .0, .0.way_out())]
+    Damaged(Damage),
     /// Any other I/O error.
     #[error(transparent)]
     Machine(#[from] io::Error),
+}
+
+impl From<Damage> for StartError {
+    fn from(damage: Damage) -> Self {
+        Self::Damaged(damage)
+    }
 }
 
 /// A running directory. It stops when dropped.
@@ -53,6 +64,7 @@ pub struct Server {
     addresses: Vec<(&'static str, SocketAddr)>,
     _control: Option<Control>,
     inside: Inside,
+    _lock: Lock,
 }
 
 impl Server {
@@ -63,12 +75,22 @@ impl Server {
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
         options.check().map_err(StartError::Name)?;
         let failed = |error| StartError::State(options.state.clone(), error);
-        fs::create_dir_all(&options.state).map_err(failed)?;
-        let accounts = Arc::new(Accounts::open(options, Arc::clone(&listener))?);
+        let lock = Lock::take(&options.state)?;
+        let stored = Stored::read(&options.state)?;
+        let accounts = Accounts::open(options, stored.accounts, Arc::clone(&listener))?;
+        let accounts = Arc::new(accounts);
         files::write(options, &accounts)?;
-        let netbios_listener = Arc::clone(&listener);
-        let dns = Arc::new(Dns::open(options, Arc::clone(&accounts), listener)?);
-        let netbios = Netbios::open(options, netbios_listener)?.map(Arc::new);
+        let dns = Dns::open(
+            options,
+            &stored.zones,
+            Arc::clone(&accounts),
+            Arc::clone(&listener),
+        );
+        let dns = Arc::new(dns?);
+        let netbios = Netbios::open(options, &stored.names, Arc::clone(&listener))?.map(Arc::new);
+        for file in stored.torn {
+            listener(&Event::Repaired { file });
+        }
         let services = Arc::new(Services {
             shares: VirtualServers::new(
                 options,
@@ -101,6 +123,7 @@ impl Server {
             // This is the only strong reference to the services, so they end with the server; the
             // control socket holds a weak one.
             inside: Inside::new(services, options.listen, options.ports().netbios),
+            _lock: lock,
         })
     }
 

@@ -191,6 +191,7 @@ fn a_taken_port_and_a_damaged_file_are_told() {
     assert!(taken.to_string().contains("--port-base"), "{taken}");
     server.stop();
     fs::write(folder.path().join("zones.jsonl"), "nonsense\n{}\n").unwrap();
+    fs::remove_file(folder.path().join("zones.jsonl.seal")).unwrap();
     let damaged = Server::start(&options(folder.path(), base), Arc::new(|_| {})).unwrap_err();
     assert!(damaged.to_string().contains("line 1"), "{damaged}");
 }

@@ -194,6 +194,12 @@ fn text(event: &Event) -> String {
             )
         }
         Event::Established { peer, principal } => format!("{peer} is {principal}\n"),
+        Event::Repaired { file } => {
+            format!(
+                "warning: dropped the torn last record of {}\n",
+                file.display()
+            )
+        }
         Event::Failed { why } => format!("{why}\n"),
     }
 }
@@ -214,6 +220,7 @@ fn document(event: &Event) -> serde_json::Value {
         Event::Established { peer, principal } => {
             json!({ "event": "established", "peer": peer.to_string(), "principal": principal })
         }
+        Event::Repaired { file } => json!({ "event": "repaired", "file": file.to_string_lossy() }),
         Event::Failed { why } => json!({ "event": "failed", "why": why }),
     }
 }

@@ -148,7 +148,10 @@ impl Live {
             return realm.to_owned();
         }
         let cache = self.folder.node(&machine.name).join("krb5cc_%{uid}");
-        let own = format!("[libdefaults]\n    default_ccache_name = FILE:{}", cache.display());
+        let own = format!(
+            "[libdefaults]\n    default_ccache_name = FILE:{}",
+            cache.display()
+        );
         realm.replacen("[libdefaults]", &own, 1)
     }
 
