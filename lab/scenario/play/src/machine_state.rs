@@ -52,7 +52,7 @@ pub struct MachineState {
     /// The machine does not boot again by itself once it has shut down.
     pub(crate) stays_off: bool,
     /// The last incarnation could not read its cluster database.
-    pub(crate) unreadable: bool,
+    pub unreadable: bool,
     /// A fault that damaged its cluster database has been healed, so the database is restored from
     /// a backup if it is unreadable.
     pub(crate) restores: bool,
