@@ -62,5 +62,7 @@ check "it is mounted once, on a loop device" losetup "$device"
 kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
 "$program" gc
 check "gc frees the loop device" within 10 test ! -e "/sys/block/${device#/dev/}/loop"
+check "gc unmounts it" test "$(grep -c " $LOOKSALIVE_STATE/" /proc/mounts)" = 0
+"$program" down --all
 nothing_is_left
 finish "$failed"

@@ -69,6 +69,8 @@ part_files() {
     check "a node that returns has the folder" within 60 on n1 'grep after open'
     kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
     "$program" gc
+    check "gc unmounts it" test "$(grep -c " $LOOKSALIVE_STATE/" /proc/mounts)" = 0
+    "$program" down --all
 }
 
 part_timeout() {

@@ -113,11 +113,12 @@ kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
 fails "a killed lab leaves its keys" 'has reservation keys' lab run data
 "$program" gc >/dev/null
 fails "gc removes them" 'holds data at byte' lab run ''
+"$program" down --all >/dev/null
 
 shows "a lab starts again" '' lab up data
 shows "a node holds it" '' within 60 is_held
 kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
 shows "keys can be given up" 'verdict: passed' lab run 'data, keys'
-"$program" gc >/dev/null
+"$program" down --all >/dev/null
 fails "the secret was never printed" '' grep -F "$secret" "$folder/everything"
 finish "$failures"

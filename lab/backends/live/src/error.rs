@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use durable::seal::Damage;
 use plan::PlanError;
 
 /// An error in building or running a lab.
@@ -21,6 +22,19 @@ pub enum LabError {
         /// The system's error.
         error: io::Error,
     },
+    /// A file that describes a kept lab is damaged.
+    #[error("{}. {}; `looksalive down` deletes the lab", .0, .0.repair())]
+    DamagedLab(Damage),
+    /// A file with the data of a kept lab is damaged.
+    #[error(
+        "{}. {}, or `looksalive restore` a snapshot; \
+         `looksalive up --replace` builds the lab again, without its data",
+        .0, .0.repair()
+    )]
+    DamagedData(Damage),
+    /// A file of a snapshot is damaged.
+    #[error("{}, so nothing was restored. {}, or restore another snapshot", .0, .0.repair())]
+    DamagedSnapshot(Damage),
     /// A process of the lab cannot be started.
     #[error("{what} cannot be started: {why}")]
     Process {

@@ -53,9 +53,26 @@ impl LabFolder {
         self.path().join("ledger.ndjson")
     }
 
-    /// Returns the path of the record that a kept lab has.
-    pub(crate) fn record(&self) -> PathBuf {
-        self.path().join("kept.json")
+    /// Returns the file that a command locks while it stops, starts, saves or restores the lab.
+    pub(crate) fn commands_lock(&self) -> PathBuf {
+        self.path().join("commands.lock")
+    }
+
+    /// Returns the folder with the scripts of a built-in lab.
+    pub(crate) fn scripts(&self) -> PathBuf {
+        self.path().join("scripts")
+    }
+
+    /// Closes the lab's folder and the state folders around it to other users, whoever has made
+    /// or copied them.
+    pub(crate) fn make_private(&self) -> Result<(), LabError> {
+        let root = self.path().parent().unwrap_or(self.path());
+        let is_ours = |name: &str| name.parse::<Uid>().is_ok() || name == "clusters";
+        // A folder that the user has named may serve other purposes too.
+        let usual = platform::state_folder().filter(|it| it.join("labs") == root);
+        durable::private::folder(root, is_ours)
+            .and_then(|()| usual.map_or(Ok(()), |it| durable::private::restrict(&it)))
+            .map_err(LabError::path("keep other users out of", root))
     }
 
     /// Returns the folder that has a folder for each of the lab's snapshots.

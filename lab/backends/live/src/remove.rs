@@ -10,7 +10,7 @@ use administration::access::{self, Folder};
 use rhs::family;
 
 use crate::client::is_kept;
-use crate::kept::{Kept, Record, State};
+use crate::kept::{self, Kept, Record, State};
 use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 
 /// Removes every container of a lab, ends its processes and removes its folder. It is idempotent.
@@ -26,7 +26,7 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     end_processes(folder)?;
     let released = crate::external::release(folder);
     // What a kill leaves of the folder from here on must not look like a lab that can be started.
-    let _not_kept = fs::remove_file(folder.record());
+    Record::discard(folder);
     remove_folder(folder);
     released
 }
@@ -41,7 +41,7 @@ pub(crate) fn end(folder: &LabFolder) -> Result<(), LabError> {
     }
 }
 
-/// Ends everything of a kept lab but its data, and records the lab as stopped. It is idempotent.
+/// Ends everything of a lab but its data, and records a kept lab as stopped. It is idempotent.
 pub(crate) fn halt(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         match docker::halt(folder.uid()) {
@@ -60,9 +60,10 @@ pub(crate) fn halt(folder: &LabFolder) -> Result<(), LabError> {
         let _absent = fs::remove_file(socket?);
     }
     durable::sync_all(folder.path()).map_err(LabError::path("sync", folder.path()))?;
-    Record::update(folder, |it| {
-        (it.state, it.is_protected) = (State::Stopped, true);
-    })
+    crate::external::release(folder)?;
+    // Another lab may use the external arrays from now on.
+    crate::folder::empty(&folder.external());
+    Record::update(folder, |it| it.state = State::Stopped)
 }
 
 /// Kills the processes of a lab, and unmounts its disks.
@@ -113,7 +114,7 @@ pub struct Removed {
 pub struct Collected {
     /// The abandoned labs.
     pub labs: Vec<Removed>,
-    /// The killed labs whose data stays, because they were stopped or saved before.
+    /// The labs of `up` that do not run, and whose data stays.
     pub stopped: Vec<Uid>,
     /// The number of unused images that were removed.
     pub images: usize,
@@ -122,8 +123,8 @@ pub struct Collected {
 }
 
 /// Removes the containers, processes and folders of labs whose daemon is gone, and the container
-/// images that other builds of this program have made and no container uses. `roots` are the
-/// folders that hold the labs' folders.
+/// images that other builds of this program have made and no container uses. A lab that `up` has
+/// finished keeps its data. `roots` are the folders that hold the labs' folders.
 #[must_use]
 pub fn collect(roots: &[PathBuf]) -> Collected {
     let mut collected = Collected::default();
@@ -160,24 +161,14 @@ fn collect_below(root: &Path, collected: &mut Collected) {
         if is_still_kept(&folder) || (!has_folder && stays_elsewhere(&folder)) {
             continue;
         }
-        let _commands = match Record::read(&folder) {
-            Ok(None) => None,
-            Ok(Some(record)) => match Kept::lock(&folder) {
-                Ok(kept) if !record.is_protected => Some(kept),
-                Ok(kept) if record.state != State::Stopped => {
-                    match kept.stop() {
-                        Ok(_) => stopped.push(folder.uid().clone()),
-                        Err(error) => errors.push(error.to_string()),
-                    }
-                    continue;
-                }
-                _ => continue,
-            },
-            Err(error) => {
-                errors.push(error.to_string());
-                continue;
+        if kept::has_data(&folder) {
+            // A command that holds the lock is starting, saving or deleting the lab.
+            if let Ok(kept) = Kept::lock(&folder) {
+                errors.extend(kept.stop().err().map(|it| it.to_string()));
+                stopped.push(folder.uid().clone());
             }
-        };
+            continue;
+        }
         let processes = family::members(family::LAB, folder.uid().as_str()).len();
         let has_containers = found.labs.contains(folder.uid());
         if !has_folder && !has_containers && processes == 0 {

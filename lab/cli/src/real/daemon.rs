@@ -6,7 +6,6 @@ use std::time::Duration;
 use admin::Response;
 use anyhow::Context;
 use file::model::Lab;
-use lab::kept::Record;
 use lab::{LabFolder, Live, NotStarted, Startup};
 use play::Session;
 use rustix::process::{Pid, Signal, kill_process};
@@ -48,12 +47,8 @@ pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> 
 
 /// Runs as the daemon of a kept lab that is started again.
 pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Result<Exit> {
-    let settings = Record::read(&folder)?.context("the lab is gone")?.settings;
-    let text = std::fs::read(folder.lab_file()).context("cannot read the lab's file")?;
-    let lab = file::check("lab.yaml", &text).lab;
-    let path = folder.lab_file().display().to_string();
-    let mut lab = lab.with_context(|| format!("{path} is damaged; `check` it"))?;
-    lab.file_directory.clone_from(&settings.file_directory);
+    let (mut lab, record) = lab::kept::description(&folder)?;
+    let settings = record.settings;
     if lab.file_directory.is_none() {
         crate::built_in::add_scripts(&mut lab);
     }
@@ -96,7 +91,8 @@ fn serve(
     };
     redirect_stderr(&live.folder().log("lab"))?;
     let recorder = Box::new(Recorder::default());
-    lab::serve(lab, live, seed, startup, recorder, |it| {
+    let warn = |it| report(&Response::Readiness { pending: vec![it] });
+    lab::serve(lab, live, seed, startup, recorder, warn, |it| {
         report(&started(it, startup.roles.unwrap_or(QUORATE_MAX), fate));
     });
     Ok(Exit::Good)

@@ -51,7 +51,8 @@ fn render(collected: &Collected) -> String {
     };
     let mut lines: String = collected.labs.iter().map(line).collect();
     for uid in &collected.stopped {
-        lines += &format!("stopped {uid}: its data stays for `start`, until `down`\n");
+        lines +=
+            &format!("{uid} is stopped, and its data stays; `looksalive down {uid}` deletes it\n");
     }
     match collected.images {
         0 => {}

@@ -38,7 +38,7 @@ impl Down {
         });
         // A lab that does not run is deleted only by its name, never as the only one there is.
         if let Some(name) = &named {
-            let mut labs = client::labs();
+            let mut labs = kept::labs();
             labs.retain(|it| it.is_named(name) && (it.answers || kept::is_stopped(it)));
             match labs.as_slice() {
                 [] => {}

@@ -43,7 +43,7 @@ enum Listed {
 pub(crate) struct Stored {
     /// False if its daemon was killed.
     pub(crate) stopped: bool,
-    /// Whether `gc` leaves its data alone.
+    /// Whether `gc` leaves its data alone, which it always does.
     pub(crate) protected: bool,
     pub(crate) backend: &'static str,
     pub(crate) size_bytes: u64,
@@ -101,10 +101,9 @@ fn line(listed: &Listed) -> String {
             kept: Some(kept),
             ..
         } => {
-            let state = match (kept.stopped, kept.protected) {
-                (true, _) => "stopped",
-                (false, true) => "dead; `looksalive start` resumes it",
-                (false, false) => "dead; `looksalive start` resumes it, `looksalive gc` removes it",
+            let state = match kept.stopped {
+                true => "stopped",
+                false => "dead; `looksalive start` resumes it",
             };
             let (backend, size) = (kept.backend, size(kept.size_bytes));
             let snapshots = match kept.snapshots.join(", ") {
@@ -119,7 +118,7 @@ fn line(listed: &Listed) -> String {
             dead: true,
             ..
         } => {
-            format!("{uid}  {lab}  dead; `looksalive gc` removes it\n")
+            format!("{uid}  {lab}  dead; `looksalive gc` clears it away\n")
         }
         Listed::Silent { lab, uid, .. } => format!("{uid}  {lab}  starting, or played by `run`\n"),
     }

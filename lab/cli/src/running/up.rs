@@ -180,13 +180,13 @@ pub(crate) fn launch(mut daemon: Command, format: Format, launch: Launch) -> any
     let daemon = platform::local::spawn_daemon(&mut daemon);
     let mut daemon = daemon.context("cannot start the lab daemon")?;
     interrupts.pass_on_to(&daemon);
-    let first_line = wait(&mut daemon);
+    let answer = wait(&mut daemon);
     if interrupts.has_arrived() {
         // The daemon ends the lab before it exits.
         let _ended = daemon.wait();
         return Ok(Exit::Interrupted);
     }
-    match first_line {
+    match answer {
         Some(Response::Refused { refusal }) => {
             // The message may say that the lab was taken down, so wait for that.
             if launch == Launch::Build {
@@ -210,13 +210,20 @@ pub(crate) fn report(response: &Response) {
     let _gone = output::print(&format!("{}\n", serde_json::json!(response)));
 }
 
-/// Waits for the daemon's first line, which it prints once it has quorum or has given up.
+/// Waits for the daemon's answer, which it prints once it has quorum or has given up, and shows
+/// the warnings before it.
 fn wait(daemon: &mut Child) -> Option<Response> {
-    let mut line = String::new();
-    BufReader::new(daemon.stdout.take()?)
-        .read_line(&mut line)
-        .ok()?;
-    serde_json::from_str(&line).ok()
+    for line in BufReader::new(daemon.stdout.take()?).lines() {
+        match serde_json::from_str(&line.ok()?).ok()? {
+            Response::Readiness { pending } => {
+                for warning in pending {
+                    output::error(&format!("warning: {warning}"));
+                }
+            }
+            answer => return Some(answer),
+        }
+    }
+    None
 }
 
 /// Forwards Ctrl-C to the daemon. Holds whether a Ctrl-C has arrived, and the daemon's process ID

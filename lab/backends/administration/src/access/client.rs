@@ -46,7 +46,7 @@ pub fn list<'a>(labs: impl IntoIterator<Item = &'a Found>) -> String {
 }
 
 fn probe(folder: Folder) -> Found {
-    let name = std::fs::read_to_string(folder.path().join("name"));
+    let name = std::fs::read_to_string(folder.name_file());
     Found {
         name: name.unwrap_or_default().trim().to_owned(),
         is_running: is_kept(&folder),

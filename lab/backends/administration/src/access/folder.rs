@@ -87,6 +87,25 @@ impl Folder {
         self.path.join("lab.yaml")
     }
 
+    /// Returns the path of the file with the lab's name.
+    #[must_use]
+    pub fn name_file(&self) -> PathBuf {
+        self.path.join("name")
+    }
+
+    /// Returns the path of the record that a kept lab has.
+    #[must_use]
+    pub fn record(&self) -> PathBuf {
+        self.path.join("kept.json")
+    }
+
+    /// Returns the file that marks a lab of processes or containers which `up` has finished, and
+    /// whose data is therefore the user's. It is empty unless the lab is kept.
+    #[must_use]
+    pub fn built(&self) -> PathBuf {
+        self.path.join("built")
+    }
+
     /// Returns the environment variables that give a shell or cluster.exe its lab and its node.
     #[must_use]
     pub fn environment(&self, node: &str) -> [(String, String); 3] {
@@ -124,7 +143,7 @@ impl Folder {
         lock.try_lock()?;
         write!(lock, "{}", std::process::id())?;
         fs::write(self.lab_file(), text)?;
-        fs::write(self.path.join("name"), name)?;
+        fs::write(self.name_file(), name)?;
         Ok(lock)
     }
 

@@ -7,6 +7,7 @@ mod startup;
 mod status;
 pub(crate) mod steps;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use admin::{Request, Response, Status};
@@ -25,6 +26,9 @@ use startup::{Readiness, Roles};
 /// How often a starting lab is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
+/// How long a resumed lab with quorum waits for its other nodes to read their databases.
+const READ_MAX: Duration = Duration::from_secs(2);
+
 /// Records a running lab for its live web page.
 pub trait Recorder {
     /// Records the lab's state; called whenever it may have changed.
@@ -39,13 +43,14 @@ pub trait Recorder {
 ///
 /// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
 /// `ready` gets the reason, and the lab is taken down. A resumed lab keeps running even then, so
-/// that it can be repaired.
+/// that it can be repaired. Before that, `warn` gets a line for each damaged cluster database.
 pub fn serve(
     lab: Lab,
     live: Live,
     seed: u64,
     startup: Startup,
     recorder: Box<dyn Recorder>,
+    warn: fn(String),
     ready: impl FnOnce(Result<Status, NotStarted>),
 ) {
     let mut daemon = Daemon {
@@ -55,6 +60,8 @@ pub fn serve(
         server: Server::default(),
         readiness: Readiness::new(Roles::Stored),
         is_down: false,
+        warn,
+        warned: BTreeSet::new(),
     };
     let started = daemon.start(startup);
     let started = started.and_then(|()| daemon.play_scenario(startup));
@@ -81,6 +88,8 @@ struct Daemon {
     readiness: Readiness,
     /// Whether a client has asked to take the lab down.
     is_down: bool,
+    warn: fn(String),
+    warned: BTreeSet<String>,
 }
 
 impl Daemon {
@@ -94,8 +103,23 @@ impl Daemon {
         let until = self.now() + roles.unwrap_or(quorum);
         let is_quorate = |it: &Session<Live>| !it.observe().quorate().is_empty();
         let has_members = !self.session.lab().cluster.members.is_empty();
-        if has_members && !self.wait(until, &capacity, is_quorate) {
-            return Err(NotStarted::NoQuorum(capacity.lacks()));
+        let is_decided = |it: &Session<Live>| is_quorate(it) || startup::has_no_database(it);
+        if has_members && !self.wait(until, &capacity, is_decided) {
+            let damage = "a node with a damaged database cannot vote; `looksalive cluster start \
+                          NODE --force-quorum` goes on with the database of another"
+                .to_owned();
+            let damage = (!self.warned.is_empty()).then_some(damage);
+            return Err(NotStarted::NoQuorum(damage.or_else(|| capacity.lacks())));
+        }
+        if has_members && !is_quorate(&self.session) {
+            let why = "no node can read its cluster database".to_owned();
+            return Err(NotStarted::NoQuorum(Some(why)));
+        }
+        if self.session.world().is_resumed {
+            let until = self.now() + READ_MAX * self.session.world().clock_speed();
+            self.wait(until, &capacity, |it| {
+                startup::late_nodes(it, &it.observe()).is_empty()
+            });
         }
         tracing::info!("the lab has quorum");
         if roles.is_none() {
@@ -187,13 +211,20 @@ impl Daemon {
         capacity: &Capacity,
         mut holds: impl FnMut(&Session<Live>) -> bool,
     ) -> bool {
-        while !holds(&self.session) {
+        loop {
+            for warning in startup::damaged_databases(&self.session) {
+                if self.warned.insert(warning.clone()) {
+                    (self.warn)(warning);
+                }
+            }
+            if holds(&self.session) {
+                return true;
+            }
             let now = self.now();
             if now >= until || capacity.room().is_some() || self.is_over() {
                 return false;
             }
             self.turn(until.min(now + POLL_INTERVAL));
         }
-        true
     }
 }

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState, Timestamp};
+use base::{GroupId, GroupState, NodeId, NodeState, ResourceId, ResourceState, Timestamp};
+use bottom::txlog::FileName;
 use file::model::{ColdStart, Priority};
 use play::observation::Observation;
 use play::{Backend, Session};
@@ -34,7 +35,7 @@ pub struct Startup {
 /// The reason why a lab has not started.
 #[derive(Clone, Debug)]
 pub enum NotStarted {
-    /// The lab did not reach quorum. Holds advice if this computer lacks disk space or CPU time.
+    /// The lab did not reach quorum. Holds the cause if that is known, such as a full disk.
     NoQuorum(Option<String>),
     /// These steps of its scenario did not pass.
     Scenario(Vec<String>),
@@ -148,12 +149,41 @@ fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSet
     gone.map(|(_, it)| it).collect()
 }
 
-fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
+/// Describes the nodes of a resumed lab that cannot read their cluster database.
+pub(super) fn damaged_databases(session: &Session<Live>) -> Vec<String> {
+    let lab = session.world();
+    let damaged = lab.plan.members.iter().filter(|it| is_damaged(lab, it.id));
+    let describe = |name: &String| {
+        let file = lab.folder().node(name).join(FileName::Hive.label());
+        format!(
+            "{name} cannot read its cluster database {}; evict the node and add it again, \
+             or `looksalive restore` a snapshot",
+            file.display()
+        )
+    };
+    damaged.map(|it| describe(&it.machine.name)).collect()
+}
+
+/// Returns whether a lab has resumed with nothing but damaged databases.
+pub(super) fn has_no_database(session: &Session<Live>) -> bool {
+    let lab = session.world();
+    let nodes = || lab.plan.members.iter().map(|it| it.id);
+    let is_evicted = |node| lab.machine(node).is_some_and(|it| it.evicted);
+    nodes().any(|it| is_damaged(lab, it)) && nodes().all(|it| is_damaged(lab, it) || is_evicted(it))
+}
+
+fn is_damaged(lab: &Live, node: NodeId) -> bool {
+    lab.blank_members.contains(&node)
+        || (lab.is_resumed && lab.machine(node).is_some_and(|it| it.unreadable))
+}
+
+/// Returns the nodes that are not up, and can still come.
+pub(super) fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
     let lab = session.world();
     let late = lab.plan.members.iter().filter(|it| {
         let seen = seen.nodes.get(&it.id).filter(|it| it.quorate);
         let is_up = seen.is_some_and(|it| matches!(it.state, NodeState::Up | NodeState::Paused));
-        !is_up && lab.machine(it.id).is_some_and(|it| !it.evicted)
+        !is_up && !is_damaged(lab, it.id) && lab.machine(it.id).is_some_and(|it| !it.evicted)
     });
     late.map(|it| it.machine.name.clone()).collect()
 }

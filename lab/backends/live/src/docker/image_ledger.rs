@@ -11,7 +11,8 @@ use std::{env, fs};
 /// Records an image. If that fails, `gc` never removes the image.
 pub(super) fn record(name: &str) {
     if let Some(folder) = folder() {
-        let _stays = fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join(name), ""));
+        let _stays = platform::create_private_folder(&folder)
+            .and_then(|()| fs::write(folder.join(name), ""));
     }
 }
 

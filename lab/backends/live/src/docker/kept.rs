@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use bollard::models::ImageConfig;
+use bollard::models::{ImageConfig, Mount, MountType, MountVolumeOptions};
+use durable::seal::{self, Damage, Flaw, Seal};
 use serde::{Deserialize, Serialize};
 
 use super::engine::Engine;
@@ -56,8 +57,35 @@ pub(super) fn read(folder: &Path) -> Result<Origins, LabError> {
 fn write(folder: &Path, origins: &Origins) -> Result<(), LabError> {
     let path = origins_file(folder);
     let written = fs::create_dir_all(folder.join(FOLDER))
-        .and_then(|()| durable::write(&path, &serde_json::to_vec(origins)?));
+        .and_then(|()| Seal::write(Seal::Whole, &path, &serde_json::to_vec(origins)?));
     written.map_err(LabError::path("write to", &path))
+}
+
+/// Checks the files about containers in the folder of a lab or a snapshot.
+pub(crate) fn verify(folder: &Path) -> Result<(), Damage> {
+    seal::verify_all(&folder.join(FOLDER))?;
+    let path = origins_file(folder);
+    let bytes = fs::read(&path).map_err(Damage::reading(&path))?;
+    let origins = serde_json::from_slice::<Origins>(&bytes);
+    origins
+        .map(drop)
+        .map_err(|why| Flaw::Invalid(why.to_string()).of(&path))
+}
+
+/// Returns the volumes that archives will fill, which the engine must not fill from the image.
+pub(super) fn empty_volumes(lab: &LabFolder, machine: &str, origin: &Origin) -> Vec<Mount> {
+    let volumes = origin.volumes.iter().enumerate();
+    let saved = volumes.filter(|it| archive(lab.path(), machine, it.0).exists());
+    let mount = |(_, volume): (usize, &PathBuf)| Mount {
+        target: Some(volume.display().to_string()),
+        typ: Some(MountType::VOLUME),
+        volume_options: Some(MountVolumeOptions {
+            no_copy: Some(true),
+            ..MountVolumeOptions::default()
+        }),
+        ..Mount::default()
+    };
+    saved.map(mount).collect()
 }
 
 /// Puts the archives of a restored snapshot into a container's volumes.
@@ -72,7 +100,9 @@ pub(super) fn fill_volumes(
         let archive = archive(lab.path(), machine, number);
         if archive.exists() {
             engine.upload(&name, from.unwrap_or(volume), &archive)?;
-            fs::remove_file(&archive).map_err(LabError::path("remove", &archive))?;
+            engine.sync()?;
+            let removed = seal::remove(&archive).and_then(|()| fs::remove_file(&archive));
+            removed.map_err(LabError::path("remove", &archive))?;
         }
     }
     Ok(())
@@ -106,7 +136,12 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
         engine.commit(&name, REPOSITORY, &tag)?;
         let volumes = engine.volumes(&name)?;
         for (number, volume) in volumes.iter().enumerate() {
-            engine.download(&name, volume, &archive(to, &machine, number))?;
+            let archive = archive(to, &machine, number);
+            engine.download(&name, volume, &archive)?;
+            let sealed = archive
+                .metadata()
+                .and_then(|it| Seal::Length(it.len()).set(&archive));
+            sealed.map_err(LabError::path("write to", &archive))?;
         }
         let origin = Origin {
             image: format!("{REPOSITORY}:{tag}"),
@@ -116,6 +151,7 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
         };
         Ok((machine, origin))
     })?;
+    engine.sync()?;
     write(to, &saved.into_iter().collect())
 }
 
@@ -144,6 +180,10 @@ pub(crate) fn remove_unused_images(lab: &LabFolder, users: &[PathBuf]) -> Result
     }
     let mut used = Vec::new();
     for user in users {
+        // A damaged list may have named any image. `down` removes them all.
+        if verify(user).is_err() {
+            return Ok(());
+        }
         used.extend(read(user)?.into_values().map(|it| it.image));
     }
     remove_images(&Engine::connect()?, lab.uid(), &used)

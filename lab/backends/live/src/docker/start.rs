@@ -56,7 +56,7 @@ impl Docker {
         let (progress, name_of) = (self.docker_options.progress, container_name);
         let names = bodies.iter().map(|it| name_of(lab.uid(), &it.0)).collect();
         let existing = sweep::containers(&self.engine, lab.uid())?;
-        let one = |(machine, body): (String, ContainerCreateBody)| {
+        let one = |(machine, mut body): (String, ContainerCreateBody)| {
             let (name, origin) = (name_of(lab.uid(), &machine), origins.get(&machine));
             if !existing.iter().any(|it| it.names().any(|it| it == name)) {
                 if origin.is_some_and(|it| it.is_created) {
@@ -64,6 +64,10 @@ impl Docker {
                         "warning: the engine no longer has the container of {machine}; its files \
                          are lost, apart from those on disks and in binds"
                     ));
+                }
+                if let (Some(origin), Some(host)) = (origin, &mut body.host_config) {
+                    let mounts = host.mounts.get_or_insert_default();
+                    mounts.extend(kept::empty_volumes(lab, &machine, origin));
                 }
                 self.engine.create(&name, body)?;
             }

@@ -136,7 +136,7 @@ fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
     let uid = lab_of(listed)?;
     let of = listed.label(ROOT_LABEL).map(PathBuf::from);
     let elsewhere = of.filter(|it| it != root);
-    let is_running =
-        elsewhere.is_some_and(|it| LabFolder(Folder::of(&it, uid.clone())).path().exists());
-    (!is_running).then_some(uid)
+    // The folder of another user's lab cannot be examined.
+    let is_gone = |root: PathBuf| matches!(root.join(uid.as_str()).try_exists(), Ok(false));
+    elsewhere.is_none_or(is_gone).then_some(uid)
 }

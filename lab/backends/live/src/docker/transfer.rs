@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{Read, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -27,6 +28,20 @@ impl Engine {
         let docker = self.client().0.clone().with_timeout(COPY_MAX);
         let committed = docker.commit_container(options, ContainerConfig::default());
         self.run(&format!("save the files of {name}"), COPY_MAX, committed)?;
+        Ok(())
+    }
+
+    /// Syncs the engine's files, which the engine does not do before it answers.
+    pub(super) fn sync(&self) -> Result<(), LabError> {
+        let info = self.run("describe itself", COPY_MAX, self.client().0.info())?;
+        let root = PathBuf::from(info.docker_root_dir.unwrap_or_default());
+        // Only root may open the engine's folder, but any folder of its file system will do.
+        let device = |path: &Path| path.metadata().ok().map(|it| it.dev());
+        let mut same = root.ancestors().filter(|it| device(it) == device(&root));
+        match same.find(|it| File::open(it).is_ok()) {
+            Some(folder) => durable::sync_all(folder).map_err(LabError::path("sync", folder))?,
+            None => rustix::fs::sync(),
+        }
         Ok(())
     }
 

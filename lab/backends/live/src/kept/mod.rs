@@ -3,6 +3,8 @@
 //! All data of such a lab is in its folder, apart from the files of its containers, which the
 //! engine keeps. Whatever a kill leaves there is a state that [`crate::Live::resume`] can start.
 
+mod integrity;
+mod inventory;
 mod record;
 mod snapshots;
 
@@ -14,6 +16,8 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{LabError, LabFolder, client, docker, remove};
+pub(crate) use integrity::seal_description;
+pub use integrity::{description, lost_name};
 pub use record::{Record, Settings, State};
 pub use snapshots::Snapshot;
 
@@ -34,7 +38,7 @@ impl Kept {
     /// # Errors
     /// Another command has it, or the lab is gone.
     pub fn lock(folder: &LabFolder) -> Result<Self, LabError> {
-        let path = folder.path().join("commands.lock");
+        let path = folder.commands_lock();
         let lock = File::create(&path).map_err(LabError::path("lock", &path))?;
         match lock.try_lock() {
             Ok(()) => Ok(Self {
@@ -57,6 +61,7 @@ impl Kept {
     }
 
     /// Stops the lab in order and keeps its data; of a killed lab, removes all but the data.
+    /// A lab that is not kept is killed, because SIGTERM would make it delete its data.
     /// Returns what could not be done in order.
     ///
     /// # Errors
@@ -71,10 +76,26 @@ impl Kept {
         Ok(warnings.unwrap_or_default())
     }
 
+    /// Checks the files of a lab that has no daemon, after it has completed a restore.
+    ///
+    /// # Errors
+    /// A file is damaged.
+    pub fn verify(&self) -> Result<(), LabError> {
+        if snapshots::is_restoring(&self.folder) {
+            halt_unless_stopped(&self.folder)?;
+            snapshots::finish_restore(&self.folder)?;
+        }
+        integrity::verify(&self.folder, self.folder.path(), LabError::DamagedData)
+    }
+
     fn end_daemon(&self) -> Result<(), LabError> {
         let daemon = fs::read_to_string(self.folder.lock()).unwrap_or_default();
         if let Some(daemon) = daemon.parse().ok().and_then(Pid::from_raw) {
-            let _ended = kill_process(daemon, Signal::TERM);
+            let signal = match Record::read(&self.folder) {
+                Ok(None) => Signal::KILL,
+                _ => Signal::TERM,
+            };
+            let _ended = kill_process(daemon, signal);
         }
         let until = Instant::now() + STOP_MAX;
         while client::is_kept(&self.folder) {
@@ -94,6 +115,17 @@ impl Kept {
     #[must_use]
     pub fn has_lost_containers(&self) -> bool {
         docker::kept::are_all_off(&self.folder)
+    }
+}
+
+/// Returns whether `up` has finished a lab, so that only the user may discard its data. A lab whose
+/// record cannot be read may have data.
+#[must_use]
+pub fn has_data(folder: &LabFolder) -> bool {
+    match Record::read(folder) {
+        Ok(None) => folder.built().exists(),
+        Ok(Some(record)) => record.state != State::Building,
+        Err(_) => true,
     }
 }
 
@@ -120,17 +152,17 @@ fn size_below(path: &Path, device: u64) -> u64 {
 
 /// Removes all but the data of a lab whose daemon was killed. Returns the record from before.
 fn halt_unless_stopped(folder: &LabFolder) -> Result<Option<Record>, LabError> {
-    let record = Record::read(folder)?;
-    if record.as_ref().is_some_and(|it| it.state != State::Stopped) {
+    let record = Record::read(folder);
+    if !matches!(&record, Ok(Some(it)) if it.state == State::Stopped) {
         remove::halt(folder)?;
     }
-    Ok(record)
+    record
 }
 
 /// Prepares the folder of a lab for its next daemon, which holds its lock.
 pub(crate) fn reopen(folder: &LabFolder) -> Result<(), LabError> {
     halt_unless_stopped(folder)?;
-    snapshots::finish_restore(folder)?;
+    folder.make_private()?;
     Record::update(folder, |it| {
         it.state = State::Started;
         it.warnings.clear();

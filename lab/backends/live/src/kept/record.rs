@@ -4,12 +4,15 @@ use std::fs;
 use std::io;
 use std::path::PathBuf;
 
+use durable::seal::{self, Damage, Flaw, Seal};
 use serde::{Deserialize, Serialize};
 
 use crate::{Backend, LabError, LabFolder};
 
-/// The version of the format of a kept lab's folder.
-const FORMAT: u32 = 1;
+/// The version of the format of a kept lab's folder. Format 1 has no seals.
+const FORMAT: u32 = 2;
+/// The name to which the files that protect a lab's data are renamed when it is to be deleted.
+const DISCARDED: &str = "discarded";
 
 /// The choices with which `up` has built a lab.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,8 +50,6 @@ pub struct Record {
     pub settings: Settings,
     /// The state of the lab.
     pub state: State,
-    /// Whether the lab was ever stopped or saved, so that `gc` leaves its data alone.
-    pub is_protected: bool,
     /// The ports of this computer at which the lab has published its own, in its order.
     pub(crate) ports: Vec<u16>,
     /// What the last stop could not do in order.
@@ -61,7 +62,6 @@ impl Record {
             kept_lab: FORMAT,
             settings,
             state: State::Building,
-            is_protected: false,
             ports: Vec::new(),
             warnings: Vec::new(),
         }
@@ -73,26 +73,39 @@ impl Record {
     /// The file is damaged, or of a later release.
     pub fn read(folder: &LabFolder) -> Result<Option<Self>, LabError> {
         let path = folder.record();
-        let parse = |bytes: Vec<u8>| {
-            let document: serde_json::Value = serde_json::from_slice(&bytes)?;
+        let parse = |bytes: &[u8]| {
+            let invalid = |why: serde_json::Error| Flaw::Invalid(why.to_string());
+            let document: serde_json::Value = serde_json::from_slice(bytes).map_err(invalid)?;
             match document["kept_lab"].as_u64() {
-                Some(format) if format > FORMAT.into() => Err(io::Error::other(format!(
-                    "it has format {format}, and this program reads {FORMAT}; use a later release"
-                ))),
-                _ => Ok(serde_json::from_value(document)?),
+                Some(format) if format > FORMAT.into() => {
+                    Err(Flaw::Unreadable(io::Error::other(format!(
+                        "it has format {format}, and this program reads {FORMAT}; use a later \
+                         release"
+                    ))))
+                }
+                _ => serde_json::from_value(document).map_err(invalid),
             }
         };
-        match fs::read(&path).and_then(parse) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            read => read.map(Some).map_err(LabError::path("read", &path)),
-        }
+        let read = match fs::read(&path) {
+            Ok(bytes) => parse(&bytes).map(Some).map_err(|it| it.of(&path)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound && !was_kept(folder) => Ok(None),
+            Err(error) => Err(Damage::reading(&path)(error)),
+        };
+        read.map_err(LabError::DamagedLab)
     }
 
     pub(crate) fn write(&self, folder: &LabFolder) -> Result<(), LabError> {
         let path = folder.record();
         let text = serde_json::to_vec_pretty(self).map_err(io::Error::from);
-        let written = text.and_then(|it| durable::write(&path, &it));
+        let written = text.and_then(|it| Seal::write(Seal::Whole, &path, &it));
         written.map_err(LabError::path("write to", &path))
+    }
+
+    /// Lets the data of a lab end with it. Renaming works on a full disk too.
+    pub(crate) fn discard(folder: &LabFolder) {
+        for file in [folder.built(), folder.record()] {
+            let _absent = fs::rename(file, folder.path().join(DISCARDED));
+        }
     }
 
     /// Changes the record of a lab, if it has one.
@@ -106,11 +119,26 @@ impl Record {
         let Some(before) = Self::read(folder)? else {
             return Ok(());
         };
-        let mut record = before.clone();
+        // Writing would give a damaged record a new seal.
+        seal::verify(&folder.record()).map_err(LabError::DamagedLab)?;
+        let mut record = Self {
+            kept_lab: FORMAT,
+            ..before.clone()
+        };
         change(&mut record);
         match record == before {
             true => Ok(()),
             false => record.write(folder),
         }
     }
+}
+
+/// Returns whether a folder without a record shows that it had one.
+fn was_kept(folder: &LabFolder) -> bool {
+    let is_marked = match folder.built().metadata() {
+        Ok(mark) => mark.len() > 0,
+        // Labs of format 1 have no mark.
+        Err(_) => folder.commands_lock().exists(),
+    };
+    is_marked && !folder.path().join(DISCARDED).exists()
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
 
-use super::{Kept, size_of};
+use super::{Kept, integrity, inventory, size_of};
 use crate::{LabError, LabFolder, docker};
 
 /// The entries of a lab's folder that hold its data.
@@ -74,13 +74,16 @@ impl Kept {
     /// Saves the data of the lab, which must be stopped, as a snapshot that does not exist yet.
     ///
     /// # Errors
-    /// The disk is full, or the container engine fails. Nothing has changed then.
+    /// The lab is damaged, the disk is full, or the container engine fails. Nothing has changed
+    /// then.
     pub fn save(&self, name: &str) -> Result<(), LabError> {
-        finish_restore(&self.folder)?;
+        self.verify()?;
+        self.folder.make_private()?;
         let (snapshots, lab) = (self.folder.snapshots(), self.folder.path());
         let saved = self.copy(lab, &DATA).and_then(|copy| {
             docker::kept::save(&self.folder, &copy)?;
-            let named = fs::create_dir_all(&snapshots)
+            let named = inventory::write(&copy)
+                .and_then(|()| platform::create_private_folder(&snapshots))
                 .and_then(|()| durable::sync_all(&copy))
                 .and_then(|()| durable::rename(&copy, &snapshots.join(name)));
             named.map_err(LabError::path("write to", &snapshots))
@@ -91,12 +94,18 @@ impl Kept {
     /// Replaces the lab's data by that of a snapshot. It stops the lab once it has a whole copy.
     ///
     /// # Errors
-    /// The disk is full, or the container engine has lost the snapshot's files; nothing has changed
-    /// then. After a later error, the next start completes the restore.
+    /// The snapshot is damaged, the disk is full, or the container engine has lost the snapshot's
+    /// files; nothing has changed then. After a later error, the next start completes the restore.
     pub fn restore(&self, name: &str) -> Result<(), LabError> {
         let snapshot = self.folder.snapshots().join(name);
+        inventory::verify(&snapshot).map_err(LabError::DamagedSnapshot)?;
+        integrity::verify(&self.folder, &snapshot, LabError::DamagedSnapshot)?;
         docker::kept::check(&snapshot)?;
         let restored = self.copy(&snapshot, &all_data()).and_then(|copy| {
+            // What the snapshot lacks must not stay in the lab either.
+            for entry in DATA.map(|it| copy.join(it)) {
+                fs::create_dir_all(&entry).map_err(LabError::path("create", &entry))?;
+            }
             self.stop()?;
             finish_restore(&self.folder)?;
             let restoring = self.folder.path().join(RESTORING);
@@ -133,7 +142,8 @@ impl Kept {
         let snapshots = fs::read_dir(self.folder.snapshots()).into_iter().flatten();
         let mut users = Vec::from_iter(snapshots.flatten().map(|it| it.path()));
         let lab = self.folder.path();
-        users.extend([lab.to_owned(), lab.join(RESTORING)]);
+        users.push(lab.to_owned());
+        users.extend(is_restoring(&self.folder).then(|| lab.join(RESTORING)));
         docker::kept::remove_unused_images(&self.folder, &users)
     }
 
@@ -163,6 +173,10 @@ impl Kept {
 
 fn all_data() -> Vec<&'static str> {
     [&DATA[..], &[docker::kept::FOLDER]].concat()
+}
+
+pub(super) fn is_restoring(folder: &LabFolder) -> bool {
+    folder.path().join(RESTORING).exists()
 }
 
 /// Completes a restore that has a whole copy, if there is one. It can be repeated after a kill.
@@ -199,6 +213,18 @@ mod tests {
         let folder = LabFolder::new(root).unwrap();
         folder.create().unwrap();
         fs::write(folder.lock(), "").unwrap();
+        let lab = "{ lab: 6, name: a, networks: { lan: { subnet: 10.0.0.0/24 } },
+            nodes: { a: { networks: [lan], kind: client } } }";
+        fs::write(folder.lab_file(), lab).unwrap();
+        fs::write(folder.ledger(), "").unwrap();
+        let settings = crate::kept::Settings {
+            backend: crate::Backend::Local,
+            seed: 1,
+            speed: 1,
+            has_nics: false,
+            file_directory: None,
+        };
+        crate::kept::Record::new(settings).write(&folder).unwrap();
         let kept = Kept::lock(&folder).unwrap();
         write(&kept, text);
         kept

@@ -106,12 +106,12 @@ fn start(
     let at = place.map_or(LISTEN, |place| place.address);
     let (server, base) = match place {
         Some(place) => {
-            let (server, base) = listen_there(directory, folder, place.clone())?;
+            let (server, base) = listen_there(directory, folder, place.clone(), progress)?;
             let added = add_machines(server.inside(), plan, directory);
             added.map_err(|why| failed(directory, &StartError::Name(why)))?;
             (server, base)
         }
-        None => listen(directory, folder)?,
+        None => listen(directory, folder, progress)?,
     };
     progress(&format!(
         "directory of {} on {at}, ports shifted by {base}; files for clients in {}",
@@ -148,6 +148,7 @@ fn listen_there(
     directory: &Directory,
     folder: &LabFolder,
     place: Place,
+    progress: fn(&str),
 ) -> Result<(Server, u16), LabError> {
     let base = directory.port_base.unwrap_or_default();
     let options = Options {
@@ -157,7 +158,7 @@ fn listen_there(
     };
     let start = move || {
         rhs::enter(&place.namespace)?;
-        Server::start(&options, listener())
+        Server::start(&options, listener(progress))
     };
     let ended = |_| Err(StartError::Name("its thread ended early".to_owned()));
     let started = thread::spawn(start).join().unwrap_or_else(ended);
@@ -172,18 +173,22 @@ fn failed(directory: &Directory, error: &StartError) -> LabError {
     }
 }
 
-fn listen(directory: &Directory, folder: &LabFolder) -> Result<(Server, u16), LabError> {
+fn listen(
+    directory: &Directory,
+    folder: &LabFolder,
+    progress: fn(&str),
+) -> Result<(Server, u16), LabError> {
     let failed = |error: StartError| failed(directory, &error);
     let mut options = options(directory, folder)?;
     if let Some(base) = directory.port_base {
         options.port_base = base;
-        let server = Server::start(&options, listener()).map_err(failed)?;
+        let server = Server::start(&options, listener(progress)).map_err(failed)?;
         return Ok((server, base));
     }
     let mut last = None;
     for base in PORT_BASES.step_by(PORT_BASE_STEP) {
         options.port_base = base;
-        match Server::start(&options, listener()) {
+        match Server::start(&options, listener(progress)) {
             Ok(server) => return Ok((server, base)),
             Err(error @ StartError::Listen(..)) => last = Some(error),
             Err(error) => return Err(failed(error)),
@@ -193,9 +198,14 @@ fn listen(directory: &Directory, folder: &LabFolder) -> Result<(Server, u16), La
     Err(failed(last.unwrap_or_else(nothing)))
 }
 
-/// Returns a listener that ignores the directory's events; clients see its errors in their replies.
-fn listener() -> directoryd::Listener {
-    Arc::new(|_| {})
+/// Returns a listener that reports repairs; clients see the directory's errors in their replies.
+fn listener(progress: fn(&str)) -> directoryd::Listener {
+    Arc::new(move |event| {
+        if let directoryd::Event::Repaired { file } = event {
+            let file = file.display();
+            progress(&format!("warning: dropped the torn last record of {file}"));
+        }
+    })
 }
 
 fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabError> {

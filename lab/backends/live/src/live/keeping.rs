@@ -8,16 +8,22 @@ use std::time::{Duration, Instant};
 
 use base::NodeId;
 use bottom::txlog::FileName;
+use durable::seal::Seal;
 use play::{Backend, machines};
 
 use super::Live;
 use super::input::Input;
 use crate::LabError;
-use crate::kept::{Record, State};
+use crate::kept::{self, Record, State};
 
 /// How long the cluster services may take to stop, in real time.
 const STOP_MAX: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
+
+/// The file in a node's folder with its release, if that is not the one of the lab file.
+pub(crate) const RELEASE: &str = "release";
+/// The file in the folder of a kept lab's node that tells a lost database from an eviction.
+pub(super) const MEMBER: &str = "member";
 
 /// The inbox of the kept lab that this process serves, once it has data to keep.
 static INBOX: OnceLock<Sender<Input>> = OnceLock::new();
@@ -34,13 +40,19 @@ pub fn ask_to_stop() -> bool {
 }
 
 impl Live {
-    /// Makes the lab's data outlast this process, if the lab is to be kept.
+    /// Protects the lab's data from `gc`, and makes it outlast this process if the lab is kept.
     pub(crate) fn begin_keeping(&self) -> Result<(), LabError> {
+        let (path, mark) = (self.folder.path(), self.folder.built());
         if !self.options.keeps_data {
-            return Ok(());
+            return fs::write(&mark, "").map_err(LabError::path("write to", &mark));
         }
-        let path = self.folder.path();
-        durable::sync_all(path).map_err(LabError::path("sync", path))?;
+        for node in self.those(|it| !it.evicted).iter() {
+            self.keep_membership(node)?;
+        }
+        durable::sync_all(path)
+            .and_then(|()| kept::seal_description(&self.folder))
+            .and_then(|()| durable::write(&mark, b"kept"))
+            .map_err(LabError::path("write to", path))?;
         Record::update(&self.folder, |record| {
             record.state = State::Started;
             record.ports = self.ports.iter().map(|it| it.1.port.host.port()).collect();
@@ -51,23 +63,32 @@ impl Live {
 
     /// Makes the lab end with its data, like one that is not kept.
     pub(crate) fn end_keeping(&self) {
-        let _not_kept = fs::remove_file(self.folder.record());
+        Record::discard(&self.folder);
     }
 
-    fn release_file(&self, node: NodeId) -> PathBuf {
-        let name = self.state.plan.names.of_node(node);
-        self.folder.node(&name).join("release")
+    fn node_file(&self, node: NodeId, name: &str) -> PathBuf {
+        let node = self.state.plan.names.of_node(node);
+        self.folder.node(&node).join(name)
+    }
+
+    /// Records that a node of a kept lab has a cluster database.
+    pub(super) fn keep_membership(&self, node: NodeId) -> Result<(), LabError> {
+        let path = self.node_file(node, MEMBER);
+        if !self.options.keeps_data || path.exists() {
+            return Ok(());
+        }
+        durable::write(&path, b"").map_err(LabError::path("write to", &path))
     }
 
     /// Records the release of a kept lab's node, which an upgrade may have changed.
     pub(super) fn keep_release(&self, node: NodeId) -> Result<(), LabError> {
-        let path = self.release_file(node);
+        let path = self.node_file(node, RELEASE);
         let release = self.state.machines[node.index()].version;
         let planned = self.state.plan.members[node.index()].version;
         if !self.options.keeps_data || (release == planned && !path.exists()) {
             return Ok(());
         }
-        let written = durable::write(&path, release.label().as_bytes());
+        let written = Seal::write(Seal::Whole, &path, release.label().as_bytes());
         written.map_err(LabError::path("write to", &path))
     }
 
@@ -76,20 +97,27 @@ impl Live {
     pub(super) fn resume_machines(&mut self) {
         self.state.plan.expect_any_change();
         for node in Vec::from_iter(self.servers.iter().map(|it| it.id)) {
-            let release = fs::read_to_string(self.release_file(node)).unwrap_or_default();
-            let folder = self.folder.node(&self.servers[node.index()].name);
-            let database = folder.join(FileName::Hive.label()).metadata();
+            // `Kept::verify` has refused a file that holds no release.
+            let release = fs::read_to_string(self.node_file(node, RELEASE)).ok();
+            let release = release.and_then(|it| it.trim().parse().ok());
+            // An eviction removes the database, and a spare server starts with an empty one.
+            let is_spare = self.state.plan.members[node.index()].spare.is_some();
+            let database = self.node_file(node, FileName::Hive.label()).metadata();
+            let length = database.ok().map(|it| it.len());
+            let is_member = self.node_file(node, MEMBER).exists()
+                || length.is_some_and(|it| it > 0 || !is_spare);
+            if is_member && length.is_none_or(|it| it == 0) {
+                self.blank_members.insert(node);
+            }
             let machine = &mut self.state.machines[node.index()];
-            machine.version = release.parse().unwrap_or(machine.version);
-            machine.evicted = !database.is_ok_and(|it| it.len() > 0);
+            machine.version = release.unwrap_or(machine.version);
+            machine.evicted = !is_member;
         }
     }
 
     /// Shuts all machines down: first their cluster services, as Stop-Cluster does, and then their
     /// own commands. Dropping the lab ends the rest.
     pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
-        // This comes first, because a computer that shuts down may not wait for the rest.
-        let protected = Record::update(&self.folder, |it| it.is_protected = true);
         let mut warnings = Vec::new();
         let until = Instant::now() + STOP_MAX;
         // A service that loses quorum is started again, so the request is repeated.
@@ -119,7 +147,6 @@ impl Live {
             self.own_disks.shutting_down.insert(station);
             self.power_own_disk_off(station);
         }
-        protected?;
         Record::update(&self.folder, |it| it.warnings = warnings)
     }
 }

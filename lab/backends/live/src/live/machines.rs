@@ -65,6 +65,7 @@ impl Live {
             }
             MachineCommand::InstallDatabase(image) => {
                 let done = server::wipe(&folder).and_then(|()| server::install(&folder, image));
+                let done = done.and_then(|()| self.keep_membership(node));
                 done.unwrap_or_else(|error| self.report_error(&error));
             }
             MachineCommand::DamageDatabase(damage) => {

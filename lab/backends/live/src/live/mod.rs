@@ -74,6 +74,7 @@ use crate::ports::Published;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, external, requirements};
 
+pub(crate) use keeping::RELEASE;
 pub use keeping::ask_to_stop;
 pub use options::{Backend, LiveOptions};
 pub(crate) use targets::{disk_file, iqn};
@@ -132,6 +133,8 @@ pub struct Live {
     is_kept: bool,
     /// Whether the lab continues with the data of an earlier daemon.
     pub(crate) is_resumed: bool,
+    /// The members that were resumed without a cluster database.
+    pub(crate) blank_members: BTreeSet<NodeId>,
     pub(crate) is_asked_to_stop: bool,
     /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
@@ -235,6 +238,7 @@ impl Live {
             mounts,
             is_kept: false,
             is_resumed,
+            blank_members: BTreeSet::new(),
             is_asked_to_stop: false,
             _span: span,
         };
@@ -369,7 +373,7 @@ fn prepare(plan: &mut Plan, options: &LiveOptions, folder: &LabFolder) -> Result
     }
     rhs::family::adopt();
     if !plan.programs.scripts.is_empty() {
-        plan.programs.lab_directory = Some(folder.path().join("scripts"));
+        plan.programs.lab_directory = Some(folder.scripts());
     }
     Ok(())
 }

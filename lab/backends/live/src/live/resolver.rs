@@ -122,6 +122,11 @@ impl Live {
         if !self.options.expose_tun {
             return Ok(());
         }
+        // Machines bind the keytab for programs of any user. The lab's folder keeps others out.
+        let keytab = self.folder.keytab();
+        if keytab.exists() {
+            fs::set_permissions(&keytab, readable()).map_err(LabError::path("share", &keytab))?;
+        }
         let mut realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
         if let Some(kdc) = self.resolver.relayed_kdc {
             let socket = self.folder.part_socket(docker::KDC_SOCKET)?;

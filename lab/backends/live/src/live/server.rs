@@ -329,8 +329,12 @@ fn spawn_reader(
 /// Removes the cluster database from a node's disk, as the clean-up after an eviction does. The
 /// registry keys and files of the node's resources stay, and so does its incarnation counter.
 pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
-    for file in [FileName::Hive, FileName::Log] {
-        let path = folder.join(file.label());
+    for file in [
+        super::keeping::MEMBER,
+        FileName::Hive.label(),
+        FileName::Log.label(),
+    ] {
+        let path = folder.join(file);
         if path.exists() {
             fs::remove_file(&path).map_err(LabError::path("remove", &path))?;
         }

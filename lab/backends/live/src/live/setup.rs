@@ -51,7 +51,7 @@ pub(super) fn begin(
 pub(super) fn lock_again(folder: &LabFolder) -> Result<fs::File, LabError> {
     let at = folder.lock();
     let lock = || {
-        let mut lock = fs::File::options().write(true).open(&at)?;
+        let mut lock = fs::File::options().create(true).append(true).open(&at)?;
         // Commands take the lock for a moment, to see whether the lab runs.
         let is_locked = (0..LOCK_TRIES).any(|it| {
             std::thread::sleep(LOCK_PAUSE * it.min(1));
@@ -80,7 +80,8 @@ pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabErro
     let _open = gate.enter();
     folder
         .create()
-        .map_err(LabError::path("make", folder.path()))
+        .map_err(LabError::path("make", folder.path()))?;
+    folder.make_private()
 }
 
 fn write_files(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {

@@ -4,7 +4,7 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
@@ -381,7 +381,7 @@ fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
         if path.exists() {
             continue;
         }
-        let file = File::create(&path)?;
+        let file = durable::private::create(&path)?;
         file.set_len(disk.blocks * u64::from(disk.block_bytes))?;
         for piece in surroundings::volumes::volume_of(plan, disk) {
             file.write_all_at(&piece.bytes, piece.offset)?;

@@ -21,6 +21,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use durable::seal::{self, Damage, Seal};
 use plan::Plan;
 use runtime::Clock;
 
@@ -145,8 +146,20 @@ impl Formatted {
     }
 
     fn set(&self) -> io::Result<()> {
-        durable::write(&self.0, b"")
+        Seal::write(Seal::Whole, &self.0, b"")
     }
+}
+
+/// Checks the own disks in the `data` of a kept lab or a snapshot, and that no disk would be
+/// formatted again.
+pub(crate) fn verify(plan: &Plan, data: &Path) -> Result<(), Damage> {
+    let mounts = data.join("mounts");
+    if disks(plan).next().is_some() {
+        Seal::Length(0).check(&mounts)?;
+    }
+    seal::verify_all(&mounts)?;
+    plan.machines()
+        .try_for_each(|it| own::verify(plan, it, &mounts.join(&it.name)))
 }
 
 /// Creates the mount points of a lab and starts its service, which reports its actions to `log`.
@@ -160,6 +173,15 @@ pub(crate) fn start(
 ) -> Result<Option<Mounts>, LabError> {
     if disks(plan).next().is_none() {
         return Ok(None);
+    }
+    for disk in disks(plan) {
+        // Kept labs of format 1 have these files without a seal.
+        let formatted = Formatted::of(&MountPoint::of(folder, "", disk).directory);
+        if formatted.is_set() {
+            formatted
+                .set()
+                .map_err(LabError::path("write to", &formatted.0))?;
+        }
     }
     for member in &plan.members {
         for disk in disks(plan) {

@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use durable::seal::{self, Damage, Seal};
 use plan::{Machine, Plan};
 
 use super::system::{self, Mounted, OwnDiskOptions};
@@ -25,9 +26,7 @@ pub(crate) fn check() -> Result<(), String> {
 
 /// Returns the directory of a machine's programs, if that is on an own disk.
 pub(crate) fn directory(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Option<PathBuf> {
-    let is_wanted =
-        plan.programs.start_at_node && plan.programs.data_machines.contains(&machine.name);
-    (is_wanted && check().is_ok()).then(|| source(lab, machine, "home"))
+    has_home(plan, machine).then(|| source(lab, machine, "home"))
 }
 
 /// Returns the bind mounts through which a machine sees its own disk. Where it cannot have one,
@@ -47,6 +46,28 @@ pub(crate) fn binds(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind
             read_only: false,
         })
         .collect()
+}
+
+/// Checks the own disk of a machine, which is in `folder`.
+pub(super) fn verify(plan: &Plan, machine: &Machine, folder: &Path) -> Result<(), Damage> {
+    let named = (0..machine.software.own_disk.len()).map(|place| format!("own-{place}"));
+    let home = has_home(plan, machine).then(|| "home".to_owned());
+    for directory in named.chain(home).map(|it| folder.join(it)) {
+        let (image, formatted) = (directory.with_extension("img"), Formatted::of(&directory));
+        if image.exists() || formatted.is_set() {
+            Seal::Length(BYTES).check(&image)?;
+            Seal::Length(0).check(&formatted.0)?;
+        } else {
+            Seal::Length(0).check(&directory)?;
+        }
+    }
+    seal::verify_all(folder)
+}
+
+fn has_home(plan: &Plan, machine: &Machine) -> bool {
+    plan.programs.start_at_node
+        && plan.programs.data_machines.contains(&machine.name)
+        && check().is_ok()
 }
 
 fn source(lab: &LabFolder, machine: &Machine, name: &str) -> PathBuf {
@@ -125,7 +146,7 @@ impl OwnDisk {
             if is_new {
                 image::create_anew(path)?.set_len(BYTES)?;
                 system::format(path, None, &self.lab)?;
-            } else if self.has_lost_power {
+            } else if self.has_lost_power || system::has_loop_device(path) {
                 // `mount` would reuse the loop device of the same file, with its dead file system.
                 let beside = path.with_extension("new");
                 let copy = image::copy(&File::open(path)?, &beside)?;

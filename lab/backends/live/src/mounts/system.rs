@@ -187,6 +187,13 @@ pub(super) fn detach(path: &Path) -> io::Result<bool> {
     }
 }
 
+/// Returns whether a loop device serves a file, as one does while any process holds its old mount.
+pub(super) fn has_loop_device(file: &Path) -> bool {
+    let devices = fs::read_dir("/sys/block").into_iter().flatten().flatten();
+    let mut served = devices.flat_map(|it| fs::read_to_string(it.path().join("loop/backing_file")));
+    fs::canonicalize(file).is_ok_and(|file| served.any(|it| file == Path::new(it.trim_end())))
+}
+
 /// Unmounts everything at a path.
 pub(super) fn detach_all(path: &Path) -> io::Result<()> {
     while detach(path)? {}

@@ -21,7 +21,13 @@ pub(crate) fn doctor(_: Option<Backend>, _: Format) -> anyhow::Result<Exit> {
 
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
     let mut removed = Vec::new();
-    for dead in client::labs().iter().filter(|it| !it.is_running) {
+    // The whole program may have built labs with data below the same roots.
+    let has_data = |it: &Folder| it.built().exists() || it.record().exists();
+    let labs = client::labs();
+    for dead in labs
+        .iter()
+        .filter(|it| !it.is_running && !has_data(&it.folder))
+    {
         std::fs::remove_dir_all(dead.folder.path())?;
         removed.push(serde_json::json!({ "uid": dead.folder.uid().as_str() }));
     }
@@ -86,6 +92,8 @@ pub(crate) mod kept {
         anyhow::ensure!(!up.replace, lacks("--replace"));
         Ok(None)
     }
+
+    pub(crate) use administration::access::client::labs;
 
     pub(crate) fn is_stopped(_: &Found) -> bool {
         false

@@ -27,6 +27,9 @@ pub(crate) use recognition::{recognise, take_turn};
 pub(crate) struct Stop {
     /// Name, id or file of the lab; optional if only one lab is running
     lab: Option<String>,
+    /// Also stop a lab that is not kept and so cannot be resumed, as Remove-Cluster does
+    #[arg(long, hide = true, requires = "lab")]
+    for_good: bool,
 }
 
 /// Resume a lab that was stopped or killed; returns when the cluster has quorum
@@ -58,6 +61,10 @@ pub(super) struct Starting {
 
 impl Stop {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if self.for_good {
+            Kept::lock(&LabFolder(client::find(self.lab.as_deref())?))?.stop()?;
+            return Ok(Exit::Good);
+        }
         let Some(lab) = find(self.lab.as_deref(), |it| it.is_running) else {
             return Ok(Exit::Usage);
         };
@@ -111,6 +118,7 @@ impl Starting {
 
     /// Starts a lab that has no daemon.
     pub(super) fn start(&self, kept: &Kept) -> anyhow::Result<Exit> {
+        kept.verify()?;
         let program = std::env::current_exe().context("cannot find the looksalive executable")?;
         let mut daemon = Command::new(program);
         daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
@@ -161,15 +169,26 @@ pub(super) fn folder(lab: &Found) -> LabFolder {
     LabFolder(lab.folder.clone())
 }
 
-/// Returns whether a lab has data to keep. One with a record that cannot be read may have.
+/// Returns whether a lab can be resumed. One with a record that cannot be read may have been.
 fn is_kept(lab: &Found) -> bool {
     let record = Record::read(&folder(lab));
     record.map_or(true, |it| it.is_some_and(|it| it.state != State::Building))
 }
 
-/// Returns whether a lab is kept, and was stopped or killed.
+/// Returns whether a lab of `up` was stopped or killed, and still has its data.
 pub(crate) fn is_stopped(lab: &Found) -> bool {
-    !lab.is_running && is_kept(lab)
+    !lab.is_running && lab::kept::has_data(&folder(lab))
+}
+
+/// Returns all labs, and finds a stopped one by its name even if the file with that is damaged.
+pub(crate) fn labs() -> Vec<Found> {
+    let mut labs = client::labs();
+    for lab in labs.iter_mut().filter(|it| is_stopped(it)) {
+        if let Some(name) = lab::kept::lost_name(&folder(lab)) {
+            lab.name = name;
+        }
+    }
+    labs
 }
 
 /// Describes the data of a kept lab that does not run.
@@ -178,7 +197,7 @@ pub(crate) fn stored(lab: &Found) -> Option<Stored> {
     let record = Record::read(&folder).ok()?.filter(|_| is_stopped(lab))?;
     Some(Stored {
         stopped: record.state == State::Stopped,
-        protected: record.is_protected,
+        protected: true,
         backend: record.settings.backend.label(),
         size_bytes: lab::kept::size(&folder),
         snapshots: Vec::from_iter(Snapshot::all(&folder).into_iter().map(|it| it.name)),
@@ -188,7 +207,7 @@ pub(crate) fn stored(lab: &Found) -> Option<Stored> {
 /// Prints the stopped labs that a command which has found no running one may have meant.
 pub(crate) fn mention_stopped(name: Option<&str>) {
     let mut labs = client::labs();
-    labs.retain(|it| is_stopped(it) && name.is_none_or(|name| it.is_named(name)));
+    labs.retain(|it| is_stopped(it) && is_kept(it) && name.is_none_or(|name| it.is_named(name)));
     if !labs.is_empty() {
         output::error(&format!(
             "stopped: {}; `looksalive start NAME` resumes a lab, `down NAME` deletes it",
@@ -206,7 +225,7 @@ pub(crate) fn remove(folder: &Folder) -> anyhow::Result<()> {
 /// Finds the kept lab that has this name, id or file, or else prints why there is none. Of several,
 /// it takes the only one that `is_likely`.
 pub(super) fn find(word: Option<&str>, is_likely: fn(&Found) -> bool) -> Option<Found> {
-    let mut labs = client::labs();
+    let mut labs = labs();
     if let Some(word) = word {
         let of_file = || {
             built_in::read(word.as_ref(), &Variables::default())

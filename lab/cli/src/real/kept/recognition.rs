@@ -57,7 +57,7 @@ pub(crate) fn take_turn(
 /// Starts or reports the lab that `up` has built before, or refuses a changed one. Returns `None`
 /// if a new lab is to be built.
 pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<Option<Exit>> {
-    let mut labs = client::labs();
+    let mut labs = super::labs();
     labs.retain(|it| it.name == lab.name);
     let backend = backend.machines().filter(|_| can_be_kept(lab));
     if up.twin || (backend.is_none() && !up.replace) {
@@ -65,6 +65,10 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
     }
     let mut known = Vec::new();
     for found in labs {
+        if up.replace && super::is_stopped(&found) {
+            known.push((found, None));
+            continue;
+        }
         match Record::read(&folder(&found))? {
             Some(record) if record.state != State::Building => known.push((found, Some(record))),
             Some(_) if found.is_running => anyhow::bail!(
@@ -87,6 +91,8 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
             return Ok(Some(Exit::Usage));
         }
     };
+    // Damage must not be listed as a change, for which the advice is to delete the lab.
+    lab::kept::description(&folder(found))?;
     let mut changes = changed_settings(up, lab, backend, &record.settings);
     let before = std::fs::read_to_string(found.folder.lab_file())?;
     changes.extend(changed_lines(&before, &lab.text));

@@ -107,7 +107,7 @@ pub(crate) fn containers_of_a_killed_daemon_end_and_gc_removes_them() {
         family::members(family::LAB, &uid).is_empty().then_some(())
     });
     assert_eq!(engine::containers(&uid).len(), 4);
-    assert_eq!(bench.collect(), [uid.as_str()]);
+    bench.collect_and_delete(&uid);
     assert_clean(&bench, &uid);
 }
 

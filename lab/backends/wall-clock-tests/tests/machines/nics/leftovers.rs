@@ -61,7 +61,7 @@ fn a_lab_leaves_no_namespace_behind() {
             wait("its processes have ended", || {
                 namespaces(&lab.uid).is_empty().then_some(())
             });
-            lab.does(&["gc"]);
+            lab.bench.collect_and_delete(&lab.uid);
         } else {
             lab.does(&["down"]);
         }

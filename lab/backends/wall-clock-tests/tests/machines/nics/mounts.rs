@@ -135,7 +135,7 @@ fn gc_finds_a_daemon_whose_supervisor_was_killed() {
                 .success()
         );
         let daemon = kill_all_but_the_daemon(&bench);
-        // A running daemon would end by itself once `gc` has removed the folder that it writes to.
+        // A running daemon could end by itself once `gc` has unmounted the disk that it writes to.
         crate::bench::kill(&daemon.into(), Signal::STOP);
         succeeds(&bench, &["gc"]);
         let has_ended = family::is_ending(daemon);

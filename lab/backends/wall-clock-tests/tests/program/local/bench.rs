@@ -123,6 +123,16 @@ impl Bench {
             .collect()
     }
 
+    /// `gc` ends the processes of a killed lab of `up` and leaves its data, which `down` deletes.
+    pub(crate) fn collect_and_delete(&self, uid: &str) {
+        assert_eq!(self.json(&["gc"])["stopped"], serde_json::json!([uid]));
+        wait("its processes have ended", || {
+            family::members(family::LAB, uid).is_empty().then_some(())
+        });
+        assert!(self.root().join(uid).join("nodes").exists());
+        assert!(self.run(&["down", uid]).status.success());
+    }
+
     /// What has happened so far.
     pub(crate) fn events(&self) -> String {
         String::from_utf8_lossy(&self.run(&["events"]).stdout).into_owned()
@@ -183,7 +193,7 @@ impl Drop for Bench {
             eprintln!("{}", self.events());
         }
         // A test that failed in the middle leaves nothing either.
-        let _down = self.run(&["down"]);
+        let _down = self.run(&["down", "--all"]);
         let _collected = self.run(&["gc"]);
     }
 }

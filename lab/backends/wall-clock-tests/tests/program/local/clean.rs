@@ -78,7 +78,7 @@ fn a_lab_that_is_killed_ends_with_all_its_processes_even_frozen_ones_and_gc_remo
         family::members(family::LAB, &uid).is_empty().then_some(())
     });
     assert!(bench.root().join(&uid).exists());
-    assert_eq!(bench.collect(), [uid.as_str()]);
+    bench.collect_and_delete(&uid);
     bench.assert_clean(&uid);
     assert!(bench.collect().is_empty());
 }
