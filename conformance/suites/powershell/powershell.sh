@@ -37,6 +37,15 @@ audit || outcome=1
 for script in [0-9]*.ps1; do
     timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File "$script" || outcome=1
 done
+# The last script has removed the cluster.
+"$program" down --all 2>&1 | grep -q 'is down' || {
+    echo "FAILED: Remove-Cluster has deleted a lab of \`up\`"
+    outcome=1
+}
+"$program" up real-time --wait >/dev/null
+"$program" snapshot save prepared --wait >/dev/null
+timeout 300 "$program" pwsh -- -NoProfile -Command 'Remove-Cluster -Force' || outcome=1
+"$program" restore prepared >/dev/null || outcome=1
 "$program" down >/dev/null 2>&1 || true
 "$program" up products.lab.yaml --backend local >/dev/null
 audit || outcome=1

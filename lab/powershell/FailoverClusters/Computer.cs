@@ -203,13 +203,13 @@ public static class SystemDrive
         }
     }
 
-    /// Takes a lab down. A script that has its drive there keeps a temporary copy.
+    /// Ends a lab. A script that has its drive there keeps a temporary copy.
     internal static void Outlive(Lab lab, SessionState state)
     {
         var root = state.Drive.GetAll().FirstOrDefault(it => it.Name == "C")?.Root;
         var isLost = root?.StartsWith(lab.Folder) == true;
         if (isLost) { Copy(new DirectoryInfo(root), Create(null, Lab.Setting("COMPUTERNAME"))); }
-        lab.Down();
+        lab.End();
         if (isLost) { Mount(state); } else { Hosts.Refresh(); }
     }
 

@@ -162,8 +162,24 @@ internal sealed class Lab
 
     internal List<ProcessInfo> Processes() => [.. Send(Request.Processes()).Processes];
 
-    /// Takes the lab down; the daemon closes the connection when everything is gone.
-    internal void Down() => Exchange(Request.Down());
+    const string Disposable = "made-by-new-cluster";
+
+    /// Lets Remove-Cluster delete the lab in this folder.
+    internal static void MarkDisposable(string folder) =>
+        File.WriteAllText(Path.Combine(folder, Disposable), "");
+
+    /// Deletes a lab of New-Cluster, which cannot have snapshots, or a simulated one, which stores
+    /// no data. Any other is the user's, and is only stopped.
+    internal void End()
+    {
+        if (File.Exists(Path.Combine(Folder, Disposable))
+            || Send(Request.Show()).Status.Backend == "sim")
+        {
+            // The daemon closes the connection when everything is gone.
+            Exchange(Request.Down());
+        }
+        else { Program.Run("stop", Uid, "--for-good"); }
+    }
 
     /// The running labs, the shell's own first.
     internal static IEnumerable<Lab> All() =>

@@ -1,4 +1,4 @@
-// A cluster is made by bringing a lab up, and destroyed by taking it down.
+// A cluster is made by bringing a lab up, and destroyed by ending that lab.
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
@@ -107,7 +107,8 @@ public class NewClusterCommand : ReportingCommand
         {
             // JSON is YAML.
             File.WriteAllText(file, Description(nodes).ToJsonString());
-            Program.Run("up", file, "--format", "json");
+            var status = JsonNode.Parse(Program.Run("up", file, "--format", "json"));
+            Lab.MarkDisposable((string)status["folder"]);
         }
         finally { File.Delete(file); }
         var here = nodes.FirstOrDefault(it => Lab.Same(it, own)) ?? nodes[0];
@@ -212,7 +213,7 @@ public class RemoveClusterCommand : ClusterCommand
     public SwitchParameter Force { get; set; }
 
     [Parameter]
-    [NoEffect("the lab's directory is removed with it")]
+    [NoEffect("the lab's directory ends with it")]
     public SwitchParameter CleanupAD { get; set; }
 
     protected override void Run()
