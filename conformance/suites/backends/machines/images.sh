@@ -45,6 +45,18 @@ agree() {
     [ "$(wc -l <"$folder/docker")" = "$lines" ] && diff "$folder/docker" "$folder/lab"
 }
 
+# The engine would fill the new volume from the image.
+restores_a_volume_exactly() {
+    script='exec sleep 600'
+    build 'RUN mkdir /site && touch /site/lock /site/page' 'VOLUME /site' && lab '' &&
+        "$program" up "$files/image.lab.yaml" && "$program" exec a -- rm /site/lock &&
+        "$program" snapshot save one && "$program" exec a -- touch /site/later &&
+        "$program" restore one && [ "$("$program" exec a -- ls /site)" = page ]
+    code=$?
+    "$program" down image
+    return "$code"
+}
+
 is_writable_after_a_stop() {
     "$program" up "$files/image.lab.yaml" && "$program" stop && "$program" start &&
         "$program" exec a -- touch /scratch/new
@@ -101,5 +113,6 @@ part_images() {
     script=$stay
     check "an image builds" build 'VOLUME /data'
     check "a snapshot has the container's files and volumes" keeps_its_files
+    check "a restore brings no deleted file back" restores_a_volume_exactly
     docker rmi "$image" >/dev/null
 }

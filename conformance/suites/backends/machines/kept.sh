@@ -54,7 +54,13 @@ survives_a_full_disk() {
     exits 3 'No space' snapshot save two && exits 3 'No space' restore one || return
     rm "$folder/small/ballast"
     "$program" start && "$program" inspect | grep second &&
-        "$program" restore one && "$program" inspect | grep first
+        "$program" restore one && "$program" inspect | grep first || return
+    # The stop cannot be recorded, and that is when people run gc.
+    cat /dev/zero >"$folder/small/ballast"
+    "$program" stop
+    "$program" gc
+    rm "$folder/small/ballast"
+    "$program" start && "$program" inspect | grep first
 }
 
 # on_a_small_disk COMMAND: runs it with labs in a file system that it can fill.
@@ -67,18 +73,6 @@ on_a_small_disk() {
     "$program" down --all
     LOOKSALIVE_STATE=$usual_state
     umount "$folder/small"
-    return "$code"
-}
-
-# The stored lab has the role `first` in its snapshot, and got `second` afterwards.
-opens_format_1() {
-    mkdir -p "$LOOKSALIVE_STATE"
-    tar -xzf "$checkout/fixtures/released/kept-lab-1.tar.gz" -C "$LOOKSALIVE_STATE" &&
-        "$program" start --wait && "$program" inspect | grep second &&
-        "$program" restore one --wait && "$program" inspect | grep first &&
-        ! "$program" inspect | grep second
-    code=$?
-    "$program" down real-time
     return "$code"
 }
 
@@ -114,9 +108,12 @@ keep_on() {
     check "gc leaves it" exits 0 . gc
     check "down needs its name" exits 64 'stopped: kept' down
     resumes stop 2
+    # An open file keeps the old mount of the own disk, which the next start must not get again.
+    [ "$user" = member ] || exec 7<"$(echo "$LOOKSALIVE_STATE"/*/mounts/cli/own-0)"
     kill "$(daemon)"
     check "SIGTERM stops it" within 60 is_listed stopped
     resumes SIGTERM 3
+    exec 7<&-
     timed "snapshot save" snapshot save three --wait
     kill -9 "$(daemon)"
     check "kill -9 ends it" within 30 is_listed dead
@@ -144,6 +141,5 @@ part_kept() {
     if [ "$user" = member ]; then db_user=nobody; else db_user=postgres; fi
     for each in $backends; do keep_on "$each"; done
     [ "$user" = member ] || check "two at once build one lab" builds_one_lab_for_two_commands
-    [ "$user" = member ] || check "a stored lab of format 1 opens" opens_format_1
     [ "$user" = member ] || check "a full disk loses nothing" on_a_small_disk survives_a_full_disk
 }

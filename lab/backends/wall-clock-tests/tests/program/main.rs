@@ -1,5 +1,6 @@
 //! The program's labs of processes and its iSCSI target. Tests that need a harness of their own are
 //! in `machines`.
 
+mod damages;
 mod local;
 mod target;

@@ -3,7 +3,7 @@
 
 mod administered;
 mod agreement;
-mod bench;
+pub(crate) mod bench;
 mod broken;
 mod checked;
 mod clean;
@@ -11,6 +11,7 @@ mod commands;
 mod completed;
 mod daemons;
 mod driven;
+pub(crate) mod kept;
 mod killed;
 mod logged;
 mod overloaded;

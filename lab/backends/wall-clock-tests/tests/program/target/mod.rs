@@ -1,11 +1,11 @@
 //! `looksalive target` as its users meet it: a process of its own, spoken to over sockets.
 
 mod abort;
-mod client;
+pub(crate) mod client;
 mod crowd;
 mod faults;
 mod identity;
 mod kill;
-mod process;
+pub(crate) mod process;
 mod sessions;
 mod settings;
