@@ -71,10 +71,25 @@ it 'writes cluster logs in the format of the product' {
     $lines = [IO.File]::ReadAllLines($logs[0], [Text.Encoding]::Unicode)
     $line = $lines[$lines.IndexOf('[=== Cluster Logs ===]') + 1]
     $mark = [IO.File]::ReadAllBytes($logs[0])[0..1]
-    Remove-Item $folder -Recurse
+    Remove-Item $folder -Recurse -Force
     "$($logs.Name)" -eq 'n1_cluster.log n2_cluster.log n3_cluster.log' -and
     "$mark" -eq '255 254' -and $lines -contains 'Current node: name (n1) id (1)' -and
     $line -match '^[0-9a-f]{8}\.[0-9a-f]{8}::\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3} \w+ '
+}
+it 'replaces its own logs and reports, and no file of the user' {
+    $folder = (New-Item -ItemType Directory "$([IO.Path]::GetTempPath())/$([guid]::NewGuid())").FullName
+    $writers = @{
+        'n1_cluster.log' = { Get-ClusterLog -Node n1 -Destination $folder -TimeSpan 1 }
+        'page.htm' = { Test-Cluster -ReportName "$folder/page" -WarningAction SilentlyContinue }
+    }
+    $kept = foreach ($name in $writers.Keys) {
+        1..2 | ForEach-Object { & $writers[$name] } | Out-Null
+        Set-Content "$folder/$name" 'evidence'
+        try { & $writers[$name] | Out-Null } catch { "$_" -match 'left as it is' }
+        (Get-Content "$folder/$name") -eq 'evidence'
+    }
+    Remove-Item $folder -Recurse -Force
+    "$kept" -eq 'True True True True'
 }
 it 'validates the cluster and reports it as a page' {
     $report = Test-Cluster -Ignore Inventory, Storage -WarningAction SilentlyContinue

@@ -19,13 +19,25 @@ static class Program
         return code == 0 ? output : throw new ClusterCmdletException(errors);
     }
 
+    /// Writes an output, unless that would replace a file of the user's.
+    internal static void Save(string path, byte[] bytes)
+    {
+        var (code, _, errors) = Start(new[] { "pwsh", "--save", path }, bytes);
+        if (code != 0) { throw new ClusterCmdletException(errors); }
+    }
+
     /// As Run, with more environment variables and whatever its exit code.
     internal static (int Code, string Output, string Errors) Start(
-        string[] arguments, params (string Name, string Value)[] variables)
+        string[] arguments, params (string Name, string Value)[] variables) =>
+        Start(arguments, null, variables);
+
+    static (int Code, string Output, string Errors) Start(
+        string[] arguments, byte[] input, params (string Name, string Value)[] variables)
     {
         var program = Environment.GetEnvironmentVariable("LOOKSALIVE");
         var start = new ProcessStartInfo(string.IsNullOrEmpty(program) ? "looksalive" : program)
         {
+            RedirectStandardInput = input != null,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
@@ -34,6 +46,11 @@ static class Program
         try
         {
             using var process = Process.Start(start);
+            if (input != null)
+            {
+                using var pipe = process.StandardInput.BaseStream;
+                pipe.Write(input);
+            }
             var errors = process.StandardError.ReadToEndAsync();
             var output = process.StandardOutput.ReadToEnd();
             process.WaitForExit();

@@ -58,7 +58,9 @@ public class GetClusterLogCommand : ClusterCommand
             }
             var path = At(lab, text.Key);
             var log = UseLocalTime ? Local(text.Value) : text.Value;
-            File.WriteAllText(path, log.Replace("\n", "\r\n"), Encoding.Unicode);
+            var bytes = Encoding.Unicode.GetBytes("\uFEFF" + log.Replace("\n", "\r\n"));
+            if (Destination == null) { File.WriteAllBytes(path, bytes); }
+            else { Program.Save(path, bytes); }
             // As Get-Item has it, so that it can be piped into Get-Content or Copy-Item.
             WriteObject(InvokeProvider.Item.Get(new[] { path }, true, true), true);
         }
@@ -156,7 +158,7 @@ internal sealed class Page
     internal FileInfo Write(string name)
     {
         var path = Path.IsPathRooted(name) ? name : Path.Combine(Path.GetTempPath(), name);
-        File.WriteAllLines(path, lines);
+        Program.Save(path, Encoding.UTF8.GetBytes(string.Join("\n", lines) + "\n"));
         return new FileInfo(path);
     }
 }

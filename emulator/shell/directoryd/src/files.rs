@@ -1,7 +1,7 @@
-//! Writes the files that clients need: Kerberos and resolver configuration, and a keytab.
+//! Writes the files that clients need: Kerberos and resolver configuration.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use crate::accounts::Accounts;
 use crate::options::Options;
 use crate::stored::{KERBEROS, RESOLVER};
 
-/// Writes the client files to the state folder, and to any other paths in the options.
+/// Writes the client files to the state folder.
 ///
 /// # Errors
 /// When a file cannot be written.
@@ -18,26 +18,14 @@ pub(crate) fn write(options: &Options, accounts: &Accounts) -> io::Result<()> {
     let at = |port: u16| SocketAddr::new(options.listen, port);
     let krb5 = accounts.configuration(at(ports.kerberos), at(ports.kpasswd));
     put(&options.state.join(KERBEROS), krb5.as_bytes())?;
-    if let Some(path) = &options.krb5_conf {
-        put(path, krb5.as_bytes())?;
-    }
-    if let Some(path) = &options.export_keytab {
-        let keys = accounts.key_table(&options.users);
-        let written = durable::private::create(path).and_then(|mut it| it.write_all(&keys));
-        written.map_err(named(path))?;
-    }
     let Options { listen, domain, .. } = options;
     let resolver = format!("search {domain}\nnameserver {listen}\n");
     put(&options.state.join(RESOLVER), resolver.as_bytes())
 }
 
 fn put(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    fs::write(path, bytes).map_err(named(path))
-}
-
-fn named(path: &Path) -> impl Fn(io::Error) -> io::Error {
-    move |error| {
+    fs::write(path, bytes).map_err(|error| {
         let why = format!("cannot write {}: {error}", path.display());
         io::Error::new(error.kind(), why)
-    }
+    })
 }

@@ -34,10 +34,6 @@ pub struct Options {
     pub users: Vec<UserOption>,
     /// The domain's policy. Its address is replaced by the listen address.
     pub policy: Policy,
-    /// The path to export a keytab to, with the keys of the controller's services.
-    pub export_keytab: Option<PathBuf>,
-    /// The path for an additional copy of `krb5.conf`.
-    pub krb5_conf: Option<PathBuf>,
     /// The users of this computer who are admitted on loopback.
     pub admitted: Users,
     /// The path of the control socket, for faults.

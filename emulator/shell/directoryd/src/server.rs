@@ -64,6 +64,7 @@ pub struct Server {
     addresses: Vec<(&'static str, SocketAddr)>,
     _control: Option<Control>,
     inside: Inside,
+    key_table: Vec<u8>,
     _lock: Lock,
 }
 
@@ -80,6 +81,7 @@ impl Server {
         let accounts = Accounts::open(options, stored.accounts, Arc::clone(&listener))?;
         let accounts = Arc::new(accounts);
         files::write(options, &accounts)?;
+        let key_table = accounts.key_table(&options.users);
         let dns = Dns::open(
             options,
             &stored.zones,
@@ -123,6 +125,7 @@ impl Server {
             // This is the only strong reference to the services, so they end with the server; the
             // control socket holds a weak one.
             inside: Inside::new(services, options.listen, options.ports().netbios),
+            key_table,
             _lock: lock,
         })
     }
@@ -137,6 +140,12 @@ impl Server {
     #[must_use]
     pub fn inside(&self) -> &Inside {
         &self.inside
+    }
+
+    /// Returns a keytab with the keys of the controller's services and of the users in the options.
+    #[must_use]
+    pub fn key_table(&self) -> &[u8] {
+        &self.key_table
     }
 
     /// Stops listening. All acknowledged changes are already on disk.

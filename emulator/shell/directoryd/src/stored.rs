@@ -19,7 +19,8 @@ pub(crate) const ACCOUNTS: &str = "accounts.der";
 pub(crate) const ZONES: &str = "zones.jsonl";
 pub(crate) const NAMES: &str = "names.jsonl";
 /// The files for clients, which every start writes again.
-pub(crate) const KERBEROS: &str = "krb5.conf";
+/// The configuration for Kerberos clients in the state folder.
+pub const KERBEROS: &str = "krb5.conf";
 pub(crate) const RESOLVER: &str = "resolv.conf";
 
 /// The content of a state folder.

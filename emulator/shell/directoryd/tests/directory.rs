@@ -25,8 +25,6 @@ fn options(state: &Path, port_base: u16) -> Options {
         keys: Vec::new(),
         users: Vec::new(),
         policy: Policy::default(),
-        export_keytab: None,
-        krb5_conf: Some(state.join("elsewhere.conf")),
         admitted: directoryd::Users::Owner,
         control: Some(state.join("control")),
     }
@@ -116,10 +114,6 @@ fn clients_find_their_configuration_in_the_folder() {
     let _server = start(folder.path());
     let krb5 = fs::read_to_string(folder.path().join("krb5.conf")).unwrap();
     assert!(krb5.contains("default_realm = CORP.EXAMPLE"));
-    assert_eq!(
-        krb5,
-        fs::read_to_string(folder.path().join("elsewhere.conf")).unwrap()
-    );
     let resolver = fs::read_to_string(folder.path().join("resolv.conf")).unwrap();
     assert_eq!(resolver, "search corp.example\nnameserver 127.0.0.1\n");
 }

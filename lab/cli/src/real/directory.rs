@@ -1,6 +1,7 @@
 //! `looksalive directory`: serves the directory services of a domain on real sockets, without a
 //! lab.
 
+use std::fs;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
@@ -11,6 +12,7 @@ use serde_json::json;
 
 use crate::exit::Exit;
 use crate::output;
+use crate::output::files::{self, Kind};
 
 /// Serve a test domain: DNS, Kerberos, LDAP, NetBIOS and SMB
 #[derive(Debug, Args)]
@@ -98,6 +100,7 @@ enum Format {
 impl Directory {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let format = self.format;
+        let (keytab, krb5) = (self.export_keytab.clone(), self.krb5_conf.clone());
         let options = self.options();
         let (stop, stopped) = mpsc::channel();
         ctrlc::set_handler(move || {
@@ -112,6 +115,13 @@ impl Directory {
             }
             other => other?,
         };
+        if let Some(path) = keytab {
+            files::write(&path, Kind::Keytab, server.key_table())?;
+        }
+        if let Some(path) = krb5 {
+            let text = fs::read(options.state.join(directoryd::KERBEROS))?;
+            files::write(&path, Kind::KerberosConfiguration, text)?;
+        }
         ready(format, server.addresses());
         stopped.recv()?;
         server.stop();
@@ -139,8 +149,6 @@ impl Directory {
                 ldap_signing: self.ldap_signing,
                 ..Policy::default()
             },
-            export_keytab: self.export_keytab,
-            krb5_conf: self.krb5_conf,
             admitted: match self.all_users {
                 true => Users::All,
                 false => Users::from_environment(),

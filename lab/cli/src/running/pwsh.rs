@@ -5,8 +5,7 @@ mod downtime;
 pub(crate) mod module;
 
 use std::env;
-use std::io::{self, Write};
-
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -19,6 +18,7 @@ use clap::Args;
 use super::requests;
 use crate::exit::Exit;
 use crate::output;
+use crate::output::files::{self, Kind};
 use crate::real::shell as system;
 
 /// Start PowerShell with the FailoverClusters module for a running lab
@@ -49,6 +49,9 @@ pub(crate) struct Pwsh {
     /// Internal: only find out whether namespaces are allowed
     #[arg(long, hide = true)]
     try_namespaces: bool,
+    /// Internal: only write the standard input to this file, as an output of a cmdlet
+    #[arg(long, hide = true, value_name = "FILE")]
+    save: Option<PathBuf>,
     /// Arguments for PowerShell, such as `-NoProfile -File report.ps1`
     #[arg(last = true)]
     arguments: Vec<String>,
@@ -56,6 +59,9 @@ pub(crate) struct Pwsh {
 
 impl Pwsh {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if let Some(path) = &self.save {
+            return save(path);
+        }
         let modules = module::unpack()?;
         if self.path {
             let path = modules.join(module::NAME);
@@ -170,6 +176,18 @@ impl Pwsh {
         };
         Some(node.name.clone())
     }
+}
+
+/// Writes a page or a cluster log for the module, by the rules of all outputs.
+fn save(path: &Path) -> anyhow::Result<Exit> {
+    let mut bytes = Vec::new();
+    io::stdin().read_to_end(&mut bytes)?;
+    let kind = match path.extension().is_some_and(|it| it == "log") {
+        true => Kind::ClusterLog,
+        false => Kind::Page,
+    };
+    files::write(path, kind, bytes)?;
+    Ok(Exit::Good)
 }
 
 /// Returns the version of the Windows that a lab behaves like.

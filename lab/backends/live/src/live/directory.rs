@@ -4,6 +4,7 @@
 //! Without virtual NICs, network names call the services' handlers directly (design decision 0039).
 //! With virtual NICs they send packets, as clients do; see the module `registration`.
 
+use std::io::Write;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -118,6 +119,11 @@ fn start(
         directory.domain,
         folder.directory().display()
     ));
+    // Machines may have bound this file already, so it is written in place.
+    let keytab = folder.keytab();
+    let written = durable::private::create(&keytab);
+    let written = written.and_then(|mut it| it.write_all(server.key_table()));
+    written.map_err(LabError::path("write to", &keytab))?;
     Ok(Running {
         inside: server.inside().clone(),
         server: Arc::new(server),
@@ -232,8 +238,6 @@ fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabErro
             .map(|(name, password)| UserOption { name, password })
             .collect(),
         policy: surroundings::names::policy_of(directory),
-        export_keytab: Some(folder.keytab()),
-        krb5_conf: None,
         admitted: loopback::Users::from_environment(),
         control: None,
         state,

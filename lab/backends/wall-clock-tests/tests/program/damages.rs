@@ -104,6 +104,12 @@ fn of_a_directory() {
     for path in [&state, &state.join("accounts.der"), &bench.file("keytab")] {
         assert_eq!(path.metadata().unwrap().mode() & 0o077, 0, "{path:?}");
     }
+    for flag in ["--export-keytab", "--krb5-conf"] {
+        fs::write(bench.file("mine"), "my work").unwrap();
+        let refused = open(&[flag, "mine"]).unwrap_err();
+        assert!(refused.contains("left as it is"), "{refused}");
+        assert_eq!(fs::read(bench.file("mine")).unwrap(), b"my work");
+    }
     // Each start writes all that it has read.
     let journals = ["accounts.der", "zones.jsonl", "names.jsonl"].map(|it| state.join(it));
     search(
