@@ -42,7 +42,7 @@ pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> R
         None => row,
     };
     if let Some(cluster) = factory.cluster() {
-        cluster.rename_nodes(&mut row);
+        cluster.adapt(&mut row);
     }
     factory.ended(&row);
     row
@@ -160,9 +160,14 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let mut subject = factory.make()?;
     let mut trial = Trial::new(subject.as_mut(), generation);
     let ended = (case.run)(&mut trial);
+    if trial.shape().is_none() && trial.assertions() > 0 {
+        // Ends the timeline now, not at the last change.
+        trial.seen();
+    }
     let asserted = trial.assertions() > 0;
     let (times, mut notes, intended) = (trial.times, trial.notes, trial.intended);
     let (differences, nodes) = (trial.differences, trial.on_nodes);
+    let timeline = trial.timeline;
     let mut measurement = trial.headline.into_measurement();
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
@@ -189,14 +194,16 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
             measured: violation.what.clone(),
         });
     }
+    let row = row_of(case, generation, with_violations(ended, &violations));
     let row = Row {
+        timeline: (row.verdict > Verdict::Passed && !timeline.is_empty()).then_some(timeline),
         unchecked: asserted.then(|| unchecked.collect()),
         times,
         notes,
         differences,
         nodes,
         measurement,
-        ..row_of(case, generation, with_violations(ended, &violations))
+        ..row
     };
     Ok(Attempt {
         row,

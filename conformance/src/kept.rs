@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::case::{Case, Verdict};
 use crate::cases;
 use crate::measurement::{Measurement, NodeMeasurement};
-use crate::report::{Report, Row};
+use crate::report::{Report, Row, is_zero};
 use crate::timed::Timed;
+use crate::timeline::Timeline;
 
 const FIRST_LOST: &str =
     "it passed only when rerun at a lower speed; the first result was not stored";
@@ -21,9 +22,12 @@ const FIRST_LOST: &str =
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Kept {
+    /// The place of its subject among those of the run, counted from zero.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub subject: usize,
     /// Id of the case.
     pub case: String,
-    /// The generation, in the lab file's syntax.
+    /// The generation, in the lab file's syntax; empty on a cluster that is not Windows.
     pub generation: String,
     /// The verdict.
     pub verdict: Verdict,
@@ -57,11 +61,15 @@ pub struct Kept {
     /// As [`Row::measurement`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measurement: Option<Measurement>,
+    /// As [`Row::timeline`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<Timeline>,
 }
 
 impl From<&Row> for Kept {
     fn from(row: &Row) -> Self {
         Self {
+            subject: 0,
             case: row.case.clone(),
             generation: row.generation.clone().unwrap_or_default(),
             verdict: row.verdict,
@@ -75,6 +83,7 @@ impl From<&Row> for Kept {
             nodes: row.nodes.clone(),
             times: row.times.clone(),
             measurement: row.measurement.clone(),
+            timeline: row.timeline.clone(),
         }
     }
 }
@@ -85,13 +94,17 @@ impl Kept {
     /// # Errors
     /// When there is no such generation.
     pub fn run(&self) -> Result<(String, Generation), UnknownRun> {
-        let generation = self.generation.parse();
-        let generation = generation.map_err(|_| UnknownRun::of(self))?;
+        let generation = match self.generation.as_str() {
+            "" => Generation::NEWEST,
+            label => label.parse().map_err(|_| UnknownRun::of(self))?,
+        };
         Ok((self.case.clone(), generation))
     }
 
     fn name(&self) -> String {
         format!("{} {}", self.case, self.generation)
+            .trim_end()
+            .to_owned()
     }
 
     fn row(&self, case: &Case, generation: Generation) -> Row {
@@ -101,8 +114,9 @@ impl Kept {
             (Verdict::Passed, true) => (Verdict::Inconclusive, Some(FIRST_LOST.to_owned()), true),
             (verdict, _) => (verdict, self.why.clone(), self.flaky),
         };
-        Row {
+        let mut row = Row {
             flaky,
+            timeline: self.timeline.clone(),
             slower: self.slower,
             voided: self.voided.clone(),
             unchecked: self.unchecked.clone(),
@@ -112,7 +126,11 @@ impl Kept {
             times: self.times.clone(),
             measurement: self.measurement.clone(),
             ..Row::new(case, generation, verdict, why, Duration::ZERO)
+        };
+        if self.generation.is_empty() {
+            row.leave_windows();
         }
+        row
     }
 }
 
@@ -164,17 +182,28 @@ impl fmt::Display for UnknownRun {
 impl std::error::Error for UnknownRun {}
 
 impl Report {
+    /// Builds the report of each subject from the stored results of all.
+    ///
+    /// # Errors
+    /// As [`Self::of_kept`], and when a result is of none of these subjects.
+    pub fn of_each(subjects: &[impl AsRef<str>], kept: &[Kept]) -> Result<Vec<Self>, UnknownRun> {
+        if let Some(stray) = kept.iter().find(|it| it.subject >= subjects.len()) {
+            return Err(UnknownRun::of(stray));
+        }
+        let of_subject = |(place, subject): (usize, &_)| {
+            let own = kept.iter().filter(|it| it.subject == place).cloned();
+            Self::of_kept(AsRef::as_ref(subject), &Vec::from_iter(own))
+        };
+        subjects.iter().enumerate().map(of_subject).collect()
+    }
+
     /// Builds a report from stored results. A run stored twice counts once, with its worse verdict.
     ///
     /// # Errors
     /// When a result names a case or a generation that this suite does not have.
     pub fn of_kept(subject: &str, kept: &[Kept]) -> Result<Self, UnknownRun> {
         let cases = cases::all();
-        let mut all: BTreeMap<String, &Case> = BTreeMap::new();
-        for case in &cases {
-            let ids = cases::former_ids(&case.id).into_iter();
-            all.extend(ids.chain([case.id.clone()]).map(|id| (id, case)));
-        }
+        let all = cases::by_id(&cases);
         let mut rows: BTreeMap<_, Row> = BTreeMap::new();
         for one in kept {
             let (case, generation) = one.run()?;

@@ -13,8 +13,10 @@
 mod attempt;
 mod case;
 mod cases;
+mod compare;
 mod evidence;
 mod kept;
+mod known;
 mod lab;
 mod measurement;
 mod observation;
@@ -29,6 +31,7 @@ mod subject;
 mod suite;
 mod table;
 mod timed;
+mod timeline;
 mod trial;
 mod words;
 
@@ -39,8 +42,10 @@ pub use attempt::{in_time, run_case, simulated_times};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use cases::events::when_logged;
+pub use compare::{Before, Comparison, Earlier, is_slower};
 pub use evidence::{Evidence, Exact};
 pub use kept::{Kept, Resumed, UnknownRun};
+pub use known::{BadLine, KnownFailures};
 pub use lab::{Lab, Witness};
 pub use measurement::{Measurement, NodeMeasurement};
 pub use observation::{
@@ -50,10 +55,12 @@ pub use observation::{
 pub use polls::PollChecks;
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{HealthCheck, Html, Report, Row, Summary, TestedCluster};
+pub use report::{
+    Circumstances, Drawings, HealthCheck, Html, Report, Row, Summary, TestedCluster, page,
+};
 pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
-pub use sources::{address, document};
+pub use sources::{Document, address, document};
 pub use subject::{
     BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
     Told, Violation,
@@ -61,6 +68,7 @@ pub use subject::{
 pub use suite::{Heard, Listed, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use timed::{Bound, Timed};
+pub use timeline::Timeline;
 pub use trial::{Stopwatch, Trial};
 pub use words::Worded;
 #[expect(deprecated, reason = "released names")]

@@ -32,30 +32,43 @@ pub struct NodeMeasurement {
 /// for a case. Lowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Weight {
+    /// A condition that holds, without a value or a time. The last is chosen.
+    Condition,
     /// A state or value. A case ends with its main comparison, so the last of this kind is chosen.
     State,
     /// An interval or a delay. Later times are details of the first, so the first is chosen.
     Time,
     /// A phase of a failover. Its time includes the earlier phases, so the last is chosen.
     Phase,
+    /// A comparison that the case has marked as the claim of its title. The last is chosen.
+    Claim,
     /// A comparison that did not hold.
     Failure,
 }
 
 /// The comparison with the highest priority so far.
 #[derive(Debug, Default)]
-pub(crate) struct Headline(Option<(Weight, Measurement)>);
+pub(crate) struct Headline {
+    chosen: Option<(Weight, Measurement)>,
+    last: Option<Measurement>,
+}
 
 impl Headline {
     pub(crate) fn offer(&mut self, weight: Weight, measurement: Measurement) {
-        let last_counts = matches!(weight, Weight::State | Weight::Phase);
+        let last_counts = !matches!(weight, Weight::Time | Weight::Failure);
         let yields = |known: Weight| known < weight || known == weight && last_counts;
-        if self.0.as_ref().is_none_or(|it| yields(it.0)) {
-            self.0 = Some((weight, measurement));
+        if self.chosen.as_ref().is_none_or(|it| yields(it.0)) {
+            self.chosen = Some((weight, measurement.clone()));
         }
+        self.last = Some(measurement);
+    }
+
+    /// Returns the comparison that was offered last.
+    pub(crate) fn last(&self) -> Option<&Measurement> {
+        self.last.as_ref()
     }
 
     pub(crate) fn into_measurement(self) -> Option<Measurement> {
-        self.0.map(|(_, measurement)| measurement)
+        self.chosen.map(|(_, measurement)| measurement)
     }
 }

@@ -2,27 +2,28 @@
 //!
 //! A *subject* is the cluster under test: simulated, emulated or real.
 
-mod chart;
+mod circumstances;
 mod cluster;
+mod family;
 mod health;
 mod html;
+mod row;
 mod summary;
 
+pub use circumstances::Circumstances;
 pub use cluster::TestedCluster;
 pub use health::HealthCheck;
-pub use html::Html;
+pub use html::{Drawings, Html, page};
+pub use row::Row;
 pub use summary::Summary;
 
-use crate::case::{Case, Mark, Verdict};
+use crate::case::Verdict;
+use crate::compare::Comparison;
 use crate::kept::Resumed;
-use crate::measurement::{Measurement, NodeMeasurement};
 use crate::subject::invariants;
-use crate::timed::Timed;
-use base::Generation;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::Duration;
 
 /// What users expect a test of their cluster to cover, with the components of those cases.
 const SCOPE: [(&str, &[&str]); 8] = [
@@ -35,118 +36,6 @@ const SCOPE: [(&str, &[&str]); 8] = [
     ("quorum", &["quorum", "dynamic-quorum", "witness"]),
     ("failover times", &["failover-timing"]),
 ];
-
-/// The result of one case on one generation.
-#[derive(Debug, Clone, Serialize)]
-pub struct Row {
-    /// Id of the case.
-    pub case: String,
-    /// The title of the case.
-    pub title: String,
-    /// The generation that this run was for, in the lab file's syntax; absent where there is none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub generation: Option<String>,
-    /// The ids of the required behaviours in `clauses.toml` that the case covers.
-    pub clauses: &'static [&'static str],
-    /// The sections of `reference.toml`, the list of documented facts, that the case rests on, each
-    /// with its reliability.
-    pub source: &'static [(&'static str, Mark)],
-    /// The verdict.
-    pub verdict: Verdict,
-    /// The reason, unless the verdict is `passed`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub why: Option<String>,
-    /// Whether it did not pass, and was rerun at a lower speed.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub slower: bool,
-    /// Whether that rerun passed. The verdict is still the first run's.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub flaky: bool,
-    /// The reasons why earlier attempts were discarded as void and repeated, such as a node's
-    /// quarantine that other cases caused.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub voided: Vec<String>,
-    /// Invariants that the subject did not check; absent if the case did not get to an assertion.
-    /// They are left out of a row's JSON, because the report lists them once for all rows.
-    #[serde(skip)]
-    pub unchecked: Option<Vec<String>>,
-    /// Remarks that do not affect the verdict, such as a tuned setting.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub notes: Vec<String>,
-    /// Values in which the subject differs from the case's expectation, without failing it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub differences: Vec<String>,
-    /// The measurements on each node.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub nodes: Vec<NodeMeasurement>,
-    /// The measured times.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub times: Vec<Timed>,
-    /// The headline comparison: the one that failed, or else the case's main time or state.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub measurement: Option<Measurement>,
-    /// The wall time of the run. It is left out of JSON, so that equal runs give equal JSON.
-    #[serde(skip)]
-    pub took: Duration,
-}
-
-impl Row {
-    pub(crate) fn new(
-        case: &Case,
-        generation: Generation,
-        verdict: Verdict,
-        why: Option<String>,
-        took: Duration,
-    ) -> Self {
-        Self {
-            generation: Some(generation.to_string()),
-            clauses: case.clauses,
-            ..Self::plain((&case.id, &case.title), case.source, (verdict, why), took)
-        }
-    }
-
-    /// Returns the row of a case that has an id and a title, but no release and no clauses.
-    #[must_use]
-    pub fn plain(
-        (case, title): (&str, &str),
-        source: &'static [(&'static str, Mark)],
-        (verdict, why): (Verdict, Option<String>),
-        took: Duration,
-    ) -> Self {
-        Self {
-            case: case.to_owned(),
-            title: title.to_owned(),
-            generation: None,
-            clauses: &[],
-            source,
-            verdict,
-            why,
-            slower: false,
-            flaky: false,
-            voided: Vec::new(),
-            unchecked: None,
-            notes: Vec::new(),
-            differences: Vec::new(),
-            nodes: Vec::new(),
-            times: Vec::new(),
-            measurement: None,
-            took,
-        }
-    }
-
-    /// Returns the verdict for display, such as `failed (flaky)`.
-    #[must_use]
-    pub fn label(&self) -> String {
-        self.verdict.label_with(self.flaky)
-    }
-
-    /// Returns the component: the case id up to its last slash.
-    fn component(&self) -> &str {
-        self.case
-            .rsplit_once('/')
-            .map_or(&self.case, |parts| parts.0)
-    }
-}
 
 /// The results of one run of the suite.
 #[derive(Debug, Clone, Serialize)]
@@ -164,6 +53,12 @@ pub struct Report {
     /// The profile (a named set of cases, such as `safe`) that selected the cases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub profile: Option<&'static str>,
+    /// The selection and the clock, if the subject is a cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub circumstances: Option<Circumstances>,
+    /// The changes since an earlier run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub comparison: Option<Comparison>,
     /// The results that are older than this run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resumed: Option<Resumed>,
@@ -196,6 +91,8 @@ impl Report {
             cluster: None,
             health: None,
             profile: None,
+            circumstances: None,
+            comparison: None,
             resumed: None,
             differences: cases.iter().map(|row| row.differences.len()).sum(),
             verdict: overall(&cases),
@@ -215,7 +112,16 @@ impl Report {
     /// Returns the process exit code for this report: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
-        self.verdict.exit_code()
+        self.verdict_without_known().exit_code()
+    }
+
+    /// Returns the verdict that decides the exit code, for which known failures do not count.
+    pub(crate) fn verdict_without_known(&self) -> Verdict {
+        if !self.cases.iter().any(Row::has_failed_as_known) {
+            return self.verdict;
+        }
+        let others = self.cases.iter().filter(|it| !it.has_failed_as_known());
+        others.map(|it| it.verdict).fold(Verdict::Passed, Ord::max)
     }
 
     /// Returns the report as one JSON document.
@@ -262,16 +168,40 @@ impl Report {
     /// Returns the verdict for display, such as `passed, with 2 differences`.
     #[must_use]
     pub fn label(&self) -> String {
-        let label = match self.differences {
-            0 => self.verdict.to_string(),
-            1 => format!("{}, with 1 difference", self.verdict),
-            count => format!("{}, with {count} differences", self.verdict),
+        self.verdict.to_string() + &Self::reservations(std::slice::from_ref(self))
+    }
+
+    /// Returns what must be said beside the verdict of these reports.
+    pub(crate) fn reservations(reports: &[Self]) -> String {
+        let rows = || reports.iter().flat_map(|it| &it.cases);
+        let failed = rows().filter(|it| it.verdict == Verdict::Failed).count();
+        let known = rows().filter(|it| it.has_failed_as_known()).count();
+        let mut text = match known {
+            0 => String::new(),
+            _ if known == failed => ", only as known".to_owned(),
+            _ => format!(", {known} as known"),
         };
-        match self.health.as_ref().map_or(0, |it| it.broken.len()) {
-            0 => label,
-            1 => format!("{label}; 1 thing in the cluster is broken"),
-            count => format!("{label}; {count} things in the cluster are broken"),
+        if let count @ 1.. = reports.iter().map(|it| it.differences).sum() {
+            text += &format!(", with {}", counted(count, "difference"));
         }
+        if let count @ 1.. = rows().filter(|it| it.known_failure.is_some()).count() - known {
+            text += &format!("; {} did not occur", counted(count, "known failure"));
+        }
+        let health = reports.iter().flat_map(|it| &it.health);
+        match health.map(|it| it.broken.len()).sum() {
+            0_usize => text,
+            1 => format!("{text}; 1 thing in the cluster is broken"),
+            count => format!("{text}; {count} things in the cluster are broken"),
+        }
+    }
+
+    /// Returns the lines on known failures and on the comparison with an earlier run.
+    pub(crate) fn review_lines(&self) -> impl Iterator<Item = String> {
+        let known = self.cases.iter().filter_map(|row| {
+            let (kind, reason) = row.known_words()?;
+            Some(format!("{kind}: {}\n    {reason}", row.name()))
+        });
+        known.chain(self.comparison.as_ref().map(ToString::to_string))
     }
 
     /// Writes the notes, differences, void attempts, flaky count and unchecked invariants.
@@ -297,8 +227,9 @@ impl Report {
                 "flaky: {flaky} runs passed only when rerun at a lower speed"
             )?;
         }
-        self.unchecked_line()
-            .map_or(Ok(()), |line| writeln!(f, "{line}"))
+        let lines = self.review_lines().chain(self.fact_lines());
+        let mut lines = lines.chain(self.unchecked_line());
+        lines.try_for_each(|line| writeln!(f, "{line}"))
     }
 
     /// Returns the "not applicable" reasons that are frequent enough to be listed once, with
@@ -326,7 +257,12 @@ impl Report {
     }
 }
 
-fn is_zero(count: &usize) -> bool {
+/// Returns a number with a noun whose plural ends in s.
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+pub(crate) fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
@@ -354,16 +290,6 @@ pub(crate) fn unchecked_line(subject: &str, unchecked: &[String]) -> Option<Stri
 
 /// From this number on, inapplicable cases with the same reason are listed together.
 const MANY: usize = 5;
-
-impl fmt::Display for Row {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let generation = self.generation.as_deref().unwrap_or_default();
-        let name = format!("{} {generation}", self.case);
-        let why = self.why.as_deref().unwrap_or("no reason given");
-        let (name, title) = (name.trim_end(), &self.title);
-        write!(f, "{}: {name} ({title})\n    {why}", self.label())
-    }
-}
 
 const COLUMNS: [Verdict; 4] = [
     Verdict::Passed,
@@ -394,8 +320,7 @@ impl fmt::Display for Report {
         // List times with a bound last, where they are most visible.
         timed.sort_by_key(|row| row.times.iter().any(|it| it.bound.is_some()));
         for row in timed {
-            let generation = row.generation.as_deref().unwrap_or_default();
-            writeln!(f, "measured: {} {generation}", row.case)?;
+            writeln!(f, "measured: {}", row.name())?;
             row.times.iter().try_for_each(|it| writeln!(f, "{it}"))?;
         }
         self.write_notes(f)?;

@@ -93,10 +93,14 @@ pub fn run_with_progress(
 ) -> Report {
     let rows = Arc::new(Mutex::new(Vec::new()));
     let subject = factory.name();
+    let has_releases = factory.cluster().is_none_or(|it| it.is_windows);
     let trials = selection.runs().into_iter().map(|(case, generation)| {
         let (rows, factory) = (Arc::clone(&rows), Arc::clone(&factory));
         let heard = Arc::clone(heard);
-        let name = format!("{} {generation}", case.id);
+        let name = match has_releases {
+            true => format!("{} {generation}", case.id),
+            false => case.id.clone(),
+        };
         libtest_mimic::Trial::ignorable_test(name, move || {
             let row = run_case(&case, generation, factory.as_ref());
             let outcome = in_libtest_words(&row);

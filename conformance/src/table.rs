@@ -23,6 +23,8 @@ pub struct Table {
     pub unchecked: BTreeMap<String, Vec<String>>,
     /// The cases, in the order of their ids.
     pub cases: Vec<Line>,
+    /// The whole report of each subject.
+    pub reports: Vec<Report>,
 }
 
 /// One case on one generation, on every subject.
@@ -65,26 +67,24 @@ impl Table {
     /// Builds a table from the reports of several subjects on one selection.
     #[must_use]
     pub fn of(reports: Vec<Report>) -> Self {
-        let mut lines: BTreeMap<(String, Option<String>), Vec<Option<Outcome>>> = BTreeMap::new();
+        // Real clusters have one release each, or none, and still share their lines.
+        let by_release = reports.iter().any(|it| it.releases().len() > 1);
+        let mut lines: BTreeMap<(&str, Option<&str>), Line> = BTreeMap::new();
         for (place, report) in reports.iter().enumerate() {
             for row in &report.cases {
-                let key = (row.case.clone(), row.generation.clone());
-                let line = lines
-                    .entry(key)
-                    .or_insert_with(|| vec![None; reports.len()]);
-                line[place] = Some(outcome(row));
+                let key = (
+                    row.case.as_str(),
+                    row.generation.as_deref().filter(|_| by_release),
+                );
+                let line = lines.entry(key).or_insert_with(|| Line {
+                    case: row.case.clone(),
+                    generation: None,
+                    outcomes: vec![not_run(); reports.len()],
+                });
+                line.generation = line.generation.take().or_else(|| row.generation.clone());
+                line.outcomes[place] = outcome(row);
             }
         }
-        let cases = lines
-            .into_iter()
-            .map(|((case, generation), outcomes)| Line {
-                case,
-                generation,
-                outcomes: outcomes
-                    .into_iter()
-                    .map(|it| it.unwrap_or_else(not_run))
-                    .collect(),
-            });
         let worst = reports.iter().map(|it| it.verdict).max();
         let counts = reports
             .iter()
@@ -97,15 +97,17 @@ impl Table {
             unchecked: unchecked.collect(),
             verdict: worst.unwrap_or(Verdict::Inconclusive),
             counts: counts.collect(),
-            cases: cases.collect(),
-            subjects: reports.into_iter().map(|it| it.subject).collect(),
+            cases: lines.into_values().collect(),
+            subjects: reports.iter().map(|it| it.subject.clone()).collect(),
+            reports,
         }
     }
 
     /// Returns the process exit code for this table: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
-        self.verdict.exit_code()
+        let verdicts = self.reports.iter().map(Report::verdict_without_known);
+        verdicts.max().unwrap_or(self.verdict).exit_code()
     }
 
     /// Returns the table as one JSON document.
@@ -172,12 +174,20 @@ impl fmt::Display for Table {
         for (number, why) in (1..).zip(&reasons) {
             write!(f, "\n[{number}] {why}")?;
         }
-        for subject in &self.subjects {
-            let counts = self.counts.get(subject).into_iter().flatten();
-            let counts: Vec<String> = counts
-                .map(|(word, count)| format!("{count} {word}"))
-                .collect();
-            write!(f, "\n{subject}: {}", counts.join(", "))?;
+        for report in &self.reports {
+            let counts = report
+                .counts
+                .iter()
+                .map(|(word, count)| format!("{count} {word}"));
+            write!(
+                f,
+                "\n{}: {}",
+                report.subject,
+                Vec::from_iter(counts).join(", ")
+            )?;
+            for line in report.fact_lines().chain(report.review_lines()) {
+                write!(f, "\n    {}", line.replace('\n', "\n    "))?;
+            }
         }
         for (subject, names) in &self.unchecked {
             unchecked_line(subject, names).map_or(Ok(()), |line| write!(f, "\n{line}"))?;
@@ -186,7 +196,8 @@ impl fmt::Display for Table {
         let (cases, verdict) = (self.cases.len(), self.verdict);
         write!(
             f,
-            "\n{cases} cases, {differing} with different verdicts: {verdict}"
+            "\n{cases} cases, {differing} with different verdicts: {verdict}{}",
+            Report::reservations(&self.reports)
         )
     }
 }
@@ -206,24 +217,10 @@ mod tests {
     use std::time::Duration;
 
     fn row(case: &str, verdict: Verdict, why: Option<&str>) -> Row {
+        let result = (verdict, why.map(str::to_owned));
         Row {
-            case: case.to_owned(),
-            title: "A sentence.".to_owned(),
             generation: Some("2022".to_owned()),
-            clauses: &[],
-            source: &[],
-            verdict,
-            why: why.map(str::to_owned),
-            slower: false,
-            flaky: false,
-            voided: Vec::new(),
-            unchecked: None,
-            notes: Vec::new(),
-            differences: Vec::new(),
-            nodes: Vec::new(),
-            times: Vec::new(),
-            measurement: None,
-            took: Duration::ZERO,
+            ..Row::plain((case, "A sentence."), &[], result, Duration::ZERO)
         }
     }
 

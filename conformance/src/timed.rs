@@ -33,8 +33,12 @@ pub struct Bound {
     pub from: String,
 }
 
-fn millis(time: Duration) -> u64 {
+pub(crate) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+pub(crate) fn seconds(ms: u64) -> f64 {
+    Duration::from_millis(ms).as_secs_f64()
 }
 
 impl Bound {
@@ -69,6 +73,15 @@ impl Bound {
         }
     }
 
+    /// Returns the range in seconds, such as `18.0 to 27.0 s`.
+    pub(crate) fn words(&self) -> String {
+        format!(
+            "{:.1} to {:.1} s",
+            seconds(self.least_ms),
+            seconds(self.most_ms)
+        )
+    }
+
     pub(crate) fn range(&self) -> (Duration, Duration) {
         [self.least_ms, self.most_ms]
             .map(Duration::from_millis)
@@ -77,6 +90,22 @@ impl Bound {
 }
 
 impl Timed {
+    /// Returns the time in seconds, such as `12.0 ± 0.3 s`, or `12.0 s` if it is exact.
+    pub(crate) fn with_error(&self) -> String {
+        match self.error_ms {
+            0 => format!("{:.1} s", seconds(self.ms)),
+            error => format!("{:.1} ± {:.1} s", seconds(self.ms), seconds(error.max(100))),
+        }
+    }
+
+    /// Says on which side of its bound the time lies, if it is certainly outside.
+    pub(crate) fn miss(&self) -> Option<&'static str> {
+        let bound = self.bound.as_ref()?;
+        let early = self.ms.saturating_add(self.error_ms) < bound.least_ms;
+        let late = self.ms.saturating_sub(self.error_ms) > bound.most_ms;
+        early.then_some("too early").or(late.then_some("too late"))
+    }
+
     pub(crate) fn between(what: &str, (least, most): (Duration, Duration)) -> Self {
         Self {
             what: what.to_owned(),

@@ -12,6 +12,7 @@ mod invariants;
 mod measuring;
 mod timing;
 mod view;
+mod waiting;
 
 use crate::case::Stop;
 use crate::evidence::Evidence;
@@ -20,6 +21,7 @@ use crate::observation::{Event, Frame, Observation, Service, Sign};
 use crate::shape::Shape;
 use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
 use crate::timed::Timed;
+use crate::timeline::Timeline;
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
 use std::collections::BTreeMap;
@@ -55,6 +57,7 @@ pub struct Trial<'a> {
     /// The measured times of the conditions that the case waited for.
     pub(crate) times: Vec<Timed>,
     pub(crate) headline: Headline,
+    pub(crate) timeline: Timeline,
     /// The invariant violations that the case has provoked on purpose, and that do not fail it.
     pub(crate) intended: Vec<Violation>,
 }
@@ -85,6 +88,7 @@ impl<'a> Trial<'a> {
             view: View::default(),
             times: Vec::new(),
             headline: Headline::default(),
+            timeline: Timeline::default(),
             intended: Vec::new(),
         }
     }
@@ -138,6 +142,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject has no such fault.
     pub fn fault(&mut self, fault: impl AsRef<str>) -> Result<(), Stop> {
+        self.step(fault.as_ref(), true);
         Ok(self.subject.fault(fault.as_ref())?)
     }
 
@@ -146,6 +151,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject has no such fault.
     pub fn faults(&mut self, faults: &[String]) -> Result<(), Stop> {
+        self.step(&faults.join("; "), true);
         Ok(self.subject.faults(faults)?)
     }
 
@@ -169,6 +175,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject or the cluster refuses.
     pub fn act(&mut self, action: impl AsRef<str>) -> Result<(), Stop> {
+        self.step(action.as_ref(), false);
         Ok(self.subject.act(action.as_ref())?)
     }
 
@@ -177,6 +184,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot show it.
     pub fn answer(&mut self, action: impl AsRef<str>) -> Result<Told, Stop> {
+        self.step(action.as_ref(), false);
         let told = self.subject.answer(action.as_ref())?;
         Ok(if self.view.hides_state() {
             Told::Done
@@ -281,31 +289,30 @@ impl<'a> Trial<'a> {
             looks_alive: looks,
             is_alive: is,
         };
+        let checks = [("LooksAlive", looks), ("IsAlive", is)];
+        let answers =
+            checks.map(|(it, ok)| format!("{it} {}", if ok { "succeeds" } else { "fails" }));
+        self.step(
+            &format!("{resource}, {}", answers.join(", ")),
+            !(looks && is),
+        );
         Ok(self.subject.health(resource, health)?)
     }
 
     /// Returns the current observation.
     pub fn seen(&mut self) -> &Observation {
-        self.view.of(self.subject.observe())
+        let seen = self.subject.observe();
+        self.timeline.look(seen);
+        self.view.of(seen)
     }
 
-    /// Lets time pass.
-    pub fn run(&mut self, time: Duration) {
-        self.subject.wait(time, &mut |_| false);
-    }
-
-    /// Lets time pass until a condition holds, and returns whether it did. It asserts nothing.
-    pub fn run_until(
-        &mut self,
-        bound: Duration,
-        mut until: impl FnMut(&Observation) -> bool,
-    ) -> bool {
-        let end = self.subject.elapsed().saturating_add(bound);
-        let held = self
-            .subject
-            .wait(bound, &mut |seen| until(self.view.of(seen)));
-        self.is_cut_short |= !held && self.shape.is_some() && self.subject.elapsed() < end;
-        held
+    /// Enters a fault or an action in the timeline. A real cluster is not polled for that: its last
+    /// poll is recent, and another would delay the step.
+    fn step(&mut self, step: &str, is_fault: bool) {
+        if self.shape.is_none() {
+            self.timeline.look(self.subject.observe());
+        }
+        self.timeline.step(step, is_fault);
     }
 
     /// Returns the number of events so far, as a mark for later events.
@@ -339,89 +346,27 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Failed when it does not hold.
     pub fn check(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
+        let answer = if holds { "yes" } else { "no" };
+        self.offer(
+            (Weight::Condition, holds),
+            what,
+            "yes".into(),
+            answer.into(),
+        );
+        self.assert(what, holds)
+    }
+
+    /// Asserts like [`Self::check`], for a caller that has offered its own comparison.
+    fn assert(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
         self.assertions += 1;
         if holds || self.rehearsing {
             return Ok(());
         }
-        self.offer((Weight::State, false), what, "yes".into(), "no".into());
         let seen = self.seen();
         Err(Stop::Failed(format!(
             "after {}: expected that {what}; {}",
             seen.at.words(),
             brief(seen)
-        )))
-    }
-
-    /// Returns `bound`, extended if a real cluster's heartbeat settings make it slow to detect lost
-    /// nodes.
-    pub(crate) fn lengthened(&self, bound: Duration) -> Duration {
-        bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
-    }
-
-    /// Asserts that something becomes true before the bound.
-    ///
-    /// # Errors
-    /// Failed when it does not.
-    pub fn within(
-        &mut self,
-        bound: Duration,
-        what: &str,
-        until: impl FnMut(&Observation) -> bool,
-    ) -> Result<(), Stop> {
-        let (bound, began) = (self.lengthened(bound), self.subject.elapsed());
-        let held = self.run_until(bound, until);
-        let took = self.subject.stopwatch().filter(|_| held);
-        self.times.extend(took.map(|it| Timed::between(what, it)));
-        let waited = took.map_or_else(|| self.subject.elapsed().saturating_sub(began), |it| it.1);
-        let expected = format!("within {}", bound.words());
-        let measured = format!(
-            "{} {}",
-            if held { "after" } else { "not after" },
-            waited.words()
-        );
-        self.offer((Weight::State, held), what, expected.clone(), measured);
-        self.check(&format!("{what} {expected}"), held)
-    }
-
-    /// Asserts that something stays true for all of this time.
-    ///
-    /// # Errors
-    /// Failed when it ever is not.
-    pub fn stays(
-        &mut self,
-        time: Duration,
-        what: &str,
-        mut holds: impl FnMut(&Observation) -> bool,
-    ) -> Result<(), Stop> {
-        let broken = self.run_until(time, |seen| !holds(seen));
-        let expected = format!("for {}", time.words());
-        let measured = if broken {
-            "ended sooner".to_owned()
-        } else {
-            expected.clone()
-        };
-        self.offer((Weight::State, !broken), what, expected.clone(), measured);
-        self.check(&format!("{what} {expected}"), !broken)
-    }
-
-    /// Waits for something that the case needs but does not assert.
-    ///
-    /// # Errors
-    /// Inconclusive when it does not come.
-    pub fn needs(
-        &mut self,
-        bound: Duration,
-        what: &str,
-        mut until: impl FnMut(&Observation) -> bool,
-    ) -> Result<(), Stop> {
-        let bound = self.lengthened(bound);
-        if self.subject.wait(bound, &mut until) || self.rehearsing {
-            return Ok(());
-        }
-        let seen = brief(self.seen());
-        Err(Stop::Inconclusive(format!(
-            "the case needs that {what} within {}; {seen}",
-            bound.words()
         )))
     }
 

@@ -12,6 +12,9 @@ pub type Records = [u64; 2];
 pub(crate) struct Setup {
     /// The BuildNumber of each node; empty if the cluster is not Windows.
     pub(crate) builds: Vec<u32>,
+    /// The version of the node's software with its patch level, such as `build 20348.2966`.
+    #[serde(default)]
+    pub(crate) version: String,
     /// The networks that the cluster uses, in order: each with nodes and their addresses.
     pub(crate) networks: Vec<Vec<Adapter>>,
     /// `none`, `disk`, `disk-only`, `share`, `cloud` or `device`.

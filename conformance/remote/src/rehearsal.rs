@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use base::{Generation, PaxosTag};
 use conformance::{
-    Case, Evidence, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop, Subject, Told,
-    Trial, Verdict, in_time, run_case,
+    Case, Document, Evidence, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop,
+    Subject, Told, Trial, Verdict, in_time, run_case,
 };
 use file::ClusterKind;
 
@@ -77,7 +77,11 @@ impl Survey {
         generation: Generation,
         timeout: Duration,
     ) -> Result<Forecast, Refusal> {
+        let is_pacemaker = self.file.kind == ClusterKind::Pacemaker;
         if generation != self.generation {
+            if is_pacemaker {
+                return Err(unfit("it needs a release of Windows"));
+            }
             let own = self.generation;
             return Err(unfit(format!(
                 "release: the case has {generation}, the cluster {own}"
@@ -88,6 +92,9 @@ impl Survey {
         let ended = (case.run)(&mut trial);
         let values = trial.values().clone();
         match ended {
+            _ if is_pacemaker && values.keys().any(|it| it.starts_with("event ")) => {
+                return Err(unfit("it needs the events of Windows"));
+            }
             Err(Stop::NotApplicable(why)) => return Err(unfit(why)),
             _ if rehearsal.veil.seen.overheard.get() => return Err(unfit(INSIDE)),
             Err(_) => return Err(unfit(self.why_it_fails(case))),
@@ -98,6 +105,11 @@ impl Survey {
         let seen = &rehearsal.veil.seen;
         if rehearsal.steps == 0 && !seen.groups.is_empty() && seen.calls.is_empty() {
             return Err(unfit(FORMS_NONE));
+        }
+        if is_pacemaker && Document::of_pacemaker(&case.id).is_empty() {
+            return Err(unfit(
+                "no document of Pacemaker or corosync states what it asserts",
+            ));
         }
         in_time(rehearsal.elapsed(), timeout.saturating_mul(self.file.speed))?;
         rehearsal.finish()?;

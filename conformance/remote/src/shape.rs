@@ -52,6 +52,8 @@ impl Survey {
                 ClusterKind::Windows => format!("Windows Server {}", self.generation),
                 ClusterKind::Pacemaker => "Pacemaker".to_owned(),
             },
+            is_windows: self.file.kind == ClusterKind::Windows,
+            versions: self.versions.clone(),
             nodes: self.members.iter().map(|it| it.name.clone()).collect(),
             witness: self.setup.witness.clone(),
             settings: self.settings(),

@@ -37,6 +37,8 @@ pub struct Survey {
     pub(crate) reports: BTreeMap<String, Look>,
     /// The last record of each node's logs.
     pub(crate) records: BTreeMap<String, Records>,
+    /// The patch level of each node that tells it, by the node's name.
+    pub(crate) versions: BTreeMap<String, String>,
     pub(crate) generation: Generation,
     /// How long a poll takes; zero unless it was measured.
     pub(crate) poll: Duration,
@@ -174,6 +176,7 @@ impl Survey {
                 .filter_map(of)
                 .reduce(|all, it| format!("{all}; {it}"))
         };
+        let known = told.iter().filter(|it| !it.setup.version.is_empty());
         Some(Self {
             file: file.clone(),
             members: told.iter().map(|it| it.member.clone()).collect(),
@@ -185,6 +188,9 @@ impl Survey {
             look: first.look.clone(),
             reports: BTreeMap::new(),
             records: told.iter().map(records).collect(),
+            versions: known
+                .map(|it| (it.member.name.clone(), it.setup.version.clone()))
+                .collect(),
             generation: release(&first.setup.builds),
             poll: Duration::ZERO,
         })

@@ -82,6 +82,7 @@ fn two_nodes(may: &[May]) -> Survey {
         look: Look::default(),
         reports: BTreeMap::new(),
         records,
+        versions: BTreeMap::new(),
         generation: V2022,
         poll: Duration::ZERO,
     }

@@ -100,11 +100,10 @@ fn verify(trial: &mut Trial<'_>, resources: &[&str]) -> Result<(), Stop> {
             });
             // Event 1055 is documented, but Windows may take a deletion for the administrator's
             // wish.
-            trial.check_exact(
-                Evidence::Inferred.of("a deleted share is a failure".to_owned()),
-                "the deleted share is noticed",
-                is_noticed,
-            )?;
+            let failure = Evidence::Inferred.of("a deleted share is a failure".to_owned());
+            trial.must_show(|it| {
+                it.check_exact(failure, "the deleted share is noticed", is_noticed)
+            })?;
         }
         _ => return Ok(()),
     }

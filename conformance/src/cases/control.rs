@@ -164,6 +164,7 @@ fn enforced_anti_affinity_keeps_a_group_offline() -> Case {
             trial.stays(secs(300), "one runs and the other does not", |seen| {
                 seen.online("one") && seen.state("two/it") == ResourceState::Offline
             })?;
+            trial.claim();
             trial.shows(
                 &Of::Group("two".into()),
                 "StatusInformation",
@@ -213,8 +214,7 @@ fn failovers_count_on_nodes_that_joined_later() -> Case {
 fn a_drain_that_cannot_be_completed_fails() -> Case {
     Case {
         id: "control/a-drain-that-cannot-be-completed-fails".into(),
-        title: "A drain fails when a group has no other possible owner, events 1137 and 1677"
-            .into(),
+        title: "A drain leaves a group online that has no other possible owner".into(),
         clauses: &["RCM-7"],
         source: &[("1.3", Mark::Stated), ("9", Mark::Stated)],
         generations: SINCE_2016,
@@ -227,7 +227,9 @@ fn a_drain_that_cannot_be_completed_fails() -> Case {
                 trial.logs_once(mark, Inferred.of(id))?;
             }
             let online = trial.seen().online("app");
-            trial.check("the group stays online where it is", online)
+            trial.check("the group stays online where it is", online)?;
+            trial.claim();
+            Ok(())
         }),
     }
 }

@@ -153,6 +153,7 @@ fn the_order_holds_through_a_failover() -> Case {
                 "providers are online before dependents",
                 in_order,
             )?;
+            trial.claim();
             let now = trial.owner("app")?;
             trial.equal("the owner", now.as_str(), target)?;
             let online = trial.seen().online("app");
@@ -181,6 +182,7 @@ fn one_provider_of_an_or_list_is_enough() -> Case {
             trial.stays(secs(60), "the dependent stays online", |seen| {
                 seen.state("app/either") == Online
             })?;
+            trial.claim();
             trial.act("{ do: offline, resource: app/right }")?;
             trial.within(secs(60), "the dependent is offline", |seen| {
                 seen.state("app/either") == Offline

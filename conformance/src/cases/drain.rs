@@ -73,6 +73,7 @@ fn a_drained_node_says_so() -> Case {
             })?;
             trial.run(secs(10));
             status(trial, "8", "2")?;
+            trial.claim();
             trial.act("{ do: resume, node: n1 }")?;
             trial.run(secs(5));
             status(trial, "0", "0")
@@ -143,6 +144,7 @@ fn a_drain_moves_every_group() -> Case {
                 let away = |group| seen.online(group) && seen.owner(group) != Some("n1");
                 ["app", "b", "c"].into_iter().all(away)
             })?;
+            trial.claim();
             let state = trial.seen().state("b/it");
             trial.equal("the state of a resource", state, ResourceState::Online)
         }),

@@ -116,7 +116,7 @@ fn event(logged: &'static Logged) -> Case {
             trial.equal_to(&what, before.len(), Evidence::Inferred.of(0))?;
             let mark = trial.mark();
             (logged.play)(trial)?;
-            trial.logs(mark, logged.id)
+            trial.must_show(|trial| trial.logs(mark, logged.id))
         }),
     }
 }

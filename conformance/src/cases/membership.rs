@@ -48,6 +48,7 @@ fn all_nodes_agree_on_one_view() -> Case {
                 .get("n1")
                 .map_or(0, |node| node.view.len());
             trial.equal("the size of the view", size, trial.nodes().len())?;
+            trial.claim();
             trial.stays(secs(300), "the view stays", one_view)
         }),
     }

@@ -82,6 +82,7 @@ use crate::subject::{Of, Told};
 use crate::trial::Trial;
 use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025};
 use base::{Generation, Notice, ResourceId, ResourceState};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Every generation (release of Windows Server).
@@ -167,6 +168,15 @@ pub fn all() -> Vec<Case> {
         spaces_direct::cases(),
     ];
     components.into_iter().flatten().collect()
+}
+
+/// Returns the cases by their ids, the former ones included.
+pub(crate) fn by_id(cases: &[Case]) -> BTreeMap<String, &Case> {
+    let former = cases.iter();
+    let former = former.flat_map(|case| former_ids(&case.id).into_iter().map(move |id| (id, case)));
+    former
+        .chain(cases.iter().map(|it| (it.id.clone(), it)))
+        .collect()
 }
 
 const fn secs(seconds: u64) -> Duration {

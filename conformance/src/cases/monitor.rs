@@ -70,6 +70,7 @@ fn the_end_of_the_service_ends_its_hosts() -> Case {
                 let runs = seen.resource(PROGRAM).map(|it| &it.running_on);
                 runs.is_none_or(|nodes| !nodes.contains(&owner))
             })?;
+            trial.claim();
             trial.within(EVENTUALLY, "the program runs again, once", |seen| {
                 seen.online("app") && seen.running(PROGRAM) == 1
             })

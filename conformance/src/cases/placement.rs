@@ -133,6 +133,7 @@ fn a_move_to_no_possible_owner_is_refused() -> Case {
             let owners = "owners: { possible: [n1] },";
             trial.form(&Lab::of(3).or_nodes(2..).program_in_group(owners, ""))?;
             trial.refuses("{ do: move, group: app, to: n2 }", Observed.of(5016))?;
+            trial.claim();
             trial.stays(secs(3), "the group stays online on n1", |seen| {
                 seen.online("app") && seen.owner("app") == Some("n1")
             })
@@ -181,6 +182,7 @@ fn a_group_waits_for_its_preferred_node() -> Case {
                 seen.all_up(["n1", "n2"])
             })?;
             trial.stays(secs(90), "the group waits", |seen| !seen.online("app"))?;
+            trial.claim();
             trial.within(secs(60), "the group is online", |seen| seen.online("app"))
         }),
     }

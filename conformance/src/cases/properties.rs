@@ -36,6 +36,7 @@ fn case(row: &'static Row) -> Case {
     let title = match (row.taken, row.refused) {
         ([], []) => format!("{name} is there in its generations, with its default"),
         ([], _) => format!("{name} has its default and can only be read"),
+        _ if row.safe.is_some() => format!("{name} has its default, and in a lab its whole range"),
         _ => format!("{name} has its default and takes its documented range"),
     };
     Case {

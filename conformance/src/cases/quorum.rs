@@ -8,6 +8,7 @@ use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
 use crate::trial::Trial;
+use crate::words::Worded;
 use base::Notice;
 use std::collections::BTreeSet;
 
@@ -96,7 +97,15 @@ fn splits(trial: &mut Trial<'_>, voters: &Voters, side: &[String]) -> Result<(),
     trial.fault(voters.cut(side, ""))?;
     let what = format!("the votes decide between {} and the rest", side.join(", "));
     trial.within(EVENTUALLY, &what, |seen| voters.is_decided(seen, side))?;
-    trial.stays(secs(120), &what, |seen| voters.is_decided(seen, side))
+    trial.stays(secs(120), &what, |seen| voters.is_decided(seen, side))?;
+    let seen = trial.seen();
+    let going_on = Vec::from_iter(seen.nodes.keys().filter(|it| seen.up(it)).cloned());
+    if let Some(it) = trial.headline.last().cloned() {
+        let measured = format!("{}; quorum on {}", it.measured, going_on.words());
+        trial.outcome(&what, it.expected, measured);
+    }
+    trial.claim();
+    Ok(())
 }
 
 fn heals(trial: &mut Trial<'_>) -> Result<(), Stop> {
@@ -110,8 +119,7 @@ fn heals(trial: &mut Trial<'_>) -> Result<(), Stop> {
 fn a_split_leaves_the_majority() -> Case {
     Case {
         id: "quorum/a-split-leaves-the-majority".into(),
-        title: "Of a split cluster the side with enough votes goes on; the other stops, and \
-                joins again later"
+        title: "A side of a split cluster goes on only with enough votes, and all join again later"
             .into(),
         clauses: &["MM-10", "MM-11", "MM-6", "QRM-2", "GUM-7"],
         source: &[("4.1", Mark::Stated), ("6.2", Mark::Secondary)],

@@ -63,12 +63,15 @@ pub(super) fn cases() -> Vec<Case> {
 fn case(model: &'static Model, is_too_many: bool) -> Case {
     let (end, title) = match is_too_many {
         false => ("survives", "as many nodes as the votes allow can be lost"),
-        true => ("falls", "losing one node more ends the cluster service"),
+        true => (
+            "falls",
+            "losing one node more than the votes allow ends quorum",
+        ),
     };
     let lost = move |nodes: usize| model.spare[nodes - 1] + usize::from(is_too_many);
     Case {
         id: format!("quorum-arithmetic/{}-{end}", model.name),
-        title: format!("{}, one to six nodes: {title}", model.model.label()),
+        title: format!("{}: {title}", model.model.label()),
         clauses: model.clauses,
         source: &[("4.1", Mark::Stated)],
         generations: &[V2008, V2016, V2019, V2022, V2025],

@@ -87,5 +87,8 @@ pub(super) fn fails_over(trial: &mut Trial<'_>, resource: &str, group: &str) -> 
     )?;
     let has_moved = !is_here(trial.seen());
     let what = format!("it fails over from {owner}, and it was restarted in place");
-    trial.check(&what, has_moved)
+    trial.check(&what, has_moved)?;
+    let (expected, now) = (format!("not {owner}"), trial.owner(group)?);
+    trial.outcome("the owner after the failure", expected, now);
+    Ok(())
 }

@@ -140,6 +140,7 @@ fn a_new_resource_comes_online_by_its_own_request() -> Case {
                 seen.state("app/more") == ResourceState::Offline
                     && seen.state("app/prog") == ResourceState::Online
             })?;
+            trial.claim();
             done(trial, "{ do: online, resource: app/more }")?;
             trial.within(secs(60), "it is online", |seen| {
                 seen.state("app/more") == ResourceState::Online
@@ -221,6 +222,7 @@ fn names_and_types_are_checked() -> Case {
             trial.refuses("{ do: create, group: APP }", Documented.of(5010))?;
             let again = format!("{{ do: create, resource: web/LOW, as: {PROGRAM} }}");
             trial.refuses(again, Documented.of(5010))?;
+            trial.claim();
             done(trial, "{ do: delete, group: web, with-resources: true }")?;
             make_web(trial)
         }),

@@ -62,6 +62,7 @@ fn votes_follow_from_the_configuration() -> Case {
 fn counts_its_votes(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let (configured, nodes) = (configured(trial)?, trial.nodes());
     configured.shown(trial, &nodes)?;
+    trial.claim();
     let expected = configured.witness_weight(&nodes);
     let witness = Voters::read(trial)?.witness;
     trial.equal("the votes that no node has", witness, expected)?;
@@ -247,7 +248,9 @@ fn a_drained_node_keeps_its_vote() -> Case {
                 trial.stays(secs(30), "it is a member", |seen| is_cluster(seen, &nodes))?;
                 trial.within(secs(60), "all nodes count as before", |seen| {
                     nodes.iter().all(|it| votes(seen, it) == before)
-                })
+                })?;
+                trial.claim();
+                Ok(())
             })
         }),
     }

@@ -2,17 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Row;
 
 /// A cluster that existed before the run.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TestedCluster {
     /// Its own name.
     pub name: String,
     /// Its software, such as `Windows Server 2022`.
     pub product: String,
+    /// Whether that is Windows. Other software has no release of Windows and its own documents.
+    #[serde(skip)]
+    pub is_windows: bool,
+    /// The patch level of each node that has told it.
+    #[serde(default)]
+    pub versions: BTreeMap<String, String>,
     /// The real names of the nodes that cases call `n1`, `n2` and so on.
     pub nodes: Vec<String>,
     /// The kind of its witness, or `none`.
@@ -22,8 +28,28 @@ pub struct TestedCluster {
 }
 
 impl TestedCluster {
-    /// Replaces `n1`, `n2` and so on by the real names, in all texts of a row.
-    pub(crate) fn rename_nodes(&self, row: &mut Row) {
+    /// Returns the product with its patch level, which is given by node unless all have the same.
+    pub(crate) fn release(&self) -> String {
+        let mut levels: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for node in &self.nodes {
+            let level = self
+                .versions
+                .get(node)
+                .map_or("patch level unknown", |it| it);
+            levels.entry(level).or_default().push(node);
+        }
+        let words = levels.iter().map(|(level, nodes)| match levels.len() {
+            1 => format!(", {level}"),
+            _ => format!(", {level} on {}", nodes.join(" and ")),
+        });
+        self.product.clone() + &String::from_iter(words)
+    }
+
+    /// Makes a row speak of this cluster: its product, and the real names for `n1`, `n2` and so on.
+    pub(crate) fn adapt(&self, row: &mut Row) {
+        if !self.is_windows {
+            row.leave_windows();
+        }
         let compared = row.measurement.iter_mut();
         let compared = compared.flat_map(|it| [&mut it.what, &mut it.expected, &mut it.measured]);
         let of_nodes = row.nodes.iter_mut().flat_map(|it| {
@@ -32,8 +58,9 @@ impl TestedCluster {
         });
         let remarks = row.notes.iter_mut().chain(&mut row.differences);
         let timed = row.times.iter_mut().map(|it| &mut it.what);
+        let drawn = row.timeline.iter_mut().flat_map(|it| it.texts());
         let texts = remarks.chain(&mut row.why).chain(compared);
-        for text in texts.chain(of_nodes).chain(timed) {
+        for text in texts.chain(of_nodes).chain(timed).chain(drawn) {
             *text = self.renamed(text);
         }
     }
@@ -55,6 +82,20 @@ impl TestedCluster {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn nodes_that_are_patched_differently_are_named() {
+        let mut cluster = TestedCluster {
+            product: "Windows Server 2022".into(),
+            nodes: vec!["a".into(), "b".into()],
+            versions: [("a".into(), "build 2.1".into())].into(),
+            ..TestedCluster::default()
+        };
+        let release = cluster.release();
+        assert!(release.ends_with("2022, build 2.1 on a, patch level unknown on b"));
+        cluster.versions.insert("b".into(), "build 2.1".into());
+        assert_eq!(cluster.release(), "Windows Server 2022, build 2.1");
+    }
 
     #[test]
     fn only_whole_names_of_nodes_are_replaced_and_each_once() {

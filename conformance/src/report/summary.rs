@@ -5,33 +5,16 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use super::family::{FIRST, Family};
 use super::{Report, Row};
 use crate::case::Verdict;
 use crate::measurement::Measurement;
-use crate::sources::API;
 
 /// The maximum number of rows per topic, and of listed runs that did not pass.
 const ROWS_MAX: usize = 6;
 
-/// The topics, each with the components (id prefixes) of its cases. A topic's rows are taken from
-/// its components in turn.
-const TOPICS: [(&str, &[&str]); 3] = [
-    (
-        "Health checks",
-        &["looks-alive", "is-alive", "checks", "built-in"],
-    ),
-    (
-        "Quorum",
-        &[
-            "quorum",
-            "dynamic-quorum",
-            "witness",
-            "quorum-arithmetic",
-            "forced",
-        ],
-    ),
-    ("Failover timing", &["failover-timing", "heartbeat"]),
-];
+/// The number of families that have lines.
+const TOPICS: usize = 3;
 
 /// The cases that best represent their topics; they come before others of the same verdict.
 const LEADING: [&str; 17] = [
@@ -54,62 +37,10 @@ const LEADING: [&str; 17] = [
     "failover-timing/a-split-is-decided-in-time",
 ];
 
-const DOCS: &str = "https://learn.microsoft.com/en-us/";
-
-/// Returns the URL of the main document behind a section of the reference, the suite's list of
-/// documented facts. docs/sources.md lists these documents.
-fn link(section: &str) -> Option<String> {
-    let (site, page) = match section {
-        "1.1" => (API, "resources-looksalivepollinterval"),
-        "1.2" => (API, "resource-failure"),
-        "1.4" => (API, "resource-dll-entry-point-functions"),
-        "2" => ("https://support.microsoft.com/", "kb/914458"),
-        "4.1" => (
-            DOCS,
-            "windows-server/failover-clustering/manage-cluster-quorum",
-        ),
-        "4.2" => (
-            DOCS,
-            "windows-server/storage/storage-spaces/understand-quorum",
-        ),
-        "4.3" => (API, "clusters-fixquorum"),
-        "6.1" | "10" => (API, "clusters-samesubnetthreshold"),
-        _ => return None,
-    };
-    Some(format!("{site}{page}"))
-}
-
-/// A run that is shown for its topic.
-pub(super) struct Line<'a> {
-    pub row: &'a Row,
-    pub measurement: &'a Measurement,
-    /// The section of the reference that it rests on, and the link to its main document.
-    pub source: Option<(&'static str, String)>,
-}
-
-/// One of the three topics.
-pub(super) struct Topic<'a> {
-    pub name: &'static str,
-    /// The number of its runs by verdict, as text.
-    pub counts: String,
-    /// The runs that are shown, worst first.
-    pub lines: Vec<Line<'a>>,
-}
-
-impl Report {
-    pub(super) fn topics(&self) -> impl Iterator<Item = Topic<'_>> {
-        TOPICS.into_iter().map(|(name, components)| {
-            let rows = self
-                .cases
-                .iter()
-                .filter(|row| components.contains(&row.component()));
-            let rows: Vec<&Row> = rows.collect();
-            Topic {
-                name,
-                counts: counts(&rows),
-                lines: lines(&rows),
-            }
-        })
+impl Row {
+    /// Returns the case's place among those that best represent their families.
+    pub(super) fn lead(&self) -> usize {
+        LEADING.iter().take_while(|it| **it != self.case).count()
     }
 }
 
@@ -132,48 +63,65 @@ fn counts(rows: &[&Row]) -> String {
     }
 }
 
-/// Returns the lines to show for a topic, at most `ROWS_MAX`. Each case contributes its worst run,
-/// and among runs with that verdict the one on the newest release.
-fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
-    let mut cases: BTreeMap<&str, &Row> = BTreeMap::new();
-    for row in rows
-        .iter()
-        .filter(|row| row.verdict != Verdict::NotApplicable)
-    {
-        let known = cases.entry(&row.case).or_insert(row);
-        if (row.verdict, &row.generation) > (known.verdict, &known.generation) {
-            *known = row;
-        }
-    }
+/// Returns the cases to show for a family, worst first and at most `ROWS_MAX`, each with those of
+/// its runs that have a measurement, worst and newest first. After the leading cases, they are
+/// taken from the family's components in turn.
+fn shown<'a>(rows: &[&'a Row]) -> Vec<Vec<&'a Row>> {
+    let measured = rows.iter().copied();
+    let measured =
+        measured.filter(|it| it.verdict != Verdict::NotApplicable && it.measurement.is_some());
+    let measured = Vec::from_iter(measured);
     let mut places: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut lines = Vec::new();
-    for row in cases.into_values() {
-        let Some(measurement) = &row.measurement else {
-            continue;
-        };
-        let source = row
-            .source
-            .iter()
-            .find_map(|(section, _)| Some((*section, link(section)?)));
-        let place = places.entry(row.component()).or_default();
+    let mut cases = Vec::new();
+    for runs in measured.chunk_by(|one, two| one.case == two.case) {
+        let mut runs = runs.to_vec();
+        runs.sort_by_key(|it| Reverse((it.verdict, &it.generation)));
+        let worst = runs[0];
+        let place = places.entry(worst.component()).or_default();
         *place += 1;
-        let lead = LEADING.iter().take_while(|it| **it != row.case).count();
-        let rank = (Reverse(row.verdict), lead, source.is_none(), *place);
-        lines.push((
-            rank,
-            Line {
-                row,
-                measurement,
-                source,
-            },
-        ));
+        let rank = (
+            Reverse(worst.verdict),
+            worst.lead(),
+            worst.documents.is_empty(),
+            *place,
+        );
+        cases.push((rank, runs));
     }
-    lines.sort_by_key(|(rank, _)| *rank);
-    lines
-        .into_iter()
-        .take(ROWS_MAX)
-        .map(|(_, line)| line)
-        .collect()
+    cases.sort_by_key(|(rank, _)| *rank);
+    cases.into_iter().take(ROWS_MAX).map(|it| it.1).collect()
+}
+
+/// Writes the runs of a case that expect different values, if `is_whole`, and else only the worst.
+/// Of releases that expect the same, the newest is shown.
+fn write_case(
+    f: &mut fmt::Formatter<'_>,
+    runs: &[&Row],
+    is_whole: bool,
+    cited: &str,
+) -> fmt::Result {
+    let runs = runs
+        .iter()
+        .filter_map(|row| Some((*row, row.measurement.as_ref()?)));
+    let mut runs = Vec::from_iter(runs);
+    runs.dedup_by_key(|(row, it)| (row.verdict, &it.expected));
+    runs.truncate(if is_whole { ROWS_MAX } else { 1 });
+    for (
+        row,
+        Measurement {
+            what,
+            expected,
+            measured,
+        },
+    ) in runs
+    {
+        writeln!(f, "  {:<12} {}", row.label(), row.name())?;
+        writeln!(
+            f,
+            "{:15}{what}: expected {expected}, measured {measured}{cited}",
+            ""
+        )?;
+    }
+    Ok(())
 }
 
 /// A [`Report`] that is displayed as one page of text.
@@ -217,45 +165,32 @@ impl fmt::Display for Summary<'_> {
             differences.map(|it| format!("differs: {it}")),
             "differences",
         )?;
-        let mut sources = BTreeMap::new();
-        for Topic {
-            name,
-            counts,
-            lines,
-        } in report.topics()
-        {
-            writeln!(f, "\n{name}: {counts}")?;
-            for Line {
-                row,
-                measurement,
-                source,
-            } in lines
-            {
-                let Measurement {
-                    what,
-                    expected,
-                    measured,
-                } = measurement;
-                let generation = row.generation.as_deref().unwrap_or_default();
-                writeln!(f, "  {:<13}{} {generation}", row.verdict, row.case)?;
-                let cited = source
-                    .as_ref()
-                    .map(|it| format!(" [{}]", it.0))
-                    .unwrap_or_default();
-                writeln!(
-                    f,
-                    "{:15}{what}: expected {expected}, measured {measured}{cited}",
-                    ""
-                )?;
-                sources.extend(source);
+        let mut sources = Vec::new();
+        for (name, _) in FIRST.into_iter().take(TOPICS) {
+            let rows = report.cases.iter();
+            let rows = Vec::from_iter(rows.filter(|it| Family::of(it).name == name));
+            writeln!(f, "\n{name}: {}", counts(&rows))?;
+            for (at, runs) in shown(&rows).into_iter().enumerate() {
+                let mut cited = String::new();
+                for document in runs.iter().take(1).flat_map(|it| &it.documents) {
+                    let place = sources.iter().take_while(|it| **it != document).count();
+                    sources.extend((place == sources.len()).then_some(document));
+                    cited += &format!(" [{}]", place + 1);
+                }
+                write_case(f, &runs, at == 0, &cited)?;
             }
         }
         writeln!(f)?;
-        sources
-            .iter()
-            .try_for_each(|(section, link)| writeln!(f, "[{section}] {link}"))?;
+        for (number, it) in (1..).zip(sources) {
+            writeln!(
+                f,
+                "[{number}] {}",
+                it.address.as_deref().unwrap_or(it.title)
+            )?;
+        }
         let resumed = report.resumed.as_ref().map(|it| format!("resumed: {it}"));
-        let mut caveats = report.unchecked_line().into_iter().chain(resumed);
+        let lines = report.review_lines().chain(report.fact_lines());
+        let mut caveats = lines.chain(report.unchecked_line()).chain(resumed);
         caveats.try_for_each(|line| writeln!(f, "{line}"))?;
         let all: Vec<&Row> = report.cases.iter().collect();
         write!(
@@ -297,13 +232,41 @@ mod tests {
             "{text}"
         );
         assert!(
-            text.contains("Quorum: not run") && text.contains("[1.1] https://"),
+            text.contains("Quorum: not run") && text.contains("[1] https://"),
             "{text}"
         );
         assert!(
             page.contains("<td>interval of LooksAlive<td>3.000 s<td>3"),
             "{page}"
         );
+    }
+
+    #[test]
+    fn releases_that_differ_are_all_shown() {
+        let selection = Selection {
+            filter: Some("failover-timing/default-detection".to_owned()),
+            ..Selection::default()
+        };
+        let nobody: Heard = Arc::new(|_| {});
+        let report = run_silently(&selection, &Simulator, 1, &nobody);
+        for text in [Summary(&report).to_string(), Html(&report).to_string()] {
+            for time in ["5.880 s", "10.880 s", "20.880 s"] {
+                assert!(text.contains(time), "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_split_is_measured_by_the_half_that_goes_on_and_every_node_has_a_line() {
+        let text = Summary(&run("quorum/an-even-split-is-decided")).to_string();
+        assert!(
+            text.contains("measured after 2") && text.contains("; quorum on n"),
+            "{text}"
+        );
+        let page = Html(&run("built-in/ip-address")).to_string();
+        for line in ["<td>n1<td>restarted", "<td>n2<td>restarted"] {
+            assert!(page.contains(line), "{page}");
+        }
     }
 
     #[test]
@@ -333,9 +296,9 @@ mod tests {
             text.starts_with(&format!("failed: {} 2016", failed.case)),
             "{text}"
         );
-        let timing = report.topics().last().unwrap();
+        let timing = shown(&Vec::from_iter(&report.cases));
         assert_eq!(
-            (timing.lines[0].row.verdict, timing.lines.len()),
+            (timing[0][0].verdict, timing.len()),
             (Verdict::Failed, ROWS_MAX)
         );
     }

@@ -8,8 +8,11 @@ use std::collections::BTreeMap;
 use super::Trial;
 use crate::case::Stop;
 use crate::evidence::{Evidence, Exact};
+use crate::measurement::Weight;
 use crate::subject::{Of, Told};
 use crate::words::Worded;
+
+const ONLY_INFERRED: &str = "the cluster does not show what the title says, which is only inferred";
 
 impl Trial<'_> {
     /// Asserts that the cluster refuses an action with the error number `code`. On a real cluster,
@@ -34,9 +37,12 @@ impl Trial<'_> {
         let answer = told.words();
         let text = format!("`{action}` is refused with {code}, and the answer is {answer}");
         match told {
-            Told::Refused(other, _) => self.check_or_differ(&text, other == code),
-            _ => self.check(&text, false),
+            Told::Refused(other, _) => self.check_or_differ(&text, other == code)?,
+            _ => self.check(&text, false)?,
         }
+        let what = format!("the answer to `{action}`");
+        self.outcome(&what, format!("a refusal with error {code}"), answer);
+        Ok(())
     }
 
     /// Asserts the value of a property that the cluster sets itself.
@@ -103,7 +109,9 @@ impl Trial<'_> {
         let (wanted, found) = (expected.value.words(), is.words());
         self.mark_value(format!("{what} {wanted}"), Some(expected.evidence));
         if expected.evidence == Evidence::Inferred && is != expected.value && self.shape.is_some() {
-            return self.check_or_differ(&format!("{what} is {wanted}, and it is {found}"), false);
+            self.check_or_differ(&format!("{what} is {wanted}, and it is {found}"), false)?;
+            self.outcome(what, wanted, found);
+            return Ok(());
         }
         self.equal(what, is, expected.value)
     }
@@ -141,10 +149,29 @@ impl Trial<'_> {
     /// Asserts a condition on an emulated lab. On a real cluster, records a difference instead of
     /// failing.
     fn check_or_differ(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
-        let differs = !holds && self.shape.is_some();
-        if differs {
-            self.differences.push(format!("expected that {what}"));
+        if holds || self.shape.is_none() {
+            return self.check(what, holds);
         }
-        self.check(what, holds || differs)
+        self.differences.push(format!("expected that {what}"));
+        self.offer((Weight::Condition, true), what, "yes".into(), "no".into());
+        self.assert(what, true)
+    }
+
+    /// Runs the assertions on which the case's title rests. If a real cluster differs from an
+    /// inferred value in them, that is no failure, but nothing has been shown either.
+    ///
+    /// # Errors
+    /// Those of the assertions; not applicable after a difference.
+    pub(crate) fn must_show(
+        &mut self,
+        assertions: impl FnOnce(&mut Self) -> Result<(), Stop>,
+    ) -> Result<(), Stop> {
+        let before = self.differences.len();
+        assertions(self)?;
+        self.claim();
+        match self.differences.len() > before {
+            true => Err(Stop::NotApplicable(ONLY_INFERRED.to_owned())),
+            false => Ok(()),
+        }
     }
 }

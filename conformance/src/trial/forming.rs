@@ -12,6 +12,7 @@ use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::shape::Shape;
 use crate::subject::{Of, Told};
+use crate::timeline::Timeline;
 
 /// How long a healthy lab may take to form; generous, because nothing is asserted about it.
 const FORM_BOUND: Duration = Duration::from_secs(300);
@@ -63,6 +64,7 @@ impl Trial<'_> {
 
     fn begin(&mut self, lab: &Lab) -> Vec<String> {
         self.view.restart();
+        self.timeline = Timeline::default();
         self.nodes = lab.names();
         self.nodes()
     }

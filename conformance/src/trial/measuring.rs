@@ -21,7 +21,7 @@ impl Trial<'_> {
         let (wanted, found) = (expected.words(), is.words());
         let text = format!("{what} is {wanted}, and it is {found}");
         self.offer((Weight::State, is == expected), what, wanted, found);
-        self.check(&text, is == expected)
+        self.assert(&text, is == expected)
     }
 
     /// Asserts that a time lies between two bounds, both included.
@@ -46,7 +46,7 @@ impl Trial<'_> {
             format!("{least} to {most}"),
             took,
         );
-        self.check(&text, fits)
+        self.assert(&text, fits)
     }
 
     /// Asserts that the interval of something periodic is within a fifth of the `expected` one.
@@ -63,7 +63,20 @@ impl Trial<'_> {
             wanted,
             found,
         );
-        self.check(&text, holds)
+        self.assert(&text, holds)
+    }
+
+    /// Marks the last comparison as the one that the case's title claims. Reports show that one,
+    /// unless another fails.
+    pub fn claim(&mut self) {
+        if let Some(last) = self.headline.last().cloned() {
+            self.headline.offer(Weight::Claim, last);
+        }
+    }
+
+    /// Words the outcome of what has just been asserted, for reports.
+    pub(crate) fn outcome(&mut self, what: &str, expected: String, measured: String) {
+        self.offer((Weight::State, true), what, expected, measured);
     }
 
     /// Offers a comparison as the run's headline: the one comparison that reports show for the run.

@@ -56,7 +56,7 @@ impl Trial<'_> {
         until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
         let took = self.time(watch, bound.range().1 + OVERTIME, until);
-        self.compare((what, bound), Duration::ZERO, took)
+        self.compare(watch, (what, bound), Duration::ZERO, took)
     }
 
     /// Asserts that a resource starts within `limit`, the time that the named `setting` allows. The
@@ -74,24 +74,29 @@ impl Trial<'_> {
         let (least, most) = watch.reached;
         let took = self.time(watch, most + limit + OVERTIME, until);
         let bound = Bound::new(least, most, "the phase before".to_owned()).plus(setting, limit);
-        self.compare((what, &bound), most.saturating_sub(least), took)
+        self.compare(watch, (what, &bound), most.saturating_sub(least), took)
     }
 
     /// Compares the measured time with a bound whose upper end may in fact be up to `doubt`
     /// earlier.
     fn compare(
         &mut self,
+        watch: &Stopwatch,
         (what, bound): (&str, &Bound),
         doubt: Duration,
         took: Option<Span>,
     ) -> Result<(), Stop> {
         let (earliest, latest) = bound.range();
+        if took.is_none_or(|(least, most)| least < earliest || latest < most) {
+            let start = watch.fault.0;
+            self.timeline.expect(start + earliest, start + latest);
+        }
         let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
         let expected = format!("{expected} ({})", bound.from);
         let range = format!("{} to {}", earliest.words(), latest.words());
         let Some((least, most)) = took else {
             self.offer((Weight::Phase, false), what, range, "never".to_owned());
-            return self.check(&format!("{expected}, and it did not happen"), false);
+            return self.assert(&format!("{expected}, and it did not happen"), false);
         };
         self.times.push(Timed {
             bound: Some(bound.clone()),
@@ -105,7 +110,7 @@ impl Trial<'_> {
             range,
             ((least + most) / 2).words(),
         );
-        self.check(&format!("{expected}, and {found}"), overlaps)?;
+        self.assert(&format!("{expected}, and {found}"), overlaps)?;
         if (earliest <= least && most + doubt <= latest) || self.rehearsing {
             return Ok(());
         }
@@ -124,6 +129,7 @@ impl Trial<'_> {
         let (mut unmet, mut now) = (Duration::ZERO, Duration::ZERO);
         let mut poll = |seen: &Observation| {
             (unmet, now) = (now, seen.at);
+            self.timeline.look(seen);
             until(self.view.of(seen))
         };
         self.subject

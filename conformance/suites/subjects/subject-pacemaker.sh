@@ -62,9 +62,12 @@ check "the safe profile passes" \
 cat "$folder/said"
 check "nothing is left of the profile" is_clean
 check "both nodes are found to run the resource" \
-    says 1 'prog runs on p1, p2' conformance run never-two-owners
+    says 1 'prog runs on p1, p2' conformance run never-two-owners --subject sim \
+    --report "$folder/report"
 check "nothing is left of the case" is_clean
-check "the simulator has one owner at most" "$program" conformance run never-two-owners
+check "the report has the simulator's pass, the patch level and both owners in a timeline" \
+    grep -qz 'Pacemaker, [0-9.]* with corosync [0-9].*<td class=good>.*runs on p1 and p2' \
+    "$folder/report/report.html"
 
 wrap crm_mon 'while nft list ruleset | grep -q la-cut; do sleep 1; done'
 check "also while the status tools of a node block" \

@@ -62,14 +62,22 @@ lose_the_witness_too() {
 defects() {
     late=failover-timing/a-silent-node-is-removed-in-time
     replace_stand_in 2 share 2
-    for setting in CrossSubnetThreshold=40 SameSubnetThreshold=40 CrossSubnetDelay=2000 \
+    for setting in CrossSubnetThreshold=40 SameSubnetThreshold=20 CrossSubnetDelay=2000 \
         SameSubnetDelay=1000 ClusSvcRegroupOpeningTimeout=5; do
         "$program" cluster set cluster "${setting%=*}" "${setting#*=}"
     done
+    check "a run before the patch day" says 0 . conformance run "$late" --report "$folder/before"
+    check "nothing differs in an unchanged cluster" \
+        says 0 '0 of 1 verdict changed, 0 of 1 time grew' \
+        conformance run "$late" --compare "$folder/before"
+    "$program" cluster set cluster SameSubnetThreshold 40
     check "a tuned threshold is reported" \
         says 0 'SameSubnetThreshold is 40' conformance run cluster-same-subnet-threshold
     check "and moves the bound" \
-        says 0 'bound: *38000 to' conformance run "$late" --report "$folder/report"
+        says 0 'bound: *38000 to' conformance run "$late" --report "$folder/report" \
+        --compare "$folder/before"
+    check "the comparison finds it" \
+        grep -q 'slower: .* after 4[0-9].*, before 2[0-9]' "$folder/report/report.html"
     check "the report has a chart" grep -q 'class=predicted' "$folder/report/report.html"
     plant ignores-threshold
     check "a cluster that is slower than its settings fails" \

@@ -8,7 +8,7 @@ use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, bail, ensure};
 use chrono::DateTime;
@@ -192,9 +192,14 @@ pub(crate) fn read_one(
 fn written_at(path: &Path) -> anyhow::Result<String> {
     let time = fs::metadata(path).and_then(|it| it.modified());
     let time = time.with_context(|| format!("cannot read {}", path.display()))?;
+    Ok(date(time))
+}
+
+/// Formats a time like [`written_at`].
+pub(crate) fn date(time: SystemTime) -> String {
     let seconds = time.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_secs());
     let time = DateTime::from_timestamp(seconds.cast_signed(), 0);
-    Ok(time.unwrap_or_default().to_string())
+    time.unwrap_or_default().to_string()
 }
 
 /// Returns a hash that distinguishes labs and builds. It need not be stable across builds.

@@ -24,19 +24,23 @@ const STEPS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600
  */
 
 /**
- * The long times in which the story tells nothing and no heartbeat is missed.
- * @type {(runs: Run[], start: number, end: number) => Span[]}
+ * The times in which the story tells something, or a heartbeat is missed.
+ * @type {(runs: Run[]) => Span[]}
  */
-function idleTimes(runs, start, end) {
-  const busy = runs
-    .flatMap(({ frames, snapshots }) =>
-      frames.flatMap(({ at, events }, index) => {
-        if (snapshots[index].silences.length)
-          return [{ from: at, to: frames[index + 1]?.at ?? at }];
-        return events?.some((it) => it.say || it.fault) ? [{ from: at, to: at }] : [];
-      }),
-    )
-    .sort((a, b) => a.from - b.from);
+const busyTimes = (runs) =>
+  runs.flatMap(({ frames, snapshots }) =>
+    frames.flatMap(({ at, events }, index) => {
+      if (snapshots[index].silences.length) return [{ from: at, to: frames[index + 1]?.at ?? at }];
+      return events?.some((it) => it.say || it.fault) ? [{ from: at, to: at }] : [];
+    }),
+  );
+
+/**
+ * The long times between those.
+ * @type {(spans: Span[], start: number, end: number) => Span[]}
+ */
+function idleTimes(spans, start, end) {
+  const busy = [...spans].sort((a, b) => a.from - b.from);
   const idle = [];
   let last = start;
   for (const { from, to } of [...busy, { from: end, to: end }]) {
@@ -66,8 +70,16 @@ export function axis(runs, left, right) {
   const last = Math.max(1, ...runs.map((it) => it.frames.at(-1)?.at ?? 0));
   // A lab without a report goes on, and may have been watched only from some time on.
   const [start, end] = runs[0].report ? [0, last] : [runs[0].frames[0].at, last + FUTURE];
+  return axisOver(busyTimes(runs), { start, last, end }, left, right);
+}
+
+/**
+ * An axis from `start` to `end`. Up to `last`, it skips long times between the `busy` ones.
+ * @type {(busy: Span[], times: { start: number, last: number, end: number }, left: number, right: number) => Axis}
+ */
+export function axisOver(busy, { start, last, end }, left, right) {
   const length = (/** @type {Span} */ it) => it.to - it.from;
-  const breaks = idleTimes(runs, start, last)
+  const breaks = idleTimes(busy, start, last)
     .sort((a, b) => length(b) - length(a))
     .slice(0, Math.max(1, Math.floor((right - left) / BREAK_ROOM)))
     .sort((a, b) => a.from - b.from);

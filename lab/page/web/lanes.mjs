@@ -3,7 +3,7 @@
 
 /** @import { Axis } from "./axis.mjs" */
 /** @import { Frame, Health, Period, Run, Selection, Snapshot, View } from "./types.js" */
-import { axis } from "./axis.mjs";
+import { axis, axisOver } from "./axis.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
 import { histories, lostWrites } from "./recording.mjs";
 import { background, icon, ink, label, path, rectangle, round, textWidth } from "./shapes.mjs";
@@ -86,30 +86,35 @@ function bar({ value, from, to }, row, { x, breaks }, y, height) {
 }
 
 /**
- * Where something breaks or is healed, with as many labels as fit.
- * @type {(frames: Frame[], x: Axis["x"], bottom: number, width: number) => View}
+ * Where something breaks or is healed.
+ * @typedef {{ at: number, text: string, kind: "fault" | "heal" | "step" }} Mark
+ * @type {(frames: Frame[]) => Mark[]}
  */
-function faultMarks(frames, x, bottom, width) {
+const faultsOf = (frames) => frames.flatMap(({ at, events = [] }) => {
+  const faults = events.filter((it) => it.fault);
+  if (!faults.length) return [];
+  if ((faults[0].fault ?? 0) < 0) return /** @type {Mark} */ ({ at, text: "✓ healed", kind: "heal" });
+  const [first, more] = [brief(faults[0].text).replace(/^fault \d+: /, ""), new Set(faults.map((it) => it.text)).size - 1];
+  return /** @type {Mark} */ ({ at, text: `✕ ${first}${more ? ` and ${more} more` : ""}`, kind: "fault" });
+});
+
+/**
+ * Lines across all lanes, with as many labels as fit.
+ * @type {(all: Mark[], x: Axis["x"], bottom: number, width: number) => View}
+ */
+function marks(all, x, bottom, width) {
   let free = -Infinity;
-  return frames.map(({ at, events = [] }) => {
-    const faults = events.filter((it) => it.fault);
-    if (!faults.length) return undefined;
-    const [isHealed, more] = [
-      (faults[0].fault ?? 0) < 0,
-      new Set(faults.map((it) => it.text)).size - 1,
-    ];
-    const first = brief(faults[0].text).replace(/^fault \d+: /, "");
-    const text = isHealed ? "✓ healed" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
-    const [fill, room] = [ink(isHealed ? "good" : "bad"), Math.min(textWidth(text, 12), width)];
+  return all.map(({ at, text, kind }) => {
+    const [fill, room] = [{ fault: ink("bad"), heal: ink("good"), step: "var(--main)" }[kind], Math.min(textWidth(text, 12), width)];
     const left = Math.min(x(at) + 10, width - room);
     const fits = left >= free;
     if (fits) free = left + room + 8;
-    return html`<g class=${isHealed ? "heal" : "fault"}><title>${text}</title>
+    return html`<g class=${kind}><title>${text}</title>
       <path d=${path([
         [x(at), 15],
         [x(at), bottom],
       ])} stroke=${fill} stroke-width="1.5"
-        stroke-dasharray=${isHealed ? "5 3" : undefined} />
+        stroke-dasharray=${kind === "fault" ? undefined : "5 3"} />
       ${fits && label(text, left, 8, { size: 12, fill, room })}</g>`;
   });
 }
@@ -250,12 +255,7 @@ export function lanes(run, width, { previous, hidden = Infinity, few, selected, 
   };
   const veil = { x: x(hidden), y: top - 2, width: width - x(hidden), height: bottom - top };
   const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width, Boolean(few))}${losses}
-    ${faultMarks(
-      run.frames.filter((it) => it.at < hidden),
-      x,
-      bottom,
-      width,
-    )}
+    ${marks(faultsOf(run.frames.filter((it) => it.at < hidden)), x, bottom, width)}
     ${actionMarks(actions, x)}${!few && all.length > ROWS_MAX &&
       label(`${all.length - ROWS_MAX} more lanes`, 0, bottom + 28, { size: 11, fill: SOFT })}
     ${
@@ -272,4 +272,37 @@ export function lanes(run, width, { previous, hidden = Infinity, few, selected, 
     ${rectangle({ x: x(time) - 1, y: top - 4, width: 2, height: bottom - top + 4 }, {})}
     <circle cx=${round(x(time))} cy=${bottom} r="5" /></g>`;
   return { drawing, height, times, cursor };
+}
+
+/**
+ * The history of a conformance case, as `conformance::Timeline` records it.
+ * @typedef {object} Timeline
+ * @property {{ name: string, periods: { from: number, health: Health, text: string }[] }[]} lanes
+ * @property {{ at: number, text: string, is_fault: boolean }[]} steps
+ * @property {[number, number]} [expected] when something was due that came at another time
+ * @property {number} end
+ */
+
+/** @type {(timeline: Timeline, width: number) => { drawing: View, height: number }} */
+export function caseLanes({ lanes, steps, expected, end: last }, width) {
+  const [top, left, pitch] = [20, 124, 23];
+  const [bottom, end] = [top + lanes.length * pitch + 2, Math.max(1, last + last / 20, expected?.[0] ?? 0)];
+  const changes = [...steps.map((it) => it.at), ...lanes.flatMap((it) => it.periods.map(({ from }) => from)), ...(expected ?? [])];
+  const busy = changes.filter((it) => it <= last).map((at) => ({ from: at, to: at }));
+  const times = axisOver(busy, { start: 0, last, end }, left, width - 10);
+  const lane = (/** @type {Timeline["lanes"][0]} */ { name, periods }, /** @type {number} */ place) => {
+    const [y, size] = [top + place * pitch, pitch - 2];
+    const bars = periods.map(({ from, health, text }, at) =>
+      bar({ value: `${health} ${text}`, from, to: periods[at + 1]?.from ?? end }, { kind: "nodes", names: [name], shown: name }, times, y, size));
+    return html`<g class="row">${label(name, left - 8, y + size / 2, { size: 12, bold: true, anchor: "end", room: left - 8 })}${bars}</g>`;
+  };
+  const due = expected && { x: times.x(expected[0]), y: top - 2, width: times.x(expected[1]) - times.x(expected[0]), height: bottom - top + 2 };
+  /** @type {Mark[]} */
+  const done = steps.map(({ at, text, is_fault }) => (is_fault ? { at, text: `✕ ${text}`, kind: "fault" } : { at, text, kind: "step" }));
+  const drawing = html`<g>${lanes.map(lane)}${scale(times, top - 2, bottom, width, false)}${marks(done, times.x, bottom, width)}
+    ${due && [
+      rectangle(due, { fill: "none", stroke: ink("good"), "stroke-width": 1.5, "stroke-dasharray": "4 3" }),
+      label("expected here", Math.min(due.x, width - 90), bottom + (times.breaks.length ? 43 : 28), { size: 12, fill: ink("good") }),
+    ]}</g>`;
+  return { drawing, height: bottom + 21 + (times.breaks.length ? 15 : 0) + (due ? 15 : 0) };
 }

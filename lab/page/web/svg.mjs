@@ -2,7 +2,7 @@
 // browser, so neither it nor what it imports may use the document.
 
 /** @import { Recording, Run, View } from "./types.js" */
-import { lanes } from "./lanes.mjs";
+import { caseLanes, lanes } from "./lanes.mjs";
 import { layOut } from "./layout.mjs";
 import { picture } from "./picture.mjs";
 import { firstFailure, frameAt, replay } from "./recording.mjs";
@@ -103,4 +103,14 @@ export function svgOfRecording(recording, style, at) {
   );
   if (at === undefined && heals > 0) frame = Math.min(frame, heals - 1);
   return svgFile(run, { frame, time }, ["picture", "lanes"], style);
+}
+
+/**
+ * For the conformance report, whose style sheet has the colours.
+ * @type {(timeline: import("./lanes.mjs").Timeline) => string}
+ */
+export function svgOfTimeline(timeline) {
+  const width = 1260;
+  const { drawing, height } = caseLanes(timeline, width);
+  return markup(html`<svg viewBox="0 0 ${width} ${height}"><title>The nodes and roles over time</title>${drawing}</svg>`, new Map());
 }

@@ -2,15 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use conformance::is_slower;
 use serde_json::Value;
 
-use super::page::DATA;
 use super::{Record, VERSION};
-
-/// A time has become slower if it has grown by this share and by [`SLOWER_SECONDS`].
-const SLOWER_SHARE: f64 = 0.2;
-/// More than the interval of polls.
-const SLOWER_SECONDS: f64 = 2.0;
 
 /// The longest time of each role and client in each step. Steps are known by their text, so that
 /// lines may be added to a plan.
@@ -23,19 +18,7 @@ impl Times {
     /// # Errors
     /// The text is no record of a version that this program knows.
     pub fn read(text: &str) -> Result<Self, String> {
-        let embedded = text
-            .split_once(DATA)
-            .and_then(|it| it.1.split_once("</pre>"));
-        let unescape = |text: &str| {
-            "<>\"'&".chars().fold(text.to_owned(), |text, it| {
-                text.replace(&format!("&#{};", u32::from(it)), &it.to_string())
-            })
-        };
-        let json = embedded.map_or_else(
-            || text.trim_start_matches('\u{feff}').to_owned(),
-            |it| unescape(it.0),
-        );
-        let record: Value = serde_json::from_str(&json).unwrap_or_default();
+        let record: Value = serde_json::from_str(&html::data_of(text)).unwrap_or_default();
         match record["failover_record"].as_u64() {
             Some(version) if version <= VERSION.into() => Ok(Self::of(&record["steps"])),
             Some(_) => Err("it is from a newer looksalive".to_owned()),
@@ -84,7 +67,7 @@ impl Times {
         );
         let slower = pairs
             .iter()
-            .filter(|(_, now, was)| *now - *was > SLOWER_SECONDS.max(*was * SLOWER_SHARE));
+            .filter(|(_, now, was)| is_slower(**now, **was, 0.0));
         let mut lines = Vec::from_iter(
             slower.map(|(what, now, was)| format!("{what} {now:.1} s, before {was:.1} s")),
         );
@@ -117,7 +100,10 @@ mod tests {
             let step = json!({ "text": "move", "roles": roles, "outages_s": { "b": b, "c": c } });
             json!({ "failover_record": 1, "steps": [step] }).to_string()
         };
-        let page = format!("{DATA}{}</pre>", html::Text(&record(5.0, 1.0, 100.0)));
+        let page = format!(
+            "<pre hidden id=times>{}</pre>",
+            html::Text(&record(5.0, 1.0, 100.0))
+        );
         let now = Times::read(&record(9.0, 2.5, 110.0)).unwrap();
         assert_eq!(
             now.slower_than(&Times::read(&page).unwrap()),

@@ -5,9 +5,6 @@ use play::report::Verdict;
 
 use super::{Record, RecordedStep};
 
-/// Precedes the record's times in the page, which a later test compares with.
-pub(super) const DATA: &str = "<pre hidden id=times>";
-
 fn tone(verdict: Verdict) -> Tone {
     match verdict {
         Verdict::Passed => Tone::Good,
@@ -65,8 +62,7 @@ impl Record {
             "failover_record": self.failover_record,
             "steps": self.steps,
         });
-        body += &format!("{DATA}{}</pre>", Text(&data.to_string()));
-        Page {
+        let mut page = Page {
             title: format!("Failover test of {}", self.cluster),
             verdict: (self.verdict.label().to_owned(), tone(self.verdict)),
             lead: Some(self.headline()),
@@ -75,8 +71,9 @@ impl Record {
                 .chain(facts.facts())
                 .collect(),
             body,
-        }
-        .to_string()
+        };
+        page.carry(&data.to_string());
+        page.to_string()
     }
 
     fn has_failed_on(&self, role: &str, node: &str) -> bool {

@@ -63,6 +63,8 @@ setup() {
         sed -n "s/^\([a-z_.]*\) .*= \([0-9a-z]*\)\$/<key name='\1' is='\2'\/>/p"
     corosync-quorumtool -s |
         sed -n "s/^ *[0x]* *\([0-9]*\) *Qdevice.*/<key name='qdevice' is='\1'\/>/p"
+    pacemakerd --version | sed -n "s/^Pacemaker \([0-9a-z.-]*\).*/<version is='\1'\/>/p"
+    corosync -v | sed -n "s/.* version '\([0-9a-z.-]*\)'.*/<version is='corosync \1'\/>/p"
     cibadmin --query --scope crm_config
     cibadmin --query --scope constraints
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi

@@ -23,7 +23,9 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
             .push(Adapter { node, address });
     }
     let votes = elements.iter().filter(|it| it.path == "votes");
+    let versions = elements.iter().filter(|it| it.path == "version");
     Ok(Setup {
+        version: Vec::from_iter(versions.map(|it| it.text("is"))).join(" with "),
         holder: elements
             .iter()
             .filter(|it| it.path == "lock")

@@ -1,6 +1,6 @@
 //! Every exact value that a case asserts on a real cluster has a mark of its evidence.
 
-use conformance::{Evidence, Refusal, Selection, run_case};
+use conformance::{Evidence, Refusal, Selection, Verdict, run_case};
 
 use super::shapes::{TIMEOUT, cluster};
 use super::stand_in::StandIn;
@@ -86,4 +86,42 @@ fn other_error_numbers_pass_with_differences() {
         report.differences > 10 && text.ends_with(" differences"),
         "{text}"
     );
+}
+
+fn case(id: &str) -> Case {
+    all_cases().into_iter().find(|it| it.id == id).unwrap()
+}
+
+#[test]
+fn pacemaker_gets_only_the_cases_that_its_own_documents_state() {
+    let mut survey = cluster(3, "none", 1, V2022);
+    (survey.file.kind, survey.setup.dynamic) = (ClusterKind::Pacemaker, false);
+    let why_not = |id| {
+        survey
+            .rehearse(&case(id), V2022, HOUR)
+            .err()
+            .map(|it| it.to_string())
+    };
+    for id in ["events/1006", "events/1092", "events/1653"] {
+        assert_eq!(
+            why_not(id).as_deref(),
+            Some("it needs the events of Windows")
+        );
+    }
+    let quarantine = why_not("quarantine/planned-stops-do-not-count");
+    assert!(quarantine.is_some_and(|it| it.starts_with("no document of Pacemaker")));
+    assert_eq!(why_not("quorum/never-two-owners"), None);
+}
+
+#[test]
+fn a_case_does_not_pass_without_the_inferred_event_of_its_title() {
+    let sound = StandIn::sound(cluster(3, "none", 1, V2022));
+    let silent = StandIn {
+        has_events: false,
+        ..StandIn::sound(cluster(3, "none", 1, V2022))
+    };
+    let [sound, silent] = [sound, silent].map(|it| run_case(&case("events/1006"), V2022, &it));
+    assert_eq!(sound.verdict, Verdict::Passed);
+    assert_eq!(silent.verdict, Verdict::NotApplicable);
+    assert_eq!(silent.differences, ["expected that event 1006 is logged"]);
 }

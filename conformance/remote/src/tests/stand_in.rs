@@ -38,6 +38,8 @@ pub(super) struct StandIn {
     pub defect: Option<Defect>,
     /// The offset added to the error code of each refusal.
     pub error_offset: u32,
+    /// Whether its logs have any events.
+    pub has_events: bool,
 }
 
 impl StandIn {
@@ -47,6 +49,7 @@ impl StandIn {
             settings: Vec::new(),
             defect: None,
             error_offset: 0,
+            has_events: true,
         }
     }
 }
@@ -65,6 +68,7 @@ impl Factory for StandIn {
             cluster: Shaped(self.survey.shape()).make()?,
             stand_in: self.clone(),
             shown: BTreeMap::new(),
+            without_events: Observation::default(),
         }))
     }
 }
@@ -75,6 +79,7 @@ struct Simulated {
     /// The reported value of the defect's property, by the text that names its object in a `set`
     /// step.
     shown: BTreeMap<String, u32>,
+    without_events: Observation,
 }
 
 /// Returns the text that names an object in a `set` step.
@@ -248,7 +253,12 @@ impl Subject for Simulated {
     }
 
     fn observe(&mut self) -> &Observation {
-        self.cluster.observe()
+        if self.stand_in.has_events {
+            return self.cluster.observe();
+        }
+        self.without_events = self.cluster.observe().clone();
+        self.without_events.events.clear();
+        &self.without_events
     }
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {

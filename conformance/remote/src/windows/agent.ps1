@@ -70,7 +70,10 @@ function Get-Setup([int]$LockSeconds) {
     $cluster, $votes, $settings = (Get-KnownCluster), @{}, @{}
     foreach ($it in Get-ClusterNode) { $votes[$it.Name] = [int]$it.NodeWeight }
     foreach ($it in 'SameSubnetDelay', 'SameSubnetThreshold') { $settings[$it] = [int]$cluster.$it }
+    # The update build revision rises with every cumulative update.
+    $system = Get-ItemProperty 'HKLM:\SOFTWARE\Microsoft\Windows NT\CurrentVersion' -ErrorAction Ignore
     ConvertTo-Json -Compress -Depth 5 @{
+        version = "$(if ($system.UBR) { "build $($system.CurrentBuildNumber).$($system.UBR)" })"
         holder = "$(Get-LockHolder $LockSeconds)"
         votes = $votes
         settings = $settings

@@ -23,14 +23,16 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
         let absence = Documented.of(format!("the absence of {}", row.name));
         return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
     }
+    let safe = row.safe.filter(|_| is_real);
+    let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
+    let is_only_read = !row.refused.iter().chain(row.taken).any(|it| is_tried(&it));
     match row.name {
         "SeparateMonitor" if is_real => {
             trial.note("its default was not tested: test resources get a host of their own")
         }
-        _ => has_default(trial, row, told)?,
+        _ if is_only_read => trial.must_show(|it| has_default(it, row, told, true))?,
+        _ => has_default(trial, row, told, false)?,
     }
-    let safe = row.safe.filter(|_| is_real);
-    let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
     if safe.is_some() {
         trial.note("values that could destabilise a real cluster were not set");
     }
@@ -59,8 +61,14 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
 
 /// Asserts a property's default. Groups and resources, which the case created, must have the
 /// default. On a real cluster, other objects may have been tuned, including the type from which a
-/// resource inherits its timeouts; a tuned value is only noted.
-fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
+/// resource inherits its timeouts; a tuned value is only noted. It leaves nothing to show if the
+/// property `is_only_read`.
+fn has_default(
+    trial: &mut Trial<'_>,
+    row: &Row,
+    told: Told,
+    is_only_read: bool,
+) -> Result<(), Stop> {
     let name = row.name;
     let Exact {
         value: default,
@@ -69,7 +77,7 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
         "DynamicQuorum" if trial.shape().is_some() => Documented.of("1"),
         _ => expected_default(trial, row, &told),
     };
-    let value = match &told {
+    let value: Option<u32> = match &told {
         Told::Value(value) if trial.shape().is_some() && value != default => value.parse().ok(),
         _ => None,
     };
@@ -81,12 +89,14 @@ fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop>
         }
         Resource | Group => false,
     };
-    let tuned = value.filter(|_| is_tuned).map(|it: u32| it.to_string());
-    if let Some(value) = &tuned {
+    if let Some(value) = value.filter(|_| is_tuned) {
         trial.note(format!("{name} is {value}; its default is {default}"));
+        return trial.requires("a property that has not been tuned", !is_only_read);
     }
-    let expected = tuned.unwrap_or_else(|| default.to_owned());
-    trial.equal_to(name, told, evidence.of(Told::Value(expected)))
+    let expected = evidence.of(Told::Value(default.to_owned()));
+    trial.equal_to(&format!("the default of {name}"), told, expected)?;
+    trial.claim();
+    Ok(())
 }
 
 /// Returns the expected default: from 2022 on, the value captured on a real 2022 cluster, if any.

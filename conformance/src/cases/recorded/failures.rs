@@ -135,6 +135,7 @@ fn is_alive_fails_the_resource() -> Case {
             let failed = checks(trial, mark).into_iter().filter(|it| it.failed);
             let failed: Vec<_> = failed.map(|it| it.entry.label()).collect();
             trial.equal("what has failed", failed, vec![IsAlive.label()])?;
+            trial.claim();
             let later = watch(trial, secs(14)).len();
             trial.equal("the number of checks of the failed script", later, 0)
         }),
@@ -193,6 +194,7 @@ fn checks_resume_after_a_restart() -> Case {
                 let mut after = since(seen, mark).skip_while(|it| !it.failed);
                 after.any(|it| it.entry == Online) && seen.online("app")
             })?;
+            trial.claim();
             let now = trial.owner("app")?;
             trial.equal("the owner", now, owner)?;
             checked_on_the_owner(trial)

@@ -124,6 +124,7 @@ fn none_while_offline() -> Case {
             take_offline(trial)?;
             let calls = watch(trial, WATCH).len();
             trial.equal("the number of health checks while offline", calls, 0)?;
+            trial.claim();
             bring_online(trial)?;
             checked_on_the_owner(trial)
         }),

@@ -94,7 +94,7 @@ const MARKS: &[(Kind, [&str; 3])] = &[
     (Kind::Report, ["{\n  \"version\": 1,\n  \"lab\": ", "\"verdict\": ", "}\n"]),
     (Kind::Report, ["{\n  \"version\": 1,\n  \"cluster\": ", "\"fail-on\": ", "}\n"]),
     (Kind::Report, ["{\n  \"version\": 1,\n  \"profile\": \"windows\"", "", "}\n"]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"subject\": ", "\"verdict\": ", "}\n"]),
+    (Kind::Report, ["{\n  \"version\": 1,\n  \"subject", "\"verdict\": ", "}\n"]),
     (Kind::Report, ["{\n  \"version\": 1,\n  \"role\": ", "\"unflushed\": ", "}"]),
     (Kind::Report, ["{\n  \"", "\"circumstances\": {", "}\n"]),
     (Kind::Report, ["{\n  \"down\": [", "", "}\n"]),

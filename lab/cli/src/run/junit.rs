@@ -22,11 +22,20 @@ pub(super) fn document(run: &RunReport) -> anyhow::Result<String> {
 }
 
 /// Returns the XML document of a suite with these cases.
-pub(crate) fn of_cases(mut suite: TestSuite, cases: Vec<Case>) -> anyhow::Result<String> {
-    let name = suite.name.to_string();
-    suite.add_test_cases(cases.into_iter().map(|it| test_case(it, &name)));
+pub(crate) fn of_cases(suite: TestSuite, cases: Vec<Case>) -> anyhow::Result<String> {
+    of_suites([(suite, cases)])
+}
+
+/// Returns the XML document of several suites, each with its cases.
+pub(crate) fn of_suites(
+    suites: impl IntoIterator<Item = (TestSuite, Vec<Case>)>,
+) -> anyhow::Result<String> {
     let mut report = Report::new("looksalive");
-    report.add_test_suite(suite);
+    for (mut suite, cases) in suites {
+        let name = suite.name.to_string();
+        suite.add_test_cases(cases.into_iter().map(|it| test_case(it, &name)));
+        report.add_test_suite(suite);
+    }
     Ok(report.to_string()? + "\n")
 }
 

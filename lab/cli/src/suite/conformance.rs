@@ -1,20 +1,21 @@
 //! `looksalive conformance`: lists the cases of the suite, or runs them on a subject: the emulator,
 //! a real cluster, a disk array or a resource DLL.
 
+pub(crate) mod folder;
 mod kept;
 mod listing;
 mod opening;
 pub(crate) mod printing;
+pub(crate) mod review;
+mod running;
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base::Generation;
 use clap::{Args, Subcommand, ValueEnum};
-use conformance::{Heard, Html, Report, Selection, Table, list, run_silently, run_with_progress};
+use conformance::{Selection, list};
 use file::{May, RealCluster};
-use libtest_mimic::Arguments;
 
 use super::subject;
 use crate::backend::Backend;
@@ -23,11 +24,11 @@ use crate::contact::Contact;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real::conformance as linux;
-use crate::shard::{self, Shard};
+use crate::shard::Shard;
 use crate::{output, units};
-use kept::KeptRuns;
 use opening::Opened;
-use printing::{Style, annotate, counting, print, progress, write_page};
+use printing::Style;
+use review::ReviewFlags;
 
 /// Test a cluster, an array or the emulator against documented behaviour
 #[derive(Debug, Args)]
@@ -60,17 +61,19 @@ pub(crate) struct Run {
     pub(crate) suite: Suite,
     /// Change nothing. For a real cluster, print every command that a run would send; for a disk
     /// array, each test with what it sends
-    #[arg(long, conflicts_with_all = ["shard", "report"])]
+    #[arg(long, conflicts_with_all = ["shard", "report", "compare", "known_failures"])]
     pub(crate) dry_run: bool,
     /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
     /// array or a GitLab parallel job. A disk array is always tested whole
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     pub(crate) shard: Option<Shard>,
-    /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
-    /// from it, a finished one is replaced. For one cluster only. For a disk array or a resource
-    /// DLL it gets the report, and for an array all commands with their replies
+    /// Write report.html, report.json and junit.xml into this folder, or of a shard the results for
+    /// `merge`. An interrupted run resumes from it, a finished one is replaced. For a disk array it
+    /// gets the report, and all commands with their replies
     #[arg(long, value_name = "DIR")]
     pub(crate) report: Option<PathBuf>,
+    #[command(flatten)]
+    review: ReviewFlags,
     /// Output format
     #[arg(long, value_enum)]
     pub(crate) format: Option<Style>,
@@ -242,6 +245,10 @@ impl Conformance {
                 ..
             } => listing::reference(&choice),
             Verb::List { choice, format, .. } => listing::cases(&choice, format),
+            Verb::Run(run) if linux::applies(&run) && run.review.are_given() => {
+                output::error("--compare and --known-failures are for clusters");
+                Ok(Exit::Usage)
+            }
             Verb::Run(run) if linux::applies(&run) => linux::run(&run),
             Verb::Run(run) if run.suite.choice.profile == Some(Profile::Windows) => Ok(no_array()),
             Verb::Run(run) if run.dry_run => run.rehearse(),
@@ -271,44 +278,6 @@ impl Run {
         Style::or_usual(self.format)
     }
 
-    fn run(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
-        let began = Instant::now();
-        let clusters = match self.suite.clusters(self.yes, contact)? {
-            Ok(opened) => opened,
-            Err(exit) => return Ok(exit),
-        };
-        if self.report.is_some() && clusters.len() != 1 {
-            output::error(
-                "--report saves the results of one cluster; name `sim`, `local` or `docker`",
-            );
-            return Ok(Exit::Usage);
-        }
-        let mut selection = self.suite.choice.selection();
-        let release = clusters.iter().find_map(|it| it.factory.shared());
-        selection.generation = selection.generation.or(release);
-        if list(&selection).is_empty() {
-            return nothing(&self.suite.choice);
-        }
-        let selection = Selection {
-            shard: shard::own(self.shard),
-            ..selection
-        };
-        if release.is_some() && selection.shard.is_some() {
-            output::error("a real cluster is tested whole: cases of two shards would disturb it");
-            return Ok(Exit::Usage);
-        }
-        match clusters.as_slice() {
-            [one] => {
-                let exit = self.on_one(selection, one)?;
-                if exit == Exit::Inconclusive || (exit == Exit::Failed && self.report.is_some()) {
-                    one.gather_logs(contact, began);
-                }
-                Ok(exit)
-            }
-            several => self.on_all(&selection, several),
-        }
-    }
-
     fn rehearse(&self) -> anyhow::Result<Exit> {
         let (suite, format) = (&self.suite, self.style().format().printed());
         match suite.chosen().as_slice() {
@@ -326,77 +295,6 @@ impl Run {
                 Ok(Exit::Usage)
             }
         }
-    }
-
-    fn on_one(&self, selection: Selection, opened: &Opened) -> anyhow::Result<Exit> {
-        let factory = &opened.factory;
-        let Some(folder) = &self.report else {
-            let nobody: Heard = Arc::new(|_| {});
-            return print(self.style(), &self.play(&selection, opened, &nobody));
-        };
-        let work = kept::work(&self.suite, factory.as_ref(), opened.access.as_deref())?;
-        let kept = KeptRuns::open(folder, work, selection.shard)?;
-        if selection.shard.is_none() {
-            printing::remove_page(folder)?;
-        }
-        let selection = Selection {
-            done: kept.done()?,
-            ..selection
-        };
-        // Drop this result: the report is built from the saved runs, which include the new ones.
-        let _runs_of_now = self.play(&selection, opened, &kept.saver());
-        let report = self.described(kept.end(factory.name())?, opened);
-        if selection.shard.is_none() {
-            write_page(folder, &Html(&report))?;
-        }
-        print(self.style(), &report)
-    }
-
-    fn play(&self, selection: &Selection, opened: &Opened, heard: &Heard) -> Report {
-        let factory = &opened.factory;
-        let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
-        let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
-        let report = match self.style() {
-            Style::Json => run_silently(selection, factory.as_ref(), jobs, heard),
-            Style::Summary => {
-                let heard = counting(heard, selection.runs().len());
-                run_silently(selection, factory.as_ref(), jobs, &heard)
-            }
-            Style::Libtest | Style::Text | Style::Github => {
-                let arguments = Arguments {
-                    test_threads: Some(jobs),
-                    ..progress()
-                };
-                run_with_progress(selection, Arc::clone(factory), &arguments, heard)
-            }
-        };
-        self.described(report, opened)
-    }
-
-    /// Adds the cluster and the profile to a report.
-    fn described(&self, report: Report, opened: &Opened) -> Report {
-        Report {
-            cluster: opened.factory.cluster(),
-            health: opened.health.clone(),
-            profile: self.suite.choice.is_safe().then_some("safe"),
-            ..report
-        }
-    }
-
-    /// Runs the selection on one cluster after the other, and shows them side by side.
-    fn on_all(&self, selection: &Selection, clusters: &[Opened]) -> anyhow::Result<Exit> {
-        let nobody: Heard = Arc::new(|_| {});
-        let reports = clusters.iter().map(|it| self.play(selection, it, &nobody));
-        let reports: Vec<Report> = reports.collect();
-        reports
-            .iter()
-            .try_for_each(|it| annotate(self.style(), it))?;
-        let table = Table::of(reports);
-        match self.style().format().printed() {
-            Format::Json => output::print(&format!("{}\n", table.json()?))?,
-            Format::Text => output::print(&format!("{table}\n"))?,
-        }
-        Ok(exit(table.exit_code()))
     }
 }
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Parser};
-use conformance::{Kept, Report, Verdict};
+use conformance::{Earlier, Kept, Verdict};
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
@@ -12,7 +12,9 @@ use crate::format::Format;
 use crate::results::{self, Census, Work};
 #[cfg(live)]
 use crate::shard::Shard;
-use crate::suite::{self, conformance::exit};
+use crate::suite;
+use crate::suite::conformance::review::ReviewFlags;
+use crate::suite::conformance::{Suite, printing};
 use crate::swarm::{Attack, Tally};
 use crate::{Arguments, Command, output};
 
@@ -27,13 +29,15 @@ pub(crate) struct Merge {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
+    #[command(flatten)]
+    review: ReviewFlags,
 }
 
 /// The merged results, with the arguments of the command that produced them.
 enum Results {
     Seeds(Box<Attack>, Option<Tally>),
-    /// The subject and the runs of a conformance suite.
-    Cases(String, Vec<Kept>),
+    /// A conformance suite and its runs.
+    Cases(Box<Suite>, Vec<Kept>),
 }
 
 /// The maximum number of conformance runs that are loaded; the suite has fewer.
@@ -53,8 +57,7 @@ impl Results {
                     bail!("its command has no results");
                 };
                 let suite = command.suite().context("listing cases has no results")?;
-                let subject = suite.cluster.or(suite.subjects.into_iter().next());
-                Ok(Self::Cases(subject.unwrap_or_default(), Vec::new()))
+                Ok(Self::Cases(Box::new(suite), Vec::new()))
             }
             _ => bail!("its command has no results"),
         }
@@ -85,9 +88,9 @@ impl Results {
     fn first_failure(&self) -> anyhow::Result<Option<String>> {
         Ok(match self {
             Self::Seeds(attack, tally) => tally.as_ref().and_then(|it| it.first_failure(attack)),
-            Self::Cases(subject, runs) => {
-                let report = Report::of_kept(subject, runs)?;
-                let mut rows = report.cases.iter();
+            Self::Cases(suite, runs) => {
+                let reports = suite.reports(runs)?;
+                let mut rows = reports.iter().flat_map(|it| &it.cases);
                 let failed = rows.find(|row| row.verdict == Verdict::Failed);
                 failed.map(|row| format!("{row}\n"))
             }
@@ -111,9 +114,23 @@ pub(crate) fn first_failure(folder: &Path, shard: Option<Shard>) -> anyhow::Resu
         .map(|it| without_control_characters(&it)))
 }
 
+/// Reads the results of a whole conformance run from the files of its shards, for `--compare`.
+pub(super) fn earlier(folder: &Path) -> anyhow::Result<Earlier> {
+    let (census, Results::Cases(suite, runs)) = read_all(folder)? else {
+        bail!("it has no results of `conformance run`");
+    };
+    ensure!(
+        census.is_complete(),
+        "its run has not finished; run that command again, which resumes it"
+    );
+    let reports = suite.reports(&runs)?;
+    Ok(Earlier::of(&reports, census.written.last().cloned()))
+}
+
 impl Merge {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (census, results) = match read_all(&self.folder) {
+        let read = || anyhow::Ok((read_all(&self.folder)?, self.review.read()?));
+        let ((census, results), review) = match read() {
             Ok(all) => all,
             Err(error) => {
                 output::error(&without_control_characters(&format!("{error:#}")));
@@ -121,12 +138,20 @@ impl Merge {
             }
         };
         let (text, exit) = match results {
+            Results::Seeds(..) if self.review.are_given() => {
+                output::error(
+                    "--compare and --known-failures are for results of `conformance run`",
+                );
+                return Ok(Exit::Usage);
+            }
             Results::Seeds(attack, tally) => {
                 let tally = tally.context("there are no seeds")?;
                 self.seeds(&census, &attack, &tally)
             }
-            Results::Cases(subject, runs) => {
-                self.cases(&census, Report::of_kept(&subject, &runs)?)?
+            Results::Cases(suite, runs) => {
+                let mut reports = suite.reports(&runs)?;
+                review.apply(&mut reports);
+                self.cases(&census, printing::Results::of(reports))?
             }
         };
         output::print(&without_control_characters(&text))?;
@@ -146,10 +171,15 @@ impl Merge {
         (text, at_least_inconclusive(census, tally.verdict()))
     }
 
-    fn cases(&self, census: &Census, mut report: Report) -> anyhow::Result<(String, Exit)> {
-        let exit = at_least_inconclusive(census, self::exit(report.exit_code()));
+    fn cases(
+        &self,
+        census: &Census,
+        mut report: printing::Results,
+    ) -> anyhow::Result<(String, Exit)> {
+        let exit = at_least_inconclusive(census, report.exit());
         if exit == Exit::Inconclusive {
-            report.verdict = Verdict::Inconclusive;
+            let verdict = report.verdict_mut();
+            *verdict = Verdict::Inconclusive.max(*verdict);
         }
         let text = match self.format {
             Format::Text => format!("{report}\n{}", shards_text(census)),

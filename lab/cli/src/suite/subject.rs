@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
 use conformance::{Evidence, HealthCheck, Selection};
-use file::RealCluster;
+use file::{ClusterKind, RealCluster};
 use remote::{Forecast, Survey};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -274,8 +274,12 @@ fn head(document: &Value) -> String {
         "roles",
         "may",
     ];
+    let is_windows = document["subject"] == ClusterKind::Windows.label();
+    let keys = keys
+        .into_iter()
+        .filter(|it| is_windows || *it != "generation");
     keys.map(|key| format!("{key:<12}{}\n", words(&document[key])))
-        .concat()
+        .collect()
 }
 
 fn words(value: &Value) -> String {

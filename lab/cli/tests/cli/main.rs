@@ -2,6 +2,7 @@
 //! tool are in the package `wall-clock-tests`.
 
 mod commands;
+mod conformance;
 mod import;
 mod manual;
 mod released;

@@ -4,12 +4,14 @@
 //! A report fills a [`Page`]. Everything that is not its `body` is escaped here; in the body,
 //! text from outside goes through [`Text`], [`table`] or [`list`].
 
-use std::fmt::{self, Display, Formatter};
+use std::fmt::{self, Display, Formatter, Write};
 use std::time::SystemTime;
 
 use chrono::DateTime;
 
 const STYLE: &str = include_str!("report.css");
+/// Precedes the JSON that a page carries.
+const DATA: &str = "<pre hidden id=times>";
 
 /// A report. Its `Display` reads the system clock to print the current date.
 #[derive(Debug, Clone)]
@@ -47,6 +49,14 @@ impl Display for Tone {
             Self::Doubtful => "doubtful",
             Self::Muted => "muted",
         })
+    }
+}
+
+impl Page {
+    /// Adds hidden JSON, with which a later run compares its results.
+    pub fn carry(&mut self, json: &str) {
+        let text = json.replace('&', "&#38;").replace('<', "&#60;");
+        self.body += &format!("{DATA}{text}</pre>");
     }
 }
 
@@ -89,7 +99,7 @@ impl Display for Text<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         self.0.chars().try_for_each(|letter| match letter {
             '<' | '>' | '&' | '"' | '\'' => write!(f, "&#{};", u32::from(letter)),
-            _ => write!(f, "{letter}"),
+            _ => f.write_char(letter),
         })
     }
 }
@@ -109,6 +119,27 @@ impl Cell {
     #[must_use]
     pub fn toned(text: &str, tone: Tone) -> Self {
         Self(format!("<td class={tone}>{}", Text(text)))
+    }
+}
+
+impl Display for Cell {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// Returns the JSON that a page [carries](Page::carry). Any other text is returned as it is, since
+/// it may be that JSON.
+#[must_use]
+pub fn data_of(text: &str) -> String {
+    let hidden = text
+        .split_once(DATA)
+        .and_then(|it| it.1.split_once("</pre>"));
+    let unescape =
+        |text: String, it: char| text.replace(&format!("&#{};", u32::from(it)), &it.to_string());
+    match hidden.filter(|_| text.trim_start_matches('\u{feff}').starts_with('<')) {
+        Some((json, _)) => "<>\"'&".chars().fold(json.to_owned(), unescape),
+        None => text.trim_start_matches('\u{feff}').to_owned(),
     }
 }
 

@@ -5,14 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use clap::Args;
-use conformance::Html;
 use dllsuite::Subject;
 use resdll::{Tools, Width};
 
 use crate::exit::Exit;
 use crate::output;
 use crate::real::dlls;
-use crate::suite::conformance::printing::{Style, print, remove_page, write_page};
+use crate::suite::conformance::folder;
+use crate::suite::conformance::printing::{Results, Style};
 use crate::suite::conformance::{Run, nothing};
 use crate::suite::subject::Kind;
 
@@ -60,7 +60,8 @@ impl Run {
             interrupted: &INTERRUPTED,
         };
         if let Some(folder) = &self.report {
-            remove_page(folder)?;
+            folder::check(folder)?;
+            crate::run::folder::clear(folder)?;
         }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
         // The summary style only applies to clusters, so a DLL gets text instead.
@@ -75,16 +76,15 @@ impl Run {
         if INTERRUPTED.load(Ordering::Relaxed) {
             return Ok(Exit::Interrupted);
         }
+        let results = Results::of(vec![report]);
         if let Some(folder) = &self.report {
-            let mut page = Html(&report).page();
-            let about = [
+            let about = vec![
                 ("DLL", width.to_string()),
                 ("Resource type", subject.type_name),
             ];
-            page.facts.splice(0..0, about);
-            write_page(folder, &page)?;
+            folder::write(folder, &results, about)?;
         }
-        print(style, &report)
+        results.print(style)
     }
 
     fn checked_dll(&self) -> Result<(&Path, Width), String> {

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use base::Generation;
-use conformance::{Factory, Heard, Kept, Report, Resumed, Row, Verdict};
+use conformance::{Heard, Kept, Report, Resumed, Row, Verdict};
 use parking_lot::Mutex;
 
-use super::Suite;
+use super::{Opened, Suite};
 use crate::output;
 use crate::results::{Earlier, Journal, Work};
 use crate::shard::Shard;
@@ -17,7 +17,8 @@ use crate::shard::Shard;
 /// All runs of a shard, including those from before a restart.
 pub(super) struct KeptRuns {
     shared: Arc<Mutex<(Journal, Vec<Kept>)>>,
-    resumed: Option<Resumed>,
+    /// The number of runs from before a restart, which come first, and when they were saved.
+    resumed: Option<(usize, String)>,
 }
 
 impl KeptRuns {
@@ -27,7 +28,7 @@ impl KeptRuns {
         let (mut runs, mut resumed) = (Vec::new(), None);
         if let Some(Earlier { found, saved }) = earlier {
             output::error(&format!("going on, with {} runs done before", found.len()));
-            resumed = Some(Resumed::new(&found, saved));
+            resumed = Some((found.len(), saved));
             runs = found;
         }
         let shared = Arc::new(Mutex::new((journal, runs)));
@@ -35,18 +36,22 @@ impl KeptRuns {
     }
 
     /// Returns the pairs of case and release that need not be run again.
-    pub(super) fn done(&self) -> anyhow::Result<BTreeSet<(String, Generation)>> {
+    pub(super) fn done(&self, subject: usize) -> anyhow::Result<BTreeSet<(String, Generation)>> {
         let kept = self.shared.lock();
-        Ok(kept.1.iter().map(Kept::run).collect::<Result<_, _>>()?)
+        let own = kept.1.iter().filter(|it| it.subject == subject);
+        Ok(own.map(Kept::run).collect::<Result<_, _>>()?)
     }
 
     /// Returns a callback that saves each run as it ends.
-    pub(super) fn saver(&self) -> Heard {
+    pub(super) fn saver(&self, subject: usize) -> Heard {
         let kept = Arc::clone(&self.shared);
         Arc::new(move |row: &Row| {
             let mut kept = kept.lock();
             let (journal, runs) = &mut *kept;
-            runs.push(Kept::from(row));
+            runs.push(Kept {
+                subject,
+                ..Kept::from(row)
+            });
             // Save failures at once: a restarted shard repeats unsaved runs, which might pass.
             match row.verdict {
                 Verdict::Failed | Verdict::Inconclusive => journal.keep_now(&*runs),
@@ -55,27 +60,29 @@ impl KeptRuns {
         })
     }
 
-    /// Marks the shard as complete and returns the report of all its runs.
-    pub(super) fn end(&self, subject: &str) -> anyhow::Result<Report> {
+    /// Marks the shard as complete and returns the report of each subject, with all its runs.
+    pub(super) fn end(&self, subjects: &[&str]) -> anyhow::Result<Vec<Report>> {
         let kept = self.shared.lock();
         let (journal, runs) = &*kept;
         journal.finish(runs)?;
-        Ok(Report {
-            resumed: self.resumed.clone(),
-            ..Report::of_kept(subject, runs)?
-        })
+        let mut reports = Report::of_each(subjects, runs)?;
+        if let Some((count, saved)) = &self.resumed {
+            for (subject, report) in reports.iter_mut().enumerate() {
+                let own = runs.iter().take(*count).filter(|it| it.subject == subject);
+                let own = Vec::from_iter(own.cloned());
+                report.resumed = (!own.is_empty()).then(|| Resumed::new(&own, saved.clone()));
+            }
+        }
+        Ok(reports)
     }
 }
 
 /// Identifies a run. The arguments only name a real cluster or its file, so the identity also has
-/// what the cluster says of itself, and `access`: the file's destinations and permissions.
-pub(super) fn work(
-    suite: &Suite,
-    factory: &dyn Factory,
-    access: Option<&str>,
-) -> anyhow::Result<Work> {
-    let subject = factory.cluster().map(|it| format!("{it:?} {access:?}"));
-    Work::of(suite.argv(), subject.as_deref())
+/// what the cluster says of itself, and the file's destinations and permissions.
+pub(super) fn work(suite: &Suite, clusters: &[Opened]) -> anyhow::Result<Work> {
+    let real = |it: &Opened| Some(format!("{:?} {:?}", it.factory.cluster()?, it.access));
+    let real = clusters.iter().filter_map(real).reduce(|all, it| all + &it);
+    Work::of(suite.argv(), real.as_deref())
 }
 
 #[cfg(test)]
@@ -99,7 +106,7 @@ mod tests {
         let found = json!([{ "case": case, "generation": "2022", "verdict": "passed" }]);
         open("CLU1").unwrap().shared.lock().0.keep_now(&found);
         assert!(open("CLU2").is_err_and(|it| it.to_string().contains("its cluster")));
-        assert_eq!(open("CLU1").unwrap().done().unwrap().len(), 1);
+        assert_eq!(open("CLU1").unwrap().done(0).unwrap().len(), 1);
         for cluster in ["CLU1", "CLU2"] {
             open("CLU1")
                 .unwrap()
@@ -108,7 +115,7 @@ mod tests {
                 .0
                 .finish(&found)
                 .unwrap();
-            assert!(open(cluster).unwrap().done().unwrap().is_empty());
+            assert!(open(cluster).unwrap().done(0).unwrap().is_empty());
         }
     }
 
@@ -120,7 +127,7 @@ mod tests {
         let case = "looks-alive/asked-every-five-seconds";
         let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
         let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();
-        runs.saver()(&Report::of_kept("local", &kept).unwrap().cases[0]);
+        runs.saver(0)(&Report::of_kept("local", &kept).unwrap().cases[0]);
         let written = crate::results::read_one(folder.path(), None).unwrap();
         assert_eq!(written.map(|(_, it)| it), Some(found));
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use base::Generation;
 use conformance::{Factory, HealthCheck, Simulator};
 use file::{ClusterKind, RealCluster};
 use remote::{Remote, Survey};
@@ -24,17 +25,38 @@ pub(super) struct Opened {
     /// The destinations and permissions of a subject file, as part of the run's identity.
     pub(super) access: Option<String>,
     pub(super) health: Option<HealthCheck>,
+    /// How many times as fast as real time its clock runs; `None` in virtual time.
+    pub(super) speed: Option<u32>,
     real: Option<RealCluster>,
 }
 
 impl Opened {
-    fn emulated(factory: Arc<dyn Factory>) -> Self {
+    fn emulated(factory: Arc<dyn Factory>, speed: Option<u32>) -> Self {
         Self {
             factory,
             access: None,
             health: None,
+            speed,
             real: None,
         }
+    }
+
+    /// Returns the name by which reports know it.
+    pub(super) fn name(&self) -> String {
+        let cluster = self.factory.cluster();
+        cluster.map_or_else(|| self.factory.name().to_owned(), |it| it.name)
+    }
+
+    /// Returns the release whose cases it gets, of the one `asked` for and that of a real cluster
+    /// `beside` it. Pacemaker has no release, so it gets the same cases whatever is asked for.
+    pub(super) fn release(
+        &self,
+        asked: Option<Generation>,
+        beside: Option<Generation>,
+    ) -> Option<Generation> {
+        let has_releases = self.factory.cluster().is_none_or(|it| it.is_windows);
+        let asked = asked.filter(|_| has_releases);
+        asked.or(self.factory.shared()).or(beside)
     }
 
     /// Gathers what the nodes of a Windows cluster have logged since the run began.
@@ -65,12 +87,13 @@ impl Suite {
         contact: &mut Contact,
     ) -> anyhow::Result<Result<Vec<Opened>, Exit>> {
         let open = |chosen| match chosen {
-            Chosen::Labs(Backend::Sim) => Ok(Ok(Opened::emulated(Arc::new(Simulator)))),
-            Chosen::Labs(backend) => Ok(Ok(Opened::emulated(linux::labs(
-                backend,
-                self.timeout(false),
-                self.speed,
-            )?))),
+            Chosen::Labs(backend) => {
+                let factory = match backend {
+                    Backend::Sim => Arc::new(Simulator),
+                    _ => linux::labs(backend, self.timeout(false), self.speed)?,
+                };
+                Ok(Ok(Opened::emulated(factory, self.speed_of(backend))))
+            }
             Chosen::Real(name) => self.open(&name, has_consent, contact),
         };
         self.chosen().into_iter().map(open).collect()
@@ -88,6 +111,9 @@ impl Suite {
             return Ok(Err(Exit::Usage));
         };
         let (mut selection, timeout) = (self.choice.selection(), self.timeout(true));
+        if cluster.kind == ClusterKind::Pacemaker {
+            selection.generation = None;
+        }
         let access = matches!(name, ClusterName::File(_))
             .then(|| format!("{:?}", (&cluster.nodes, &cluster.may)));
         let (cluster, mut checked) = (self.choice.restrict(cluster), None);
@@ -117,6 +143,7 @@ impl Suite {
             factory: Arc::new(remote),
             access,
             health: Some(health),
+            speed: Some(cluster.speed),
             real: Some(cluster),
         }))
     }

@@ -1,23 +1,20 @@
 //! Prints the progress and the results of a conformance run on clusters.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::io::{IsTerminal, Write, stderr, stdout};
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::ValueEnum;
-use conformance::{Heard, Report, Row, Summary, Verdict};
+use conformance::{Heard, Report, Row, Summary, Table, Verdict};
 use libtest_mimic::{Arguments, ColorSetting};
+use serde::Serialize;
 
 use super::exit;
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
-use crate::output::files::Folder;
-
-const PAGE: &str = "report.html";
 
 /// The output format of a conformance run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -85,7 +82,65 @@ pub(super) fn progress() -> Arguments {
     }
 }
 
-pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
+/// The reports of a run, in the form in which they are printed.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Results {
+    One(Box<Report>),
+    Several(Table),
+}
+
+impl Results {
+    pub(crate) fn of(reports: Vec<Report>) -> Self {
+        match <[Report; 1]>::try_from(reports) {
+            Ok([one]) => Self::One(Box::new(one)),
+            Err(several) => Self::Several(Table::of(several)),
+        }
+    }
+
+    pub(super) fn reports(&self) -> &[Report] {
+        match self {
+            Self::One(report) => std::slice::from_ref(report),
+            Self::Several(table) => &table.reports,
+        }
+    }
+
+    pub(crate) fn exit(&self) -> Exit {
+        exit(match self {
+            Self::One(report) => report.exit_code(),
+            Self::Several(table) => table.exit_code(),
+        })
+    }
+
+    pub(crate) fn verdict_mut(&mut self) -> &mut Verdict {
+        match self {
+            Self::One(report) => &mut report.verdict,
+            Self::Several(table) => &mut table.verdict,
+        }
+    }
+
+    pub(crate) fn print(&self, style: Style) -> anyhow::Result<Exit> {
+        match self {
+            Self::One(report) => return print(style, report),
+            Self::Several(table) if style == Style::Json => output::print(&(table.json()? + "\n"))?,
+            Self::Several(table) => output::print(&format!("{table}\n"))?,
+        }
+        let mut reports = self.reports().iter();
+        reports.try_for_each(|it| annotate(style, it))?;
+        Ok(self.exit())
+    }
+}
+
+impl Display for Results {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::One(report) => report.fmt(f),
+            Self::Several(table) => table.fmt(f),
+        }
+    }
+}
+
+fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
     match style.format().printed() {
         Format::Json => output::print(&format!("{}\n", report.json()?))?,
         Format::Text if style == Style::Summary => {
@@ -97,39 +152,34 @@ pub(crate) fn print(style: Style, report: &Report) -> anyhow::Result<Exit> {
     Ok(exit(report.exit_code()))
 }
 
-/// Writes a report as `report.html` into its folder.
-pub(crate) fn write_page(folder: &Path, page: &dyn Display) -> anyhow::Result<()> {
-    Folder(folder).write([(PAGE, page.to_string())])
-}
-
-/// Removes the page of an earlier run, which would otherwise stay if this run is interrupted.
-pub(crate) fn remove_page(folder: &Path) -> anyhow::Result<()> {
-    Folder(folder).check(&[PAGE])?;
-    Folder(folder).clear(|name| name == PAGE)
-}
-
 /// Reports the cases that did not pass as GitHub Actions annotations.
-pub(super) fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
+fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
     if style != Style::Github {
         return Ok(());
     }
     let finding = |row: &Row| {
         let level = match row.verdict {
+            _ if row.known_failure.is_some() => return None,
             Verdict::Failed => Level::Error,
             Verdict::Inconclusive => Level::Warning,
             Verdict::Passed | Verdict::NotApplicable => return None,
         };
-        let generation = row.generation.as_deref().unwrap_or_default();
         let mark = if row.flaky { " (flaky)" } else { "" };
         Some(Finding {
             level,
             place: None,
-            title: format!("{} {generation}", row.case).trim_end().to_owned() + mark,
+            title: row.name() + mark,
             message: row.why.clone().unwrap_or_else(|| row.title.clone()),
         })
     };
     let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
     for row in &report.cases {
+        findings.extend(row.known_words().map(|(kind, reason)| Finding {
+            level: Level::Warning,
+            place: None,
+            title: format!("{kind}: {}", row.name()),
+            message: reason.to_owned(),
+        }));
         findings.extend(row.differences.iter().map(|message| Finding {
             level: Level::Warning,
             place: None,
