@@ -75,7 +75,6 @@ impl Server {
     /// When a name is wrong, a port is taken or the state folder cannot be used.
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
         options.check().map_err(StartError::Name)?;
-        let failed = |error| StartError::State(options.state.clone(), error);
         let lock = Lock::take(&options.state)?;
         let stored = Stored::read(&options.state)?;
         let accounts = Accounts::open(options, stored.accounts, Arc::clone(&listener))?;
@@ -115,6 +114,7 @@ impl Server {
             Some(path) => {
                 let services = Arc::downgrade(&services);
                 let perform = move |fields: &Fields| perform(&services, fields);
+                let failed = |error| StartError::State(path.clone(), error);
                 Some(Control::listen(path, perform).map_err(failed)?)
             }
         };

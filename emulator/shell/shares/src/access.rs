@@ -163,6 +163,16 @@ fn open_to_everyone(place: &Path) -> io::Result<()> {
     fs::set_permissions(place, fs::Permissions::from_mode(mode))
 }
 
+impl AccessChecked {
+    async fn is_read_only(&self, path: &SmbPath) -> SmbResult<bool> {
+        match self.contents.open(path, OpenOptions::default()).await {
+            Ok((handle, _)) => Ok(handle.stat().await?.read_only),
+            Err(SmbError::NotFound | SmbError::PathNotFound) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+}
+
 #[async_trait]
 impl ShareBackend for AccessChecked {
     async fn open(
@@ -214,6 +224,9 @@ impl ShareBackend for AccessChecked {
         }
         if there == from {
             return self.contents.rename(from, to, replace_if_exists).await;
+        }
+        if replace_if_exists && self.is_read_only(there).await? {
+            return Err(SmbError::AccessDenied);
         }
         // The lists come first, so that a full disk leaves the file as it was, and restricted.
         let before = self.rights.readers.read().clone();

@@ -50,6 +50,14 @@ pub enum StartError {
     /// The disk is gone to which the reservations in this file belong.
     #[error("{}. {}, or delete {} for an empty disk", .0, .0.way_out(), .1.display())]
     LostDisk(Damage, PathBuf),
+    /// A unit is given a smaller size than its disk has.
+    #[error("LUN {lun} has {stored} bytes, and a smaller size would cut its data off")]
+    Shrunk {
+        /// The unit.
+        lun: u16,
+        /// The size of its disk.
+        stored: u64,
+    },
     /// The file with a unit's reservations is damaged.
     #[error("the saved reservations of LUN {lun} cannot be used: {damage}. {}", damage.way_out())]
     LostReservations {
@@ -90,7 +98,7 @@ pub enum StartError {
         error: ImageError,
     },
     /// The control socket cannot be listened on.
-    #[error("cannot listen for faults at {path}: {error}. Is another target using it?")]
+    #[error("cannot listen for faults at {path}: {error}. Name a path that is free")]
     Control {
         /// The socket's path.
         path: String,

@@ -29,6 +29,10 @@ pub(crate) fn verify(options: &Options) -> Result<(), StartError> {
         seal::verify(&record).map_err(|damage| StartError::LostReservations { lun, damage })?;
         if let Some(disk) = own_disk(options, unit) {
             seal::verify(&disk).map_err(StartError::Damaged)?;
+            let stored = disk.metadata().map_or(0, |it| it.len());
+            if unit.bytes.is_some_and(|it| it < stored) {
+                return Err(StartError::Shrunk { lun, stored });
+            }
             // Earlier releases wrote no seals, but they wrote the disk before its reservations.
             if record.exists() && !disk.exists() {
                 return Err(StartError::LostDisk(Flaw::Missing.of(&disk), record));

@@ -202,6 +202,9 @@ async fn a_read_only_file_is_stored_as_such_and_not_overwritten() {
     );
     let refused = open(&share, "a", OpenIntent::OverwriteOrCreate, false).await;
     assert!(matches!(refused.err(), Some(SmbError::AccessDenied)));
+    put(&share, "b", b"other").await;
+    let replaced = share.rename(&path("b"), &path("a"), true).await;
+    assert!(matches!(replaced, Err(SmbError::AccessDenied)));
     assert_eq!(content(&share, "a").await, b"12");
     file.set_attributes(0).await.unwrap();
     put(&share, "a", b"3").await;

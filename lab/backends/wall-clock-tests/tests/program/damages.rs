@@ -63,6 +63,9 @@ fn of_a_target() {
     let registered = client.insist(LUN, &scsi::Command::PersistentReserveOut(register));
     assert_eq!(registered.unwrap(), Outcome::Good(Vec::new()));
     drop(target);
+    let smaller = ["--listen", "127.0.0.1:0", "--lun", "0=512KiB"];
+    let refused = serve(&bench, "target", &smaller).unwrap_err();
+    assert!(refused.contains("would cut its data off"), "{refused}");
     fs::write(state.join("lun-0.disk"), vec![b'x'; 1 << 20]).unwrap();
     search(
         2,

@@ -51,10 +51,12 @@ pub struct Redacted {
     pub masks: Masks,
 }
 
-/// Hides the values of a lab file's variables and environment entries whose names are secret.
+/// Hides the passwords of a lab file's users, and the values of its variables and environment
+/// entries whose names are secret.
 #[must_use]
 pub fn redacted(lab: &str) -> Redacted {
-    let may_have_any = lab.contains("vars") || lab.to_ascii_lowercase().contains("env");
+    let lower = lab.to_ascii_lowercase();
+    let may_have_any = ["vars", "env", "users"].iter().any(|it| lower.contains(it));
     let root = may_have_any.then(|| parse(lab)).flatten();
     let secrets = root.as_ref().map(declared).unwrap_or_default();
     let text = replaced(lab, secrets.iter().map(|it| (*it, HIDDEN.to_owned())));
@@ -75,7 +77,11 @@ fn declared(root: &Node) -> Vec<&Node> {
     let secret = environments
         .flat_map(|it| entries(it.1))
         .filter(|it| is_secret(it.0));
-    let mut values = Vec::from_iter(secret.map(|it| it.1));
+    let domains = entries_below(root).filter(|it| it.0.eq_ignore_ascii_case("ad"));
+    let users = domains
+        .filter_map(|it| it.1.child("users"))
+        .flat_map(entries);
+    let mut values = Vec::from_iter(secret.chain(users).map(|it| it.1));
     let uses = values
         .iter()
         .filter_map(|it| it.text())

@@ -20,6 +20,7 @@ defaults:
     SAME_SECRET: *short
     PASSWORD_FILE: /run/password
 nodes: { postgres: {} }
+directory: { ad: { domain: corp.example, users: { anna: Dom.85ee } } }
 cluster: { name: CLU, address: 10.0.0.100 }
 scenario:
   - { do: exec, node: postgres, command: "psql -U sa -P 'Hunter.22'" }
@@ -60,7 +61,14 @@ fn a_name_says_whether_its_value_is_secret() {
 fn a_lab_without_its_secrets_is_valid_and_keeps_its_lines() {
     for lab in [LAB.to_owned(), LAB.replace('\n', "\r\n")] {
         let text = redacted(&lab).text;
-        for secret in ["Tr0ub", "sesame", " pw", "line+", "PASSWORD: postgres"] {
+        for secret in [
+            "Tr0ub",
+            "Dom.85",
+            "sesame",
+            " pw",
+            "line+",
+            "PASSWORD: postgres",
+        ] {
             assert!(!text.contains(secret), "{secret}: {text}");
         }
         for public in [
