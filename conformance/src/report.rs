@@ -181,6 +181,10 @@ impl Report {
             _ if known == failed => ", only as known".to_owned(),
             _ => format!(", {known} as known"),
         };
+        let unsure = rows().filter(|it| it.verdict == Verdict::Inconclusive);
+        if let (1.., count @ 1..) = (known, unsure.count()) {
+            text += &format!(", and {count} inconclusive");
+        }
         if let count @ 1.. = reports.iter().map(|it| it.differences).sum() {
             text += &format!(", with {}", counted(count, "difference"));
         }
@@ -313,7 +317,7 @@ impl fmt::Display for Report {
         open.filter(is_alone)
             .try_for_each(|row| writeln!(f, "{row}"))?;
         for (why, count) in together.iter() {
-            writeln!(f, "not applicable: {count} cases\n    {why}")?;
+            writeln!(f, "not applicable: {}\n    {why}", counted(*count, "case"))?;
         }
         let mut timed: Vec<&Row> = self.cases.iter().collect();
         timed.retain(|row| !row.times.is_empty());
@@ -337,8 +341,8 @@ impl fmt::Display for Report {
         }
         write!(
             f,
-            "\n{} runs on {}: {}",
-            self.cases.len(),
+            "\n{} on {}: {}",
+            counted(self.cases.len(), "run"),
             self.subject,
             self.label()
         )

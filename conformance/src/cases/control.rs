@@ -214,7 +214,8 @@ fn failovers_count_on_nodes_that_joined_later() -> Case {
 fn a_drain_that_cannot_be_completed_fails() -> Case {
     Case {
         id: "control/a-drain-that-cannot-be-completed-fails".into(),
-        title: "A drain leaves a group online that has no other possible owner".into(),
+        title: "A group with no other possible owner stays online in a drain (events 1137, 1677)"
+            .into(),
         clauses: &["RCM-7"],
         source: &[("1.3", Mark::Stated), ("9", Mark::Stated)],
         generations: SINCE_2016,

@@ -7,6 +7,7 @@ use super::{EVENTUALLY, PROGRAM, SAMPLE, enters, secs};
 use crate::case::{Case, Mark};
 use crate::evidence::Evidence::Observed;
 use crate::lab::Lab;
+use crate::words::Worded;
 use base::ResourceState;
 
 pub(super) fn cases() -> Vec<Case> {
@@ -49,7 +50,7 @@ fn only_disks_have_it() -> Case {
             let told = trial.answer("{ do: maintenance, resource: fs/name, value: true }")?;
             let refused = matches!(told, crate::Told::Refused(..));
             trial.check(
-                &format!("it is refused, and the answer is {told:?}"),
+                &format!("it is refused, and the answer is {}", told.words()),
                 refused,
             )
         }),

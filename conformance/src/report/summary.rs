@@ -195,8 +195,8 @@ impl fmt::Display for Summary<'_> {
         let all: Vec<&Row> = report.cases.iter().collect();
         write!(
             f,
-            "{} runs on {} ({}): {}",
-            all.len(),
+            "{} on {} ({}): {}",
+            super::counted(all.len(), "run"),
             report.subject,
             counts(&all),
             report.label()

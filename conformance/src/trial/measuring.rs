@@ -7,6 +7,9 @@ use crate::case::Stop;
 use crate::measurement::{Measurement, Weight};
 use crate::words::Worded;
 
+/// The largest error of a measurement by which a time outside its bounds still passes.
+const LATENESS_MAX: Duration = Duration::from_secs(1);
+
 impl Trial<'_> {
     /// Asserts that two values are equal.
     ///
@@ -27,7 +30,7 @@ impl Trial<'_> {
     /// Asserts that a time lies between two bounds, both included.
     ///
     /// # Errors
-    /// Failed when it does not.
+    /// Failed when it does not, and inconclusive when the subject's clock is too coarse to tell.
     pub fn between(
         &mut self,
         what: &str,
@@ -40,11 +43,22 @@ impl Trial<'_> {
         // observed late.
         let late = self.subject.lateness();
         let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
+        let is_excused = fits && !(bounds.0..=bounds.1).contains(&time);
+        if is_excused && late > LATENESS_MAX {
+            return Err(Stop::Inconclusive(format!(
+                "{text}, which may be {} off at this speed; give a lower --speed",
+                late.words()
+            )));
+        }
+        let measured = match is_excused {
+            true => format!("{took} ± {}", late.words()),
+            false => took,
+        };
         self.offer(
             (Weight::Time, fits),
             what,
             format!("{least} to {most}"),
-            took,
+            measured,
         );
         self.assert(&text, fits)
     }

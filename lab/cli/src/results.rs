@@ -227,8 +227,10 @@ fn read<F: DeserializeOwned>(path: &Path) -> anyhow::Result<Record<F>> {
         path.display(),
         FILE_MAX >> 20
     );
-    let record: Record<F> = serde_json::from_slice(&bytes)
-        .with_context(|| format!("{} is not the result of a shard", path.display()))?;
+    let record: Record<F> = serde_json::from_slice(&bytes).with_context(|| {
+        let shown = path.display();
+        format!("{shown} is not the result of a shard; delete it, and run that shard again")
+    })?;
     if record.version != VERSION {
         bail!("{} is of another release of looksalive", path.display());
     }

@@ -10,6 +10,7 @@ use crate::evidence::Exact;
 use crate::lab::Lab;
 use crate::subject::Told;
 use crate::trial::Trial;
+use crate::words::Worded;
 
 pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     let (is_real, lab) = (trial.shape().is_some(), Lab::at_least(1));
@@ -19,7 +20,11 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     let generation = trial.generation();
     let told = trial.property(None, &row.of(), row.name)?;
     if !(row.there.0..=row.there.1).contains(&generation) {
-        let text = format!("{} is not there, and the answer is {told:?}", row.name);
+        let text = format!(
+            "{} is not there, and the answer is {}",
+            row.name,
+            told.words()
+        );
         let absence = Documented.of(format!("the absence of {}", row.name));
         return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
     }

@@ -6,7 +6,7 @@ use std::fmt::{self, Formatter};
 
 use html::{Cell, Text, Tone};
 
-use super::{Column, ran};
+use super::{Column, ran, sign};
 use crate::measurement::Measurement;
 use crate::report::Row;
 use crate::timed::{Bound, Timed};
@@ -131,25 +131,29 @@ fn prediction(time: &Timed) -> Option<u64> {
 
 /// Writes the main comparisons of the first cases. Columns that agree share a line.
 fn write_values(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Result {
-    let mut lines: Vec<(&Measurement, Vec<&str>)> = Vec::new();
+    let mut lines: Vec<(&Measurement, &Row, Vec<&str>)> = Vec::new();
     let mut runs = Vec::from_iter(ran(columns));
     runs.sort_by_key(|(_, row)| (Reverse(row.verdict), row.lead(), &row.case));
     for (column, row) in runs {
         let Some(measurement) = &row.measurement else {
             continue;
         };
-        match lines.iter_mut().find(|it| it.0 == measurement) {
-            Some((_, heads)) if heads.contains(&column.head.as_str()) => {}
-            Some((_, heads)) => heads.push(&column.head),
-            None => lines.push((measurement, vec![&column.head])),
+        match lines
+            .iter_mut()
+            .find(|it| (it.0, it.1.verdict) == (measurement, row.verdict))
+        {
+            Some((.., heads)) if heads.contains(&column.head.as_str()) => {}
+            Some((.., heads)) => heads.push(&column.head),
+            None => lines.push((measurement, row, vec![&column.head])),
         }
     }
     if lines.is_empty() {
         return Ok(());
     }
     let skipped = usize::from(columns.len() == 1);
-    let cells = lines.iter().take(VALUES_MAX).map(|(it, heads)| {
-        let texts = [&heads.join(" · "), &it.what, &it.expected, &it.measured];
+    let cells = lines.iter().take(VALUES_MAX).map(|(it, row, heads)| {
+        let what = format!("{} {}", sign(row.tone()), it.what);
+        let texts = [&heads.join(" · "), &what, &it.expected, &it.measured];
         Vec::from_iter(texts.into_iter().skip(skipped).map(|it| Cell::plain(it)))
     });
     let heads = ["on", "what", "expected", "measured"]

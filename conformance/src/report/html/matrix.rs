@@ -20,7 +20,7 @@ pub(super) fn write(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Resul
     let (first, further) = families(columns);
     write!(
         f,
-        "<section class=card><h2>Results <small>passed of those that ran</small></h2>"
+        "<section class=card><h2>Results <small>passed of those that ran; – has no case</small></h2>"
     )?;
     write_head(f, columns)?;
     first
@@ -129,13 +129,15 @@ fn cell(results: impl Iterator<Item = (Verdict, Tone)>, is_wordy: bool) -> (Tone
     (tone, format!("{}&nbsp;{passed}{of}", sign(tone)))
 }
 
-/// Explains a cell that is neither green nor red.
+/// Explains a cell that is not green.
 fn remarks(rows: &[&Row], is_wordy: bool) -> String {
     let count = |picks: fn(&Row) -> bool| rows.iter().filter(|it| picks(it)).count();
+    let failed = count(|it| it.verdict == Verdict::Failed && !it.has_failed_as_known());
     let known = count(Row::has_failed_as_known);
     let unsure = count(|it| it.verdict == Verdict::Inconclusive);
     let differences = rows.iter().map(|it| it.differences.len()).sum();
     let remarks = [
+        (failed, format!(", {failed} failed")),
         (known, format!(", {known} known")),
         (unsure, format!(", {unsure} inconclusive")),
         (
