@@ -35,7 +35,8 @@ while read -r line; do
         ;;
     *)
         pattern=$(echo "$line" | sed 's/[][\.*]/\\&/g; s/…/.*/g; s/  */  */g')
-        grep -q -- "$pattern" "$folder/out" || { echo "missing: $line" && cat "$folder/out" && exit 1; }
+        grep -q -- "$pattern" "$folder/out" ||
+            { echo "missing: $line" && cat "$folder/out" && exit 1; }
         ;;
     esac
 done <"$folder/session"

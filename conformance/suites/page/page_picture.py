@@ -192,7 +192,7 @@ def the_page_and_the_command_write_the_same_svg(suite):
     def drawn(*more):
         suite.looksalive("run", lab, "--svg", path, *more)
         with open(path, encoding="utf-8") as file:
-            return file.read()
+            return file.read().rpartition("<!-- written by looksalive: ")[0]
 
     with suite.served(lab) as address:
         page = suite.open(address)

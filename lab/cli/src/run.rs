@@ -237,11 +237,8 @@ impl Run {
             files::write(path, Kind::Page, page)?;
         }
         if let (Some(path), Some(recording)) = (&self.svg, &recording) {
-            files::write(
-                path,
-                Kind::Picture,
-                crate::suite::svg::draw(recording, self.svg_at)?,
-            )?;
+            let picture = crate::suite::svg::draw(recording, self.svg_at)?;
+            files::write(path, Kind::Picture, picture)?;
         }
         if format == VerdictFormat::Github {
             annotated::tell(file, &report)?;

@@ -56,7 +56,7 @@ function rowsOf(run, kind, names) {
   }));
 }
 
-/** @type {(period: Period, row: Row, times: Axis, y: number, height: number) => View} */
+/** @type {(period: Omit<Period, "frame">, row: Row, times: Axis, y: number, height: number) => View} */
 function bar({ value, from, to }, row, { x, breaks }, y, height) {
   const health = /** @type {Health} */ (value.slice(0, value.indexOf(" ")));
   const isOwner = health === "good" && row.kind === "groups";

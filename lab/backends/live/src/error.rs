@@ -28,7 +28,7 @@ pub enum LabError {
     /// A file with the data of a kept lab is damaged.
     #[error(
         "{}. {}, or `looksalive restore` a snapshot; \
-         `looksalive up --replace` builds the lab again, without its data",
+         `looksalive up --replace` builds the lab again, without its data and snapshots",
         .0, .0.repair()
     )]
     DamagedData(Damage),

@@ -81,16 +81,7 @@ impl Pwsh {
                 return Ok(Exit::Usage);
             }
         };
-        let mut shell = Command::new("pwsh");
-        let program = env::current_exe()?;
-        shell
-            .env("LOOKSALIVE", &program)
-            .env("LOOKSALIVE_STATE", root());
-        // Turn off .NET's start-up profile: shells that exit together can corrupt that shared file,
-        // and then no shell starts.
-        shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
-        shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
-
+        let mut shell = shell_with(&modules)?;
         let mut host_name = None;
         if let Some(folder) = &folder {
             let shown = requests::status(folder)?;
@@ -176,6 +167,18 @@ impl Pwsh {
         };
         Some(node.name.clone())
     }
+}
+
+/// Returns the command for a shell that finds the module and this program.
+fn shell_with(modules: &Path) -> anyhow::Result<Command> {
+    let mut shell = Command::new("pwsh");
+    shell.env("LOOKSALIVE", env::current_exe()?);
+    shell.env("LOOKSALIVE_STATE", root());
+    // Turn off .NET's start-up profile: shells that exit together can corrupt that shared file,
+    // and then no shell starts.
+    shell.env("DOTNET_MultiCoreJitNoProfileGather", "1");
+    shell.env("PSModulePath", first_in("PSModulePath", modules)?);
+    Ok(shell)
 }
 
 /// Writes a page or a cluster log for the module, by the rules of all outputs.

@@ -117,9 +117,9 @@ fn a_common_password_changes_no_result() {
         ],
         "postgres",
     );
-    let encoded = "A".repeat(30);
+    let pad = "A".repeat(30);
     let report = format!(
-        r#"{{"verdict": "passed", "postgres": true, "at": 0.123456, "d": "{encoded}aB3d{encoded}"}}"#
+        r#"{{"verdict": "passed", "postgres": true, "at": 0.123456, "d": "{pad}aB3d{pad}"}}"#
     );
     assert_eq!(masks.hide(&report), report);
     assert_eq!(masks.hide("-pverdict, 123456"), "-pxxxxxxx, xxxxxx");
