@@ -22,11 +22,12 @@ struct Chunk {
 
 /// The place of a changed block among the writes, which decides what a crash between them leaves.
 #[derive(Clone, Copy)]
+#[repr(u64)]
 pub(crate) enum Turn {
     /// For an entry that gives clusters up, so that no file has free clusters.
     First = 0,
     /// For the old entry of a renamed file, so that the file always has a name.
-    Last = isize::MAX,
+    Last = u64::MAX,
 }
 
 /// The cache. Writes reach the disk only at [`Self::write_out`].

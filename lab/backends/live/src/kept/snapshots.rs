@@ -226,6 +226,7 @@ mod tests {
         };
         crate::kept::Record::new(settings).write(&folder).unwrap();
         let kept = Kept::lock(&folder).unwrap();
+        fs::create_dir_all(folder.path().join("nodes/a")).unwrap();
         write(&kept, text);
         kept
     }

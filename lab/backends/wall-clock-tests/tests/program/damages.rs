@@ -109,8 +109,9 @@ fn of_a_directory() {
     }
     for flag in ["--export-keytab", "--krb5-conf"] {
         fs::write(bench.file("mine"), "my work").unwrap();
-        let refused = open(&[flag, "mine"]).unwrap_err();
-        assert!(refused.contains("left as it is"), "{refused}");
+        let arguments = ["directory", "--state", "state", "--port-base", &base];
+        let mut command = bench.command(&[&arguments[..], &[flag, "mine"]].concat());
+        assert_eq!(command.output().unwrap().status.code(), Some(64));
         assert_eq!(fs::read(bench.file("mine")).unwrap(), b"my work");
     }
     // Each start writes all that it has read.

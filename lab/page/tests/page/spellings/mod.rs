@@ -19,6 +19,7 @@ use page::{RunRequest, builder};
 use play::report::{StepType, Verdict};
 use sim::swarm::Swarm;
 
+/// Returns the shipped labs that have a cluster, which is what Windows has words for.
 fn shipped() -> Vec<Lab> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../topologies");
     let folders = ["", "lessons", "applications"].map(|it| fs::read_dir(root.join(it)).unwrap());
@@ -26,6 +27,7 @@ fn shipped() -> Vec<Lab> {
     let paths = paths.filter(|it| it.to_string_lossy().ends_with(".lab.yaml"));
     let labs: Vec<Lab> = paths
         .map(|it| file::check_path(&it).unwrap().lab.unwrap())
+        .filter(|it| !it.cluster.members.is_empty())
         .collect();
     assert!(labs.len() >= 50, "{} labs", labs.len());
     labs
