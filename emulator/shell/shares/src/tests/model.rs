@@ -338,7 +338,7 @@ async fn sequences_with_odd_names_a_full_folder_and_a_full_disk_agree_with_a_pla
             .iter()
             .filter(|it| discriminant(*it) == discriminant(&kind))
             .count();
-        println!("{kind}: {count} refusals");
+        eprintln!("{kind}: {count} refusals");
         assert!(count > 0, "no sequence has met the refusal `{kind}`");
     }
 }

@@ -170,7 +170,7 @@ fn search(remainder: u64, folder: &Path, is_own: fn(&Path) -> bool, open: impl F
             }
         }
     }
-    println!("{refused} damages were refused, and {opened} left the data whole");
+    eprintln!("{refused} damages were refused, and {opened} left the data whole");
     copy(sound.path(), folder);
 }
 
