@@ -15,6 +15,7 @@ use sessions::{Answer, Secrets, connect_timeout};
 
 use crate::dialect;
 use crate::environment::{Channel, Clock, Environment, Network, Request};
+use crate::error::Error;
 use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::polls::{POLL_MAX, Polls};
@@ -31,12 +32,15 @@ const LOST_AFTER: Duration = Duration::from_secs(30);
 const QUICK_MAX: Duration = Duration::from_secs(1);
 /// How long a rollback that has a service to bring back waits for a node while others answer.
 const SLOW_AFTER: Duration = Duration::from_secs(3);
-const NO_MEMBER: &str = "no node is a member with quorum";
+
+pub(crate) fn no_member() -> Error {
+    Error::LostContact("no node is a member with quorum".to_owned())
+}
 
 /// Each node's status report, or the error in getting it, by its alias in the subject file.
-pub(crate) type Looks = BTreeMap<String, Result<Look, String>>;
+pub(crate) type Looks = BTreeMap<String, Result<Look, Error>>;
 /// A node's status report and its configuration.
-type Description = Result<(Look, Result<Setup, String>), String>;
+type Description = Result<(Look, Result<Setup, Error>), Error>;
 
 /// An operation that was begun, with the channel on which its answer comes.
 #[derive(Debug)]
@@ -120,7 +124,7 @@ impl Cluster {
             } else if !round.receive(self, &alias, began + AWAY_MAX, Timestamp::NEVER) {
                 round.note(
                     &alias,
-                    Err("it does not answer".to_owned()),
+                    Err(Error::TimedOut("it does not answer".to_owned())),
                     self.clock.now(),
                 );
             }
@@ -173,7 +177,7 @@ impl Cluster {
         let end = self.clock.now() + QUICK_MAX;
         let read = |(alias, channel): (String, Channel)| {
             let answer = self.receive(&alias, channel, end, Timestamp::NEVER)?;
-            let look = dialect::of(&self.file).look(&answer.and_then(Answer::done).ok()?);
+            let look = dialect::of(&self.file).look(&answer.and_then(Error::check).ok()?);
             Some((alias, look.ok()?.programs))
         };
         channels.into_iter().map(read).collect()
@@ -185,7 +189,7 @@ impl Cluster {
         alias: &str,
         request: Request<'_>,
         timeout: Duration,
-    ) -> Result<Answer, String> {
+    ) -> Result<Answer, Error> {
         self.send(alias, Channel::Main, request)?;
         self.answer(alias, Channel::Main, self.clock.now() + timeout)
     }
@@ -196,11 +200,11 @@ impl Cluster {
         nodes: Vec<String>,
         request: Request<'_>,
         timeout: Duration,
-    ) -> Vec<(String, Result<Answer, String>)> {
+    ) -> Vec<(String, Result<Answer, Error>)> {
         self.abandon_poll();
         let sent = Vec::from_iter(nodes.iter().map(|it| self.send(it, Channel::Main, request)));
         let end = self.clock.now() + timeout;
-        let answer = |(alias, sent): (String, Result<(), String>)| {
+        let answer = |(alias, sent): (String, Result<(), Error>)| {
             let answer = sent.and_then(|()| self.answer(&alias, Channel::Main, end));
             (alias, answer)
         };
@@ -245,17 +249,14 @@ impl Cluster {
             }
         };
         let end = self.limit(self.clock.now());
-        let describe = |(alias, look): (String, Result<Look, String>)| {
+        let describe = |(alias, look): (String, Result<Look, Error>)| {
             let setup = match asked.contains(&alias) {
                 true => self
                     .answer(&alias, Channel::Main, end)
-                    .and_then(Answer::done),
-                false => Err("it is not a member".to_owned()),
+                    .and_then(|it| dialect.setup(&Error::check(it)?).map_err(Error::Hindered)),
+                false => Err(Error::Hindered("it is not a member".to_owned())),
             };
-            (
-                alias,
-                look.map(|look| (look, setup.and_then(|text| dialect.setup(&text)))),
-            )
+            (alias, look.map(|look| (look, setup)))
         };
         looks.into_iter().map(describe).collect()
     }
@@ -266,18 +267,18 @@ impl Cluster {
         &mut self,
         operation: &RemoteOperation,
         through: Option<&str>,
-    ) -> Result<Answer, String> {
+    ) -> Result<Answer, Error> {
         let begun = self.begin(operation, through)?;
         self.finish(&begun)
     }
 
     /// Starts operations at the same time, each through a different node, and returns all answers.
-    pub(crate) fn run_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Answer, String>> {
+    pub(crate) fn run_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Answer, Error>> {
         let begun = self.begin_each(batch);
         let finish = |(operation, begun): (&RemoteOperation, Result<_, _>)| {
             let answer = self.finish(&begun?)?;
             match operation.place().filter(|_| !answer.ok) {
-                Some(node) => Err(format!("{}: {}", node.alias, answer.text)),
+                Some(node) => Err(Error::Refused(answer.text).within(&node.alias)),
                 None => Ok(answer),
             }
         };
@@ -286,10 +287,10 @@ impl Cluster {
 
     /// Runs operations like [`Self::run_each`], and returns the first failure, or else the first
     /// answer.
-    pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
+    pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, Error> {
         let mut answers = self.run_each(batch);
         answers.sort_by_key(|result| result.as_ref().is_ok_and(|answer| answer.ok));
-        let none = || Err("there is nothing to do".to_owned());
+        let none = || Err(Error::Hindered("there is nothing to do".to_owned()));
         answers.into_iter().next().unwrap_or_else(none)
     }
 
@@ -304,7 +305,7 @@ impl Cluster {
     }
 
     /// Starts operations like [`Self::run_each`], without waiting for them.
-    pub(crate) fn begin_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Begun, String>> {
+    pub(crate) fn begin_each(&mut self, batch: &[RemoteOperation]) -> Vec<Result<Begun, Error>> {
         let mut nodes = self.aliases().into_iter().filter(|_| batch.len() > 1);
         let begin = |operation| self.begin(operation, nodes.next().as_deref());
         batch.iter().map(begin).collect()
@@ -317,7 +318,7 @@ impl Cluster {
         begun: &Begun,
         until: Timestamp,
         limit: Timestamp,
-    ) -> Option<Result<Answer, String>> {
+    ) -> Option<Result<Answer, Error>> {
         let Begun {
             operation,
             alias,
@@ -333,15 +334,16 @@ impl Cluster {
         }
         Some(answer.map_err(|why| match channel {
             Channel::Local => why,
-            _ => format!("{alias}: {why}"),
+            _ => why.within(alias),
         }))
     }
 
-    fn begin(
+    /// Sends an operation like [`Self::run`], without waiting for it.
+    pub(crate) fn begin(
         &mut self,
         operation: &RemoteOperation,
         through: Option<&str>,
-    ) -> Result<Begun, String> {
+    ) -> Result<Begun, Error> {
         self.abandon_poll();
         let place = operation.place().or(operation.sql_host());
         let alias = place
@@ -350,8 +352,8 @@ impl Cluster {
             .or(self.speaker.as_deref());
         let (alias, channel) = match operation {
             RemoteOperation::Manual(Manual { on: None, .. }) => ("", Channel::Local),
-            _ if operation.is_hook() => (alias.ok_or(NO_MEMBER)?, Channel::Local),
-            _ => (alias.ok_or(NO_MEMBER)?, Channel::Main),
+            _ if operation.is_hook() => (alias.ok_or_else(no_member)?, Channel::Local),
+            _ => (alias.ok_or_else(no_member)?, Channel::Main),
         };
         self.send(alias, channel, Request::Operation(operation))?;
         Ok(Begun {
@@ -361,7 +363,7 @@ impl Cluster {
         })
     }
 
-    fn finish(&mut self, begun: &Begun) -> Result<Answer, String> {
+    fn finish(&mut self, begun: &Begun) -> Result<Answer, Error> {
         let end = self.limit(self.clock.now());
         loop {
             if let Some(answer) = self.result(begun, end, end) {
@@ -397,7 +399,7 @@ impl Cluster {
         alias: &str,
         channel: Channel,
         request: Request<'_>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         if self.away.contains(alias) {
             self.environment.close(alias, channel, Some(LOST_AFTER));
             if matches!(request, Request::Status(_))
@@ -406,7 +408,9 @@ impl Cluster {
                 return Ok(());
             }
         }
-        self.environment.send(alias, channel, request)
+        self.environment
+            .send(alias, channel, request)
+            .map_err(Error::LostContact)
     }
 
     /// Returns the answer on a channel, or `None` if it has not come by `until`. If that is `limit`
@@ -417,24 +421,30 @@ impl Cluster {
         channel: Channel,
         until: Timestamp,
         limit: Timestamp,
-    ) -> Option<Result<Answer, String>> {
+    ) -> Option<Result<Answer, Error>> {
         if until >= limit {
             return Some(self.answer(alias, channel, limit));
         }
         let until = self.clock.outside(until);
-        self.environment.receive(alias, channel, until).transpose()
+        self.environment
+            .receive(alias, channel, until)
+            .map_err(Error::LostContact)
+            .transpose()
     }
 
-    fn answer(&self, alias: &str, channel: Channel, limit: Timestamp) -> Result<Answer, String> {
+    fn answer(&self, alias: &str, channel: Channel, limit: Timestamp) -> Result<Answer, Error> {
         let answer = self
             .environment
-            .receive(alias, channel, self.clock.outside(limit))?;
-        answer.ok_or_else(|| self.environment.give_up(alias, channel))
+            .receive(alias, channel, self.clock.outside(limit))
+            .map_err(Error::LostContact)?;
+        answer.ok_or_else(|| Error::TimedOut(self.environment.give_up(alias, channel)))
     }
 
     /// Parses a status report of this cluster, and hides the secrets in it.
-    pub(crate) fn read_look(&self, answer: Answer) -> Result<Look, String> {
-        let mut look = dialect::of(&self.file).look(&answer.done()?)?;
+    pub(crate) fn read_look(&self, answer: Answer) -> Result<Look, Error> {
+        let mut look = dialect::of(&self.file)
+            .look(&Error::check(answer)?)
+            .map_err(Error::Hindered)?;
         for text in look
             .events
             .iter_mut()
@@ -447,9 +457,9 @@ impl Cluster {
         let is_other = |name: &&String| look.quorate && !name.eq_ignore_ascii_case(&look.cluster);
         if let Some(wanted) = self.file.name.as_ref().filter(is_other) {
             let name = look.cluster;
-            return Err(format!(
+            return Err(Error::Hindered(format!(
                 "it belongs to the cluster {name}, and the file says {wanted}"
-            ));
+            )));
         }
         Ok(look)
     }

@@ -19,6 +19,7 @@ pub use crate::operation::{
 };
 pub use crate::roles::{Manual, Placement, Role, RoleCommand, RoleKind};
 pub use crate::spare::SpareCommand;
+pub use crate::states::State;
 pub use network::Network;
 
 /// One of the ways to a node. Each answers its requests in order, whatever the others do.

@@ -14,6 +14,7 @@
 mod cluster;
 mod dialect;
 pub mod environment;
+mod error;
 mod factory;
 mod guard;
 mod hazards;
@@ -34,6 +35,7 @@ mod script;
 mod shape;
 mod snapshot;
 mod spare;
+mod states;
 mod subject;
 mod survey;
 mod undo;
@@ -43,6 +45,7 @@ mod windows;
 #[cfg(test)]
 mod tests;
 
+pub use error::Error;
 pub use factory::{Remote, take_all_back};
 pub use leftovers::Leftovers;
 pub use lock::{LOCK_TIME, operator};

@@ -11,6 +11,7 @@ use sessions::Answer;
 
 use crate::cluster::Cluster;
 use crate::environment::Request;
+use crate::error::Error;
 
 /// The time after its last renewal at which a lock expires.
 pub const LOCK_TIME: Duration = Duration::from_secs(300);
@@ -65,17 +66,17 @@ impl Cluster {
         let mut problems = Vec::new();
         // If two operators ask at the same moment, one or both are refused.
         for (alias, answer) in self.ask_present(Request::Lock(&holder)) {
-            match answer.map(Answer::done) {
-                Ok(Ok(other)) if other.trim() != holder => {
+            match answer.and_then(Error::check) {
+                Ok(other) if other.trim() != holder => {
                     self.unlock();
                     return Err(format!("{}; {REMEDY}", held_by(other.trim())));
                 }
-                Ok(Err(why)) | Err(why) => {
+                Err(why) => {
                     problems.push(format!(
                         "{alias} is not locked against other operators: {why}"
                     ));
                 }
-                Ok(Ok(_)) => {}
+                Ok(_) => {}
             }
         }
         Ok(problems)
@@ -94,7 +95,7 @@ impl Cluster {
     }
 
     /// Sends a request at once to all nodes that are not away, and returns their answers.
-    fn ask_present(&mut self, request: Request<'_>) -> Vec<(String, Result<Answer, String>)> {
+    fn ask_present(&mut self, request: Request<'_>) -> Vec<(String, Result<Answer, Error>)> {
         let nodes = Vec::from_iter(&self.aliases() - &self.away);
         self.ask_each(nodes, request, ANSWER_MAX)
     }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use crate::states::{AdapterState, NodeStatus, ReplicaHealth, State};
+
 /// The number of the last record in the System log, and in the cluster's operational log.
 pub type Records = [u64; 2];
 
@@ -74,11 +76,11 @@ pub(crate) struct Look {
     /// The name of the core group. This field and the next are only read for a lab's scenario.
     pub(crate) core: String,
     /// The adapters, each named after its network.
-    pub(crate) adapters: Vec<Held>,
+    pub(crate) adapters: Vec<Held<AdapterState>>,
     /// The addresses in no network of their role's owner; only read if an address has failed.
     pub(crate) foreign_addresses: Vec<String>,
     /// The replicas on this node, each named after its group; `by` has its role in SQL Server.
-    pub(crate) replicas: Vec<Held>,
+    pub(crate) replicas: Vec<Held<ReplicaHealth>>,
     /// The error of a SQL Server on this node that could not be asked for its replicas.
     pub(crate) sql_error: String,
     /// The availability groups that the operator's login on this node may not alter.
@@ -98,17 +100,16 @@ pub(crate) struct Look {
     pub(crate) clones: Vec<String>,
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) id: u32,
-    /// `Up` or `Paused` for a member; any other value means that it is not one.
-    pub(crate) state: String,
+    pub(crate) state: NodeStatus,
 }
 
 impl Node {
     pub(crate) fn is_member(&self) -> bool {
-        matches!(self.state.as_str(), "Up" | "Paused")
+        self.state.is_member()
     }
 }
 
@@ -119,13 +120,12 @@ pub(crate) struct Count {
     pub(crate) total: u32,
 }
 
-/// A group or a resource. `by` names the group's owner node, or the resource's group. States have
-/// their Windows names.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-pub(crate) struct Held {
+/// A group or a resource. `by` names the group's owner node, or the resource's group.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub(crate) struct Held<S = State> {
     pub(crate) name: String,
     pub(crate) by: String,
-    pub(crate) state: String,
+    pub(crate) state: S,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -181,17 +181,17 @@ impl Look {
     pub(crate) fn quarantined(&self) -> impl Iterator<Item = &String> {
         self.nodes
             .iter()
-            .filter(|it| it.state == "Quarantined")
+            .filter(|it| it.state == NodeStatus::Quarantined)
             .map(|it| &it.name)
     }
 
-    /// Returns the state of a node, or an empty text if it is not listed.
-    pub(crate) fn state_of(&self, node: &str) -> &str {
+    /// Returns the state of a node; one that is not listed is down.
+    pub(crate) fn state_of(&self, node: &str) -> NodeStatus {
         let listed = self
             .nodes
             .iter()
             .find(|it| it.name.eq_ignore_ascii_case(node));
-        listed.map_or("", |it| &it.state)
+        listed.map_or(NodeStatus::Down, |it| it.state.clone())
     }
 
     /// Sorts the groups by name, as [`Self::group`] needs them.
@@ -224,18 +224,16 @@ impl Look {
         let failed = self
             .resources
             .iter()
-            .filter(|it| it.state == "Failed" && is_foreign(it));
+            .filter(|it| it.state == State::Failed && is_foreign(it));
         for role in Vec::from_iter(failed.map(|it| it.by.clone())) {
             let own = self.resources.iter_mut().filter(|it| it.by == role);
             let (foreign, others): (Vec<_>, Vec<_>) = own.partition(|it| is_foreign(it));
-            if others.is_empty() || others.iter().any(|it| it.state != "Online") {
+            if others.is_empty() || others.iter().any(|it| it.state != State::Online) {
                 continue;
             }
-            foreign
-                .into_iter()
-                .for_each(|it| "Offline".clone_into(&mut it.state));
+            foreign.into_iter().for_each(|it| it.state = State::Offline);
             let groups = self.groups.iter_mut().filter(|it| it.name == role);
-            groups.for_each(|it| "Online".clone_into(&mut it.state));
+            groups.for_each(|it| it.state = State::Online);
         }
     }
 
@@ -265,7 +263,8 @@ mod tests {
                 "foreign_addresses": ["far"],
             });
             let look = Windows.look(&status.to_string()).unwrap();
-            assert_eq!([&look.groups[0].state, &look.resources[0].state], expected);
+            let states = [&look.groups[0].state, &look.resources[0].state];
+            assert_eq!(states.map(ToString::to_string), expected);
         }
     }
 }

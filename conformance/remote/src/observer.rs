@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use base::{GroupState, NodeId, NodeState, QuorumModel, ResourceId, ResourceState};
+use base::{NodeId, NodeState, QuorumModel, ResourceId, ResourceState};
 use conformance::{
     GroupSeen, NodeSeen, Observation, ResourceSeen, Service, Sign, Votes, WitnessSeen, WitnessState,
 };
@@ -11,6 +11,7 @@ use conformance::{
 use crate::cluster::Looks;
 use crate::look::{Count, Held, Look, Program, Records};
 use crate::operation::Own;
+use crate::states::{NodeStatus, State};
 use crate::survey::Survey;
 
 /// How many logged errors the report of a case quotes.
@@ -93,9 +94,11 @@ impl Observer {
     /// run.
     fn forget_states(&mut self) {
         let told = &mut self.told;
-        told.resources.iter_mut().for_each(|it| it.state.clear());
+        told.resources
+            .iter_mut()
+            .for_each(|it| it.state = State::Offline);
         for held in told.groups.iter_mut().chain(&mut told.witness) {
-            (held.by, held.state) = Default::default();
+            (held.by, held.state) = (String::new(), State::Offline);
         }
     }
 
@@ -134,7 +137,7 @@ impl Observer {
             };
             let now = GroupSeen {
                 owner: self.in_cases(&group.by),
-                state: group_state(&group.state),
+                state: group.state.of_group(),
                 resources: self.resources(&group),
             };
             if before.get(name).is_some_and(|it| it.owner != now.owner) {
@@ -159,10 +162,10 @@ impl Observer {
                 .filter(|(_, it)| it.resource == resource.name);
             let seen = ResourceSeen {
                 id: number(&mut self.numbered, &resource.name),
-                state: resource_state(&resource.state),
+                state: resource.state.of_resource(),
                 running_on: running
                     .map(|(node, _)| node.clone())
-                    .chain(host.clone().filter(|_| resource.state == "Online"))
+                    .chain(host.clone().filter(|_| resource.state == State::Online))
                     .collect(),
                 share_flags: None,
             };
@@ -178,7 +181,7 @@ impl Observer {
 
     fn node(&self, id: NodeId, look: &Look) -> NodeSeen {
         let (service, state) = match look.member() {
-            Some(node) if node.state == "Paused" => (Service::Running, NodeState::Paused),
+            Some(node) if node.state == NodeStatus::Paused => (Service::Running, NodeState::Paused),
             Some(_) => (Service::Running, NodeState::Up),
             None if look.service => (Service::Running, NodeState::Joining),
             None => (Service::Stopped, NodeState::Down),
@@ -225,7 +228,7 @@ impl Observer {
     }
 
     fn witness(&self, witness: &Held) -> WitnessSeen {
-        let state = match resource_state(&witness.state) {
+        let state = match witness.state.of_resource() {
             ResourceState::Online => WitnessState::Online,
             ResourceState::Failed => WitnessState::Failed,
             _ => WitnessState::Offline,
@@ -255,24 +258,4 @@ fn number(numbered: &mut Vec<String>, resource: &str) -> ResourceId {
             numbered.len() - 1
         });
     ResourceId(place.try_into().unwrap_or_default())
-}
-
-pub(crate) fn group_state(word: &str) -> GroupState {
-    match word {
-        "Online" => GroupState::Online,
-        "Failed" => GroupState::Failed,
-        "PartialOnline" => GroupState::PartialOnline,
-        "Pending" => GroupState::Pending,
-        _ => GroupState::Offline,
-    }
-}
-
-pub(crate) fn resource_state(word: &str) -> ResourceState {
-    match word {
-        "Online" => ResourceState::Online,
-        "Failed" => ResourceState::Failed,
-        "OnlinePending" | "Pending" => ResourceState::OnlinePending,
-        "OfflinePending" => ResourceState::OfflinePending,
-        _ => ResourceState::Offline,
-    }
 }

@@ -12,6 +12,7 @@ use base::Timestamp;
 
 use crate::cluster::{Cluster, Looks};
 use crate::environment::{Channel, Request};
+use crate::error::Error;
 use crate::look::{Logged, Look, Records};
 
 /// The least pause between two polls of a node.
@@ -28,7 +29,7 @@ const OVERDUE: Duration = Duration::from_secs(5);
 pub(crate) struct Report {
     pub(crate) began: Timestamp,
     ended: Timestamp,
-    pub(crate) look: Result<Look, String>,
+    pub(crate) look: Result<Look, Error>,
 }
 
 impl Report {
@@ -104,7 +105,7 @@ impl Polls {
     }
 
     /// Ends a node's poll with this result.
-    pub(crate) fn note(&mut self, alias: &str, look: Result<Look, String>, ended: Timestamp) {
+    pub(crate) fn note(&mut self, alias: &str, look: Result<Look, Error>, ended: Timestamp) {
         let began = self.asked.remove(alias).unwrap_or(ended);
         self.reports
             .insert(alias.to_owned(), Report { began, ended, look });

@@ -6,6 +6,7 @@ use sessions::Finding;
 
 use crate::cluster::Cluster;
 use crate::look::Look;
+use crate::states::ReplicaHealth;
 use crate::survey::Survey;
 
 /// The advice for a log-on that SQL Server refuses something.
@@ -80,6 +81,6 @@ impl Look {
     /// Returns whether this node has a replica of a role that is ready to take over.
     pub(crate) fn is_synchronized(&self, role: &str) -> bool {
         let mut replicas = self.replicas.iter();
-        replicas.any(|it| it.name == role && it.state == "Synchronized")
+        replicas.any(|it| it.name == role && it.state == ReplicaHealth::Synchronized)
     }
 }

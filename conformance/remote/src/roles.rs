@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::look::Held;
 use crate::operation::Member;
+use crate::states::State;
 
 /// The way in which a role is moved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,8 +50,8 @@ pub struct Placement {
     pub role: String,
     /// The name of its owner.
     pub owner: String,
-    /// Its state, by the name that Windows has for it.
-    pub state: String,
+    /// Its state.
+    pub state: State,
 }
 
 impl Placement {

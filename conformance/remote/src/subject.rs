@@ -287,7 +287,7 @@ impl Real {
             self.distrust(&format!("{node} {QUARANTINED}"));
         }
         if let Err(why) = self.faults.watch(cluster, &looks) {
-            self.distrust(&why);
+            self.distrust(&why.to_string());
         }
         self.looks = looks;
     }
@@ -344,7 +344,8 @@ impl Subject for Real {
         guarded.take_back().map_err(broken)?;
         let booted = self.faults.after_rollback(&mut guarded.cluster);
         let doubt = self.doubt.take().map_or(Ok(()), Err);
-        doubt.and(stood).and(booted).map_err(broken)
+        doubt.map_err(broken)?;
+        stood.and(booted).map_err(broken)
     }
 
     fn damage(&mut self) -> Option<String> {

@@ -9,10 +9,12 @@ use serde_json::{Value, json};
 use sessions::{Finding, advice, connect_timeout, transcript};
 
 use crate::cluster::Cluster;
+use crate::error::Error;
 use crate::journal::{self, Journal};
 use crate::lock;
 use crate::look::{Look, Node, Records, Setup};
 use crate::operation::{Member, Own};
+use crate::states::{NodeStatus, State};
 
 /// The advice for a witness that is not online.
 pub(crate) const WITNESS_REMEDY: &str =
@@ -104,7 +106,9 @@ fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>)
     let (mut findings, mut told) = (Vec::new(), Vec::new());
     for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
-        let node = answers.and_then(|(look, setup)| Told::of(alias, look, setup));
+        let node = answers
+            .map_err(String::from)
+            .and_then(|(look, setup)| Told::of(alias, look, setup));
         let missing = node.map(|it| told.push(it)).err();
         let why = missing.as_deref().unwrap_or_default();
         let remedy = advice(cluster.file.kind, cluster.file.transport, why);
@@ -138,7 +142,7 @@ struct Told {
 }
 
 impl Told {
-    fn of(alias: String, look: Look, setup: Result<Setup, String>) -> Result<Self, String> {
+    fn of(alias: String, look: Look, setup: Result<Setup, Error>) -> Result<Self, String> {
         let none = || {
             format!("{} is not a member. {}", look.host, look.why)
                 .trim()
@@ -257,7 +261,9 @@ impl Survey {
         let down = listed(
             "not so",
             nodes()
-                .filter(|it| it.state != "Up" && !(it.is_member() && paused == Paused::Accepted))
+                .filter(|it| {
+                    it.state != NodeStatus::Up && !(it.is_member() && paused == Paused::Accepted)
+                })
                 .map(|it| &it.name),
         );
         let mixed = self
@@ -350,7 +356,7 @@ impl Survey {
 
     fn witness_health(&self) -> Option<Finding> {
         let it = self.look.witness.as_ref()?;
-        let missing = (it.state != "Online").then(|| format!("{} is {}", it.name, it.state));
+        let missing = (it.state != State::Online).then(|| format!("{} is {}", it.name, it.state));
         Some(Finding::new(
             "a witness that is online",
             missing,
@@ -380,7 +386,11 @@ impl Survey {
 
     /// Returns the roles and the storage that are online.
     fn online(&self) -> impl Iterator<Item = &String> {
-        let roles = self.look.groups.iter().filter(|it| it.state == "Online");
+        let roles = self
+            .look
+            .groups
+            .iter()
+            .filter(|it| it.state == State::Online);
         roles.map(|it| &it.name).chain(&self.setup.storage)
     }
 }

@@ -211,7 +211,7 @@ fn what_has_not_recovered_after_a_rollback_is_named() {
     let online = |name: &str| Held {
         name: name.into(),
         by: "SRV1".into(),
-        state: "Online".into(),
+        state: crate::states::State::Online,
     };
     let mut before = two_nodes(&ALL);
     before.look.witness = Some(online("Witness"));
@@ -223,7 +223,7 @@ fn what_has_not_recovered_after_a_rollback_is_named() {
         after.damage(&before).unwrap_or_default()
     };
     assert_eq!(after(|it| it.look.groups[0].by = "SRV2".into()), "");
-    assert!(after(|it| it.look.groups[0].state = "Failed".into()).contains("payroll"));
+    assert!(after(|it| it.look.groups[0].state = crate::states::State::Failed).contains("payroll"));
     assert!(after(|it| it.setup.storage.clear()).contains("Volume1"));
     assert!(after(|it| it.look.witness = Some(Held::default())).contains("witness"));
     assert!(after(|it| it.setup.broken_interfaces.push("NIC2".into())).contains("NIC2"));

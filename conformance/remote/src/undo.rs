@@ -16,6 +16,7 @@ use sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
 use crate::environment::Environment;
+use crate::error::Error;
 use crate::guard;
 use crate::journal::Journal;
 use crate::look::Look;
@@ -66,7 +67,7 @@ impl Guarded {
         &mut self,
         batch: &[RemoteOperation],
         members: &[Member],
-    ) -> Result<Answer, String> {
+    ) -> Result<Answer, Error> {
         self.enter(batch, members, |it| it.run_all(batch))?
             .unwrap_or_else(Ok)
     }
@@ -78,10 +79,10 @@ impl Guarded {
         batch: &[RemoteOperation],
         members: &[Member],
         act: impl FnOnce(&mut Cluster) -> T,
-    ) -> Result<Result<T, Answer>, String> {
+    ) -> Result<Result<T, Answer>, Error> {
         let mut undo = Vec::new();
         for operation in batch {
-            guard::admit(operation, &self.cluster.file)?;
+            guard::admit(operation, &self.cluster.file).map_err(Error::Hindered)?;
             let read = operation.overwrites().cloned().map(RemoteOperation::Read);
             let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
                 // A value that cannot be read could not be restored, so do not change it.
@@ -111,7 +112,9 @@ impl Guarded {
         let (mut problems, mut others) = (Vec::new(), Vec::new());
         for it in &owed {
             match it {
-                RemoteOperation::Manual(it) => problems.extend(self.undo_manually(it).err()),
+                RemoteOperation::Manual(it) => {
+                    problems.extend(self.undo_manually(it).err().map(String::from))
+                }
                 RemoteOperation::Role(..) | RemoteOperation::Left(_) => {}
                 _ => others.push(it.clone()),
             }
@@ -140,20 +143,20 @@ impl Guarded {
     }
 
     /// Returns the entries of the ledger.
-    pub(crate) fn owed(&self) -> Result<Vec<RemoteOperation>, String> {
+    pub(crate) fn owed(&self) -> Result<Vec<RemoteOperation>, Error> {
         self.journal.owed().map_err(|why| self.of_ledger(&why))
     }
 
     /// Runs the user's own undo, and takes it off the ledger.
-    fn undo_manually(&mut self, undo: &Manual) -> Result<(), String> {
+    fn undo_manually(&mut self, undo: &Manual) -> Result<(), Error> {
         self.cluster
-            .run(&RemoteOperation::Manual(undo.clone()), None)?
-            .done()?;
+            .run(&RemoteOperation::Manual(undo.clone()), None)
+            .and_then(Error::check)?;
         self.owe(&[RemoteOperation::Undone(undo.clone())])
     }
 
     /// Adds entries to the ledger.
-    pub(crate) fn owe(&mut self, undo: &[RemoteOperation]) -> Result<(), String> {
+    pub(crate) fn owe(&mut self, undo: &[RemoteOperation]) -> Result<(), Error> {
         if undo.is_empty() {
             return Ok(());
         }
@@ -206,7 +209,7 @@ impl Guarded {
             .into_iter()
             .filter(|it| !roles.is_empty() && !left.contains(it) && *it != RemoteOperation::Unpin);
         let done = Vec::from_iter(done.map(|it| RemoteOperation::Done(Box::new(it))));
-        why.or(self.owe(&done).err())
+        why.or(self.owe(&done).err().map(String::from))
     }
 
     /// Tries to end a partition before nodes are polled, because a poll may block for as long as
@@ -279,12 +282,12 @@ impl Guarded {
     }
 
     fn succeeds(&mut self, operation: &RemoteOperation, why: &mut Option<String>) -> bool {
-        let done = self.cluster.run(operation, None).and_then(Answer::done);
-        done.map_err(|failure| *why = Some(failure)).is_ok()
+        let done = self.cluster.run(operation, None).and_then(Error::check);
+        done.map_err(|failure| *why = Some(failure.into())).is_ok()
     }
 
-    fn of_ledger(&self, why: &std::io::Error) -> String {
-        format!("{}: {why}", self.journal.path.display())
+    fn of_ledger(&self, why: &std::io::Error) -> Error {
+        Error::Hindered(format!("{}: {why}", self.journal.path.display()))
     }
 }
 

@@ -12,6 +12,7 @@ use base::Timestamp;
 use file::ClusterKind;
 
 use crate::cluster::{Cluster, Looks};
+use crate::error::Error;
 use crate::operation::{Member, Own, RemoteOperation, Turn, Verify, batches};
 use crate::survey::Survey;
 
@@ -62,13 +63,15 @@ impl Faults {
         cluster: &mut Cluster,
         survey: &Survey,
         batch: &[RemoteOperation],
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         for operation in batch {
             let is_fault =
                 operation.disturbs() || matches!(operation, RemoteOperation::Expire { .. });
             let finding = survey.for_fault(operation.needs()).filter(|_| is_fault);
             if let Some(complaint) = finding.and_then(|it| it.complaint()) {
-                return Err(format!("the fault was not injected: it {complaint}"));
+                return Err(Error::Hindered(format!(
+                    "the fault was not injected: it {complaint}"
+                )));
             }
             if let RemoteOperation::Node(node, Turn::PowerOff | Turn::Reboot) = operation {
                 self.note_boot(cluster, node)?;
@@ -82,7 +85,7 @@ impl Faults {
         &mut self,
         cluster: &mut Cluster,
         batch: &[RemoteOperation],
-    ) -> Result<Option<Timestamp>, String> {
+    ) -> Result<Option<Timestamp>, Error> {
         let mut off = Vec::new();
         for operation in batch {
             match operation.clone() {
@@ -114,7 +117,7 @@ impl Faults {
         cluster: &mut Cluster,
         batch: &[RemoteOperation],
         is_timed: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         let (lifetime, now) = (cluster.file.partition_timeout / 2, cluster.clock.now());
         self.check_rules(cluster, |rule| {
             let ends = |it: &RemoteOperation| match it {
@@ -127,7 +130,7 @@ impl Faults {
     }
 
     /// Checks a poll's results against the active faults, and verifies new rules.
-    pub(crate) fn watch(&mut self, cluster: &mut Cluster, looks: &Looks) -> Result<(), String> {
+    pub(crate) fn watch(&mut self, cluster: &mut Cluster, looks: &Looks) -> Result<(), Error> {
         self.booting = None;
         let now = cluster.clock.now();
         for (alias, look) in looks {
@@ -139,11 +142,17 @@ impl Faults {
                 (Ok(_), _) if self.off.contains(alias) => return Err(still_on(alias)),
                 (Ok(look), _) => self.watch_service(alias, look.service, cluster),
                 (Err(why), Some(it)) if now.since(*it) > cluster.file.boot_timeout => {
-                    return Err(format!("{alias} is not back within `boot-timeout`: {why}"));
+                    return Err(Error::Hindered(format!(
+                        "{alias} is not back within `boot-timeout`: {why}"
+                    )));
                 }
                 (Err(_), Some(_)) => self.booting = Some(alias.clone()),
                 (Err(_), None) if self.off.contains(alias) => {}
-                (Err(why), None) => return Err(format!("{alias} could not be watched: {why}")),
+                (Err(why), None) => {
+                    return Err(Error::Hindered(format!(
+                        "{alias} could not be watched: {why}"
+                    )));
+                }
             }
         }
         self.check_rules(cluster, |it| {
@@ -152,14 +161,14 @@ impl Faults {
     }
 
     /// Checks that the rules are still in effect when the case ends.
-    pub(crate) fn before_rollback(&mut self, cluster: &mut Cluster) -> Result<(), String> {
+    pub(crate) fn before_rollback(&mut self, cluster: &mut Cluster) -> Result<(), Error> {
         let checked = self.check_rules(cluster, |_| true);
         self.rules.clear();
         checked
     }
 
     /// Checks that the nodes which lost their power, or were restarted, have booted.
-    pub(crate) fn after_rollback(&mut self, cluster: &mut Cluster) -> Result<(), String> {
+    pub(crate) fn after_rollback(&mut self, cluster: &mut Cluster) -> Result<(), Error> {
         let mut boots = std::mem::take(&mut self.boots).into_values();
         boots.try_for_each(|(node, before)| has_booted(&node, &before, &boot(cluster, &node)?))
     }
@@ -198,7 +207,7 @@ impl Faults {
         }
     }
 
-    fn note_boot(&mut self, cluster: &mut Cluster, node: &Member) -> Result<(), String> {
+    fn note_boot(&mut self, cluster: &mut Cluster, node: &Member) -> Result<(), Error> {
         if cluster.away.contains(&node.alias) {
             return Ok(());
         }
@@ -227,7 +236,7 @@ impl Faults {
         &mut self,
         cluster: &mut Cluster,
         due: impl Fn(&Rule) -> bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         let mut checks = Vec::new();
         for rule in self.rules.iter_mut().filter(|it| due(it)) {
             if !cluster.away.contains(&rule.node.alias) {
@@ -238,7 +247,7 @@ impl Faults {
         }
         let mut batches = batches(&checks, 1).into_iter();
         let checked = batches.try_for_each(|it| cluster.run_all(&it).map(drop));
-        checked.map_err(|why| format!("the partition was not in effect: {why}"))
+        checked.map_err(|why| Error::Hindered(format!("the partition was not in effect: {why}")))
     }
 }
 
@@ -253,7 +262,7 @@ impl Rule {
 fn await_silence(
     cluster: &mut Cluster,
     mut nodes: Vec<Member>,
-) -> Result<Option<Timestamp>, String> {
+) -> Result<Option<Timestamp>, Error> {
     let (began, mut answered) = (cluster.clock.now(), None);
     loop {
         nodes = cluster.answering(nodes);
@@ -268,22 +277,25 @@ fn await_silence(
     }
 }
 
-fn still_on(alias: &str) -> String {
-    format!("the power-off hook had no effect: {alias} still answers")
+fn still_on(alias: &str) -> Error {
+    Error::Hindered(format!(
+        "the power-off hook had no effect: {alias} still answers"
+    ))
 }
 
-fn boot(cluster: &mut Cluster, node: &Member) -> Result<String, String> {
+fn boot(cluster: &mut Cluster, node: &Member) -> Result<String, Error> {
     cluster
-        .run_all(&[RemoteOperation::Verify(node.clone(), Verify::Boot)])?
-        .done()
+        .run_all(&[RemoteOperation::Verify(node.clone(), Verify::Boot)])
+        .and_then(Error::check)
+        .map_err(|why| Error::Hindered(why.into()))
 }
 
-fn has_booted(node: &Member, before: &str, now: &str) -> Result<(), String> {
+fn has_booted(node: &Member, before: &str, now: &str) -> Result<(), Error> {
     match before == now {
-        true => Err(format!(
+        true => Err(Error::Hindered(format!(
             "the restart or power-off had no effect: {} has not booted since",
             node.alias
-        )),
+        ))),
         false => Ok(()),
     }
 }

@@ -1,7 +1,8 @@
 //! Single polls for all of the user's objects, before and after a failover test.
 
-use super::{Cluster, Looks, NO_MEMBER, QUICK_MAX};
+use super::{Cluster, Looks, QUICK_MAX, no_member};
 use crate::environment::Request;
+use crate::error::Error;
 use crate::look::{Look, Records};
 use crate::polls::POLL_MAX;
 
@@ -10,14 +11,14 @@ const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
 
 impl Cluster {
     /// Polls the speaker.
-    pub(crate) fn roles(&mut self) -> Result<Look, String> {
-        let alias = self.speaker.clone().ok_or(NO_MEMBER)?;
+    pub(crate) fn roles(&mut self) -> Result<Look, Error> {
+        let alias = self.speaker.clone().ok_or_else(no_member)?;
         let mut looks = self.roles_of(vec![alias], false).into_values();
-        looks.next().ok_or(NO_MEMBER)?
+        looks.next().ok_or_else(no_member)?
     }
 
     /// Polls any member, and outlasts a short loss of contact.
-    pub(crate) fn roles_of_any(&mut self) -> Result<Look, String> {
+    pub(crate) fn roles_of_any(&mut self) -> Result<Look, Error> {
         let end = self.clock.now() + POLL_MAX;
         loop {
             match self.roles() {
@@ -37,9 +38,9 @@ impl Cluster {
             holder: holder.as_deref(),
         };
         let answers = self.ask_each(nodes, request, POLL_MAX);
-        let read = |answer: Result<_, String>| {
+        let read = |answer: Result<_, Error>| {
             let look = Some(self.read_look(answer?)?).filter(|it| it.member().is_some());
-            look.ok_or_else(|| NO_MEMBER.to_owned())
+            look.ok_or_else(no_member)
         };
         answers
             .into_iter()

@@ -5,9 +5,15 @@
 
 use super::status::Element;
 use crate::look::{Held, Look};
+use crate::states::State;
 
 /// The states of an instance, from the one that says least about its role.
-const STATES: [&str; 4] = ["Offline", "Failed", "OnlinePending", "Online"];
+const STATES: [State; 4] = [
+    State::Offline,
+    State::Failed,
+    State::OnlinePending,
+    State::Online,
+];
 
 /// Adds a clone or bundle to a report; `inner` has the elements inside it.
 pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
@@ -16,15 +22,15 @@ pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
     for it in inner {
         if it.path.ends_with("/resource") {
             let (id, state) = (primitive(&it.text("id")).to_owned(), state(it));
-            is_promoted = state == "Online";
-            let rank = |state: &str| STATES.iter().position(|it| *it == state);
+            is_promoted = state == State::Online;
+            let rank = |state: &State| STATES.iter().position(|it| it == state);
             match resources.iter_mut().find(|it| it.name == id) {
-                Some(known) if rank(&known.state) >= rank(state) => {}
-                Some(known) => state.clone_into(&mut known.state),
+                Some(known) if rank(&known.state) >= rank(&state) => {}
+                Some(known) => known.state = state,
                 None => resources.push(Held {
                     name: id,
                     by: name.clone(),
-                    state: state.to_owned(),
+                    state,
                 }),
             }
         } else if is_promoted && it.path.ends_with("/node") && !owners.contains(&it.text("name")) {
@@ -41,7 +47,7 @@ pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
     look.groups.push(Held {
         name,
         by: owners.pop().unwrap_or_default(),
-        ..Held::default()
+        state: State::Offline,
     });
 }
 
@@ -51,11 +57,11 @@ pub(super) fn primitive(instance: &str) -> &str {
 }
 
 /// Before 2.1, Pacemaker calls a promoted instance `Master`.
-fn state(instance: &Element) -> &'static str {
+fn state(instance: &Element) -> State {
     match instance.text("role").as_str() {
-        _ if instance.is("failed") => "Failed",
-        "Promoted" | "Master" => "Online",
-        "Promoting" | "Demoting" | "Starting" | "Stopping" => "OnlinePending",
-        _ => "Offline",
+        _ if instance.is("failed") => State::Failed,
+        "Promoted" | "Master" => State::Online,
+        "Promoting" | "Demoting" | "Starting" | "Stopping" => State::OnlinePending,
+        _ => State::Offline,
     }
 }

@@ -231,7 +231,11 @@ mod tests {
             instance("ping", "Started", "p1"),
         );
         let look = Pacemaker.look(&status).unwrap();
-        let groups = Vec::from_iter(look.groups.iter().map(|it| [&it.name, &it.state, &it.by]));
+        let groups = Vec::from_iter(
+            look.groups
+                .iter()
+                .map(|it| [it.name.clone(), it.state.to_string(), it.by.clone()]),
+        );
         assert_eq!(
             groups,
             [["db-clone", "Online", "p2"], ["ping-clone", "Offline", ""]]

@@ -9,7 +9,7 @@ use quick_xml::events::{BytesStart, Event};
 
 use super::{clones, hindrances};
 use crate::look::{Adapter, Failure, Held, Look, Node, Program, Setup};
-use crate::observer::resource_state;
+use crate::states::{NodeStatus, State};
 
 pub(super) fn setup(text: &str) -> Result<Setup, String> {
     let elements = elements(text)?;
@@ -93,15 +93,19 @@ pub(super) fn look(text: &str) -> Result<Look, String> {
         take(&mut look, it);
     }
     look.hindrances = hindrances::all(&elements);
-    for resource in look.resources.iter_mut().filter(|it| it.state == "Offline") {
+    for resource in look
+        .resources
+        .iter_mut()
+        .filter(|it| it.state == State::Offline)
+    {
         if has_failed(&elements, &resource.name) {
-            "Failed".clone_into(&mut resource.state);
+            resource.state = State::Failed;
         }
     }
     for group in &mut look.groups {
         let own = look.resources.iter().filter(|it| it.by == group.name);
-        let state = GroupState::derive(own.map(|it| resource_state(&it.state)));
-        group.state = state.to_string().replace(' ', "");
+        let state = GroupState::derive(own.map(|it| it.state.of_resource()));
+        group.state = state.into();
     }
     Ok(look)
 }
@@ -137,7 +141,8 @@ fn take(look: &mut Look, it: &Element) {
         "resources/group" | "resources/resource" => {
             look.groups.push(Held {
                 name: it.text("id"),
-                ..Held::default()
+                by: String::new(),
+                state: State::Offline,
             });
             if it.path.ends_with("/resource") {
                 look.resources
@@ -177,29 +182,29 @@ fn failure(it: &Element) -> Option<Failure> {
 fn node(it: &Element) -> Node {
     let is_member = it.is("online") && !it.is("pending") && !it.is("unclean");
     let state = match (is_member, it.is("standby")) {
-        (false, _) => "Down",
-        (true, true) => "Paused",
-        (true, false) => "Up",
+        (false, _) => NodeStatus::Down,
+        (true, true) => NodeStatus::Paused,
+        (true, false) => NodeStatus::Up,
     };
     Node {
         name: it.text("name"),
         id: it.number("id"),
-        state: state.to_owned(),
+        state,
     }
 }
 
 fn resource(it: &Element, group: &Held) -> Held {
     let state = match it.text("role").as_str() {
-        _ if it.is("failed") => "Failed",
-        "Started" => "Online",
-        "Starting" => "OnlinePending",
-        "Stopping" => "OfflinePending",
-        _ => "Offline",
+        _ if it.is("failed") => State::Failed,
+        "Started" => State::Online,
+        "Starting" => State::OnlinePending,
+        "Stopping" => State::OfflinePending,
+        _ => State::Offline,
     };
     Held {
         name: it.text("id"),
         by: group.name.clone(),
-        state: state.to_owned(),
+        state,
     }
 }
 

@@ -11,9 +11,9 @@ use play::CORE_GROUP;
 
 use super::{Connection, Owners};
 use crate::look::{Held, Look};
-use crate::observer::group_state;
 use crate::operation::{Member, RemoteOperation};
 use crate::roles::{Role, RoleCommand, RoleKind};
+use crate::states::{NodeStatus, State};
 use crate::survey::Survey;
 
 /// A lab whose objects were all found in a real cluster.
@@ -181,13 +181,17 @@ impl Binding {
     #[must_use]
     pub fn was_offline(&self, role: GroupId) -> bool {
         self.group(&self.found, role)
-            .is_some_and(|it| it.state == "Offline")
+            .is_some_and(|it| it.state == State::Offline)
     }
 
     /// Returns the nodes that were found paused.
     #[must_use]
     pub fn paused(&self) -> NodeSet {
-        let paused = self.found.nodes.iter().filter(|it| it.state == "Paused");
+        let paused = self
+            .found
+            .nodes
+            .iter()
+            .filter(|it| it.state == NodeStatus::Paused);
         paused.filter_map(|it| self.node(&it.name)).collect()
     }
 
@@ -231,7 +235,7 @@ impl Binding {
             .look
             .groups
             .iter()
-            .filter(|it| it.state != "Offline");
+            .filter(|it| it.state != State::Offline);
         running
             .filter(|it| self.roles.values().all(|role| role.name != it.name))
             .map(|it| it.name.clone())
@@ -288,14 +292,12 @@ impl Binding {
         self.is_service(role)
             && self
                 .group(&self.found, role)
-                .is_some_and(|it| it.state.ends_with("Online"))
+                .is_some_and(|it| it.state.runs())
     }
 
     /// Returns whether a role in this state is up. Partly online is enough if it was found so.
     pub(super) fn is_up(&self, role: GroupId, state: GroupState) -> bool {
-        let found = self
-            .group(&self.found, role)
-            .map(|it| group_state(&it.state));
+        let found = self.group(&self.found, role).map(|it| it.state.of_group());
         state == GroupState::Online || (state == GroupState::PartialOnline && found == Some(state))
     }
 
@@ -351,13 +353,15 @@ impl Binding {
                     .iter()
                     .filter(|it| it.by == role.name && self.is_service(*id))
             };
-            let [online, offline] = ["Online", "Offline"].map(|state| {
+            let [online, offline] = [State::Online, State::Offline].map(|state| {
                 own()
-                    .filter(|it| it.state == state && (state == "Online" || started.contains(id)))
+                    .filter(|it| {
+                        it.state == state && (state == State::Online || started.contains(id))
+                    })
                     .map(|it| it.name.clone())
                     .collect()
             });
-            (found.state != "Failed").then(|| {
+            (found.state != State::Failed).then(|| {
                 RemoteOperation::Role(
                     role.clone(),
                     RoleCommand::Restore {

@@ -6,6 +6,7 @@ use play::claims::{Mismatch, Observed, Truth};
 
 use super::RealTarget;
 use crate::look::{Held, Look};
+use crate::states::{AdapterState, NodeStatus, State};
 
 /// An effect of a job.
 #[derive(Debug, Clone)]
@@ -94,7 +95,11 @@ impl RealTarget<'_> {
             }
             Effect::Failure(id, resource) => self.has_failed(*id, resource, since),
             Effect::Paused(nodes, is_paused) => {
-                let state = if *is_paused { "Paused" } else { "Up" };
+                let state = if *is_paused {
+                    NodeStatus::Paused
+                } else {
+                    NodeStatus::Up
+                };
                 let right = look
                     .nodes
                     .iter()
@@ -123,11 +128,15 @@ impl RealTarget<'_> {
             ),
             Effect::Unplugged(nodes, networks) => unless(
                 nodes.difference(members).is_empty()
-                    && self.adapters(*nodes, networks).all(|it| it.state == "Up"),
+                    && self
+                        .adapters(*nodes, networks)
+                        .all(|it| it.state == AdapterState::Up),
                 || "the adapter is still up".to_owned(),
             ),
             Effect::WitnessLost => unless(
-                look.witness.as_ref().is_some_and(|it| it.state == "Online"),
+                look.witness
+                    .as_ref()
+                    .is_some_and(|it| it.state == State::Online),
                 || "the witness is still online".to_owned(),
             ),
             Effect::Over(effect) => match self.shows(effect, since) {
@@ -181,15 +190,15 @@ impl RealTarget<'_> {
             .binding
             .node(&it.by)
             .is_some_and(|it| nodes.contains(it));
-        let has_failed = it.state == "Failed"
+        let has_failed = it.state == State::Failed
             || look
                 .resources
                 .iter()
-                .any(|own| own.by == it.name && own.state == "Failed");
+                .any(|own| own.by == it.name && own.state == State::Failed);
         // A role that ran before has not arrived while it is still starting, or has stopped.
         let is_down = self.binding.was_serving(id)
             && !self.progress.stopped.contains(&id)
-            && !it.state.ends_with("Online");
+            && !it.state.runs();
         unless(!is_there || has_failed || is_down, || {
             format!(
                 "{} did not come online on {}; it is {} on {}",
@@ -208,9 +217,10 @@ impl RealTarget<'_> {
             .iter()
             .find(|it| it.by == role.name && Some(&it.name) == resource)
             .unwrap_or(role);
-        unless(it.state != if on { "Online" } else { "Offline" }, || {
-            format!("{} is {} on {}", it.name, it.state, role.by)
-        })
+        unless(
+            it.state != if on { State::Online } else { State::Offline },
+            || format!("{} is {} on {}", it.name, it.state, role.by),
+        )
     }
 
     fn is_drained(&self, look: &Look, nodes: NodeSet) -> Truth {
@@ -220,7 +230,7 @@ impl RealTarget<'_> {
             .keys()
             .filter_map(|it| self.binding.group(look, *it));
         let left = roles.find(|it| {
-            it.state.ends_with("Online")
+            it.state.runs()
                 && self
                     .binding
                     .node(&it.by)

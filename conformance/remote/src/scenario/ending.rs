@@ -12,6 +12,7 @@ use super::{RealTarget, RoleState};
 use crate::look::{Hindrance, Look};
 use crate::operation::{RemoteOperation, Turn};
 use crate::roles::Placement;
+use crate::states::{NodeStatus, State};
 use crate::undo::in_order;
 
 /// How long the rollback waits for a command that is under way, unless a service needs it sooner.
@@ -48,7 +49,7 @@ impl RealTarget<'_> {
     /// Enters into the ledger that these roles have to be restored, whatever becomes of them.
     pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), String> {
         let entries = self.binding.restoration(roles, &self.translator.started);
-        self.guarded.owe(&entries)
+        Ok(self.guarded.owe(&entries)?)
     }
 
     /// Enters into the ledger how the steps have left these roles, and cancels the entries of the
@@ -65,7 +66,9 @@ impl RealTarget<'_> {
             entries.extend(now.map(|it| RemoteOperation::Left(Placement::of(it))));
         }
         let is_over = |it: &RemoteOperation| match it {
-            RemoteOperation::Node(node, Turn::Unpause) => look.state_of(&node.name) == "Up",
+            RemoteOperation::Node(node, Turn::Unpause) => {
+                look.state_of(&node.name) == NodeStatus::Up
+            }
             RemoteOperation::Node(_, Turn::Start | Turn::PowerOn) => {
                 self.planned.leaving.is_empty()
             }
@@ -73,7 +76,7 @@ impl RealTarget<'_> {
         };
         let over = in_order(self.guarded.owed()?).into_iter().filter(is_over);
         entries.extend(over.map(|it| RemoteOperation::Done(Box::new(it))));
-        self.guarded.owe(&entries)
+        Ok(self.guarded.owe(&entries)?)
     }
 
     /// Ends all faults, and restores the owners and states of the roles. If the steps have passed,
@@ -173,7 +176,7 @@ impl RealTarget<'_> {
         let unanswered = self.outages.unanswered().map(|it| binding.role_name(it));
         self.guarded.take_back_first(&unanswered.collect())?;
         entered?;
-        self.jobs.faults.after_rollback(&mut self.guarded.cluster)
+        Ok(self.jobs.faults.after_rollback(&mut self.guarded.cluster)?)
     }
 
     /// Describes a node or service that has failed by the end of the rollback, which no poll of a
@@ -183,10 +186,10 @@ impl RealTarget<'_> {
         let node = look.nodes.iter().find(|it| !it.is_member());
         let services = binding.roles.keys().filter(|it| binding.was_serving(**it));
         let mut services = services.filter_map(|it| binding.group(look, *it));
-        let role = services.find(|it| it.state == "Failed");
+        let role = services.find(|it| it.state == State::Failed);
         let (name, state) = node
-            .map(|it| (&it.name, &it.state))
-            .or(role.map(|it| (&it.name, &it.state)))?;
+            .map(|it| (&it.name, it.state.to_string()))
+            .or(role.map(|it| (&it.name, it.state.to_string())))?;
         self.alarm
             .is_none()
             .then(|| format!("{name} is {state} after the rollback"))

@@ -11,6 +11,7 @@ use crate::environment::Request;
 use crate::look::{Held, Look};
 use crate::pacemaker::forecast::{self, Interruption};
 use crate::polls::POLL_MAX;
+use crate::states::{NodeStatus, State};
 
 /// What a job is going to interrupt.
 #[derive(Debug, Default)]
@@ -47,7 +48,7 @@ impl Connection {
         );
         let timeout = POLL_MAX.saturating_mul(jobs.len().try_into().unwrap_or(u32::MAX));
         let answer = cluster.ask(&node, Request::Forecast(&steps), timeout);
-        let answer = answer.and_then(sessions::Answer::done);
+        let answer = answer.and_then(crate::Error::check);
         let answer = answer.map_err(|why| format!("crm_simulate has failed on {node}: {why}"))?;
         let steps = forecast::read(&answer)?;
         let (mut all, mut before) = (Vec::new(), &binding.found);
@@ -55,7 +56,7 @@ impl Connection {
             // `crm_simulate` stops nothing on a node that it has taken down.
             let lost = before.resources.iter().filter_map(|it| {
                 let node = &before.group(&it.by)?.by;
-                let is_lost = it.state == "Online" && after.state_of(node) == "Down";
+                let is_lost = it.state == State::Online && after.state_of(node) == NodeStatus::Down;
                 is_lost.then(|| Interruption {
                     verb: "loses",
                     resource: it.name.clone(),
@@ -76,7 +77,7 @@ impl Connection {
 
 impl Binding {
     fn stranded(&self, before: &Look, after: &Look) -> Vec<String> {
-        let runs = |role: &Held| role.state == "Online";
+        let runs = |role: &Held| role.state == State::Online;
         let ran = |role: &Held| before.group(&role.name).is_some_and(runs);
         let describe = |role: &Held| {
             let hindrances = self.found.hindrances.iter();

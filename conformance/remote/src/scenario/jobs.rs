@@ -13,6 +13,7 @@ use sessions::Answer;
 use super::Job;
 use crate::cluster::{Begun, Cluster};
 use crate::environment::{Channel, Request};
+use crate::error::Error;
 use crate::operation::RemoteOperation;
 use crate::survey::Survey;
 use crate::undo::{Guarded, MOVE_MAX};
@@ -24,19 +25,6 @@ pub(super) const MANUAL_MAX: Duration = Duration::from_secs(600);
 const PROBE_MAX: Duration = Duration::from_secs(60);
 /// The pause before the user's `check` is run again.
 const CHECK_AGAIN: Duration = Duration::from_secs(1);
-/// ERROR_ACCESS_DENIED.
-const DENIED: u32 = 5;
-
-/// The reason why the commands of a job have not all succeeded.
-#[derive(Debug, Clone)]
-pub(super) enum Setback {
-    /// The cluster has answered with this error.
-    Refused(String),
-    /// No answer has come, so a command may or may not have been carried out.
-    Unanswered(String),
-    /// The job could not be carried out or verified, which says nothing about the cluster.
-    Hindered(String),
-}
 
 /// A job that waits for its turn.
 #[derive(Debug)]
@@ -64,7 +52,7 @@ struct Running {
     stage: Stage,
     /// The time at which the stage is given up.
     limit: Timestamp,
-    setback: Option<Setback>,
+    setback: Option<Error>,
     warnings: Vec<String>,
 }
 
@@ -101,7 +89,7 @@ impl Jobs {
     pub(super) fn cancel(&mut self) {
         self.queue.clear();
         if let Some(it) = self.running.as_mut().filter(|it| !it.batches.is_empty()) {
-            it.setback = Some(Setback::Hindered("the test has ended".to_owned()));
+            it.setback = Some(Error::Hindered("the test has ended".to_owned()));
         }
     }
 
@@ -123,7 +111,7 @@ impl Jobs {
         &mut self,
         guarded: &mut Guarded,
         survey: &Survey,
-    ) -> Option<(usize, Result<(), Setback>)> {
+    ) -> Option<(usize, Result<(), Error>)> {
         if self.running.is_none() {
             let order = self.queue.pop_front()?;
             self.running = Some(Running {
@@ -158,20 +146,18 @@ impl Running {
         guarded: &mut Guarded,
         faults: &mut Faults,
         survey: &Survey,
-    ) -> Result<bool, Setback> {
+    ) -> Result<bool, Error> {
         if !self.collect(guarded, faults)? {
             return Ok(false);
         }
         if let Stage::Sending = self.stage {
             if let Some(batch) = self.batches.pop_front() {
-                self.send(batch, guarded, faults, survey)
-                    .map_err(Setback::Hindered)?;
+                self.send(batch, guarded, faults, survey)?;
                 return Ok(false);
             }
-            self.verify(&mut guarded.cluster, faults)
-                .map_err(Setback::Hindered)?;
+            self.verify(&mut guarded.cluster, faults)?;
         }
-        self.check(&guarded.cluster).map_err(Setback::Hindered)
+        self.check(&guarded.cluster)
     }
 
     fn send(
@@ -180,15 +166,15 @@ impl Running {
         guarded: &mut Guarded,
         faults: &mut Faults,
         survey: &Survey,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         let begun = if self.undoes_manually(&batch) {
             guarded.cluster.begin_each(&batch)
         } else {
             faults.before(&mut guarded.cluster, survey, &batch)?;
             let begun = guarded.enter(&batch, &survey.members, |it| it.begin_each(&batch))?;
-            begun.map_err(|refusal| refusal.text)?
+            begun.map_err(|refusal| Error::Hindered(refusal.text))?
         };
-        let unsent = |why| self.setback = Some(Setback::Unanswered(why));
+        let unsent = |why| self.setback = Some(why);
         begun
             .iter()
             .filter_map(|it| it.as_ref().err().cloned())
@@ -199,7 +185,7 @@ impl Running {
     }
 
     /// Takes the answers that have come, and returns whether none is missing.
-    fn collect(&mut self, guarded: &mut Guarded, faults: &mut Faults) -> Result<bool, Setback> {
+    fn collect(&mut self, guarded: &mut Guarded, faults: &mut Faults) -> Result<bool, Error> {
         let Stage::Awaiting(batch, open) = &mut self.stage else {
             return self.setback.take().map_or(Ok(true), Err);
         };
@@ -220,34 +206,32 @@ impl Running {
         };
         self.setback.take().map_or(Ok(()), Err)?;
         self.stage = Stage::Sending;
-        faults
-            .after(&mut guarded.cluster, &batch)
-            .map_err(Setback::Hindered)?;
+        faults.after(&mut guarded.cluster, &batch)?;
         Ok(true)
     }
 
     fn take(
         &mut self,
         operation: &RemoteOperation,
-        answer: Result<Answer, String>,
+        answer: Result<Answer, Error>,
         guarded: &mut Guarded,
-    ) -> Result<(), Setback> {
-        let Answer { ok, text, code } = answer.map_err(Setback::Unanswered)?;
-        match (operation, operation.place()) {
-            (RemoteOperation::Manual(undo), _) if ok && self.order.job.is_repair => guarded
-                .owe(&[RemoteOperation::Undone(undo.clone())])
-                .map_err(Setback::Hindered),
-            _ if ok => {
+    ) -> Result<(), Error> {
+        match (operation, Error::check(answer?)) {
+            (RemoteOperation::Manual(undo), Ok(_)) if self.order.job.is_repair => {
+                guarded.owe(&[RemoteOperation::Undone(undo.clone())])
+            }
+            (_, Ok(text)) => {
                 self.warnings
                     .extend(text.strip_prefix("warning: ").map(str::to_owned));
                 Ok(())
             }
-            (_, Some(node)) => Err(Setback::Hindered(format!("{}: {text}", node.alias))),
-            (RemoteOperation::Manual(_), _) => Err(Setback::Hindered(text)),
-            _ if code == DENIED => Err(Setback::Hindered(format!(
-                "your account lacks a right: {text}"
-            ))),
-            _ => Err(Setback::Refused(text)),
+            // A node or a command of the user's that fails says nothing about the cluster.
+            (_, Err(why)) if operation.place().is_some() => {
+                let alias = operation.place().map_or("", |it| &it.alias);
+                Err(Error::Hindered(why.into()).within(alias))
+            }
+            (RemoteOperation::Manual(_), Err(why)) => Err(Error::Hindered(why.into())),
+            (_, Err(why)) => Err(why),
         }
     }
 
@@ -256,7 +240,7 @@ impl Running {
     }
 
     /// Checks the rules of a partition that has just begun.
-    fn verify(&mut self, cluster: &mut Cluster, faults: &mut Faults) -> Result<(), String> {
+    fn verify(&mut self, cluster: &mut Cluster, faults: &mut Faults) -> Result<(), Error> {
         cluster.away.extend(self.order.endangered.iter().cloned());
         let operations = self.order.job.operations.iter();
         let ends = Vec::from_iter(operations.filter_map(RemoteOperation::opposite));
@@ -267,7 +251,7 @@ impl Running {
     }
 
     /// Runs the user's `check` again and again, and returns whether it has succeeded.
-    fn check(&mut self, cluster: &Cluster) -> Result<bool, String> {
+    fn check(&mut self, cluster: &Cluster) -> Result<bool, Error> {
         let (Some(command), Stage::Checking(due)) = (&self.order.job.check, &mut self.stage) else {
             return Ok(true);
         };
@@ -281,9 +265,9 @@ impl Running {
         match cluster.receive("", Channel::Local, now, self.limit) {
             Some(Ok(answer)) if answer.ok => return Ok(true),
             Some(_) if now >= self.limit => {
-                return Err(
+                return Err(Error::Hindered(
                     "its `check` has not succeeded, so the fault was not in effect".to_owned(),
-                );
+                ));
             }
             Some(_) => *due = Some(now + CHECK_AGAIN),
             None => {}

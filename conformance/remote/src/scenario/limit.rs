@@ -103,7 +103,7 @@ impl RealTarget<'_> {
             };
             if binding
                 .group(last, *role)
-                .is_some_and(|it| it.state.ends_with("Pending") && is_on_member(it))
+                .is_some_and(|it| it.state.is_pending() && is_on_member(it))
             {
                 *since = self.now;
             }

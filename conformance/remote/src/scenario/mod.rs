@@ -104,7 +104,7 @@ pub fn run_on_node(file: &RealCluster, alias: &str, line: &str, timeout: Duratio
     let answer =
         match Cluster::new(file).ask(alias, Request::Line(line), timeout + connect_timeout()) {
             Ok(answer) => answer,
-            Err(why) => return Finished::silent(End::NotStarted(why)),
+            Err(why) => return Finished::silent(End::NotStarted(why.into())),
         };
     let failure = answer
         .text

@@ -8,8 +8,9 @@ use play::Rest;
 use play::claims::{Mismatch, Truth};
 
 use super::effects::Effect;
-use super::jobs::{MANUAL_MAX, Order, Setback};
+use super::jobs::{MANUAL_MAX, Order};
 use super::{Job, RealTarget};
+use crate::error::Error;
 use crate::operation::RemoteOperation;
 
 /// How long a fault that polls do not show may take to reach a role: the default IsAlive interval,
@@ -24,7 +25,7 @@ pub(super) struct Underway {
     pub(super) job: Job,
     began: Timestamp,
     heal_after: Option<Duration>,
-    ended: Option<(Timestamp, Result<(), Setback>)>,
+    ended: Option<(Timestamp, Result<(), Error>)>,
     is_repeated: bool,
 }
 
@@ -89,7 +90,7 @@ impl RealTarget<'_> {
         let ended = admitted
             .as_ref()
             .err()
-            .map(|why| (self.now, Err(Setback::Hindered(why.clone()))));
+            .map(|why| (self.now, Err(Error::Hindered(why.clone()))));
         let job = admitted.inspect(|it| self.send(id, it)).unwrap_or_default();
         if let [Effect::Switched(role, _, is_on)] = job.effects[..] {
             self.progress.stopped.remove(&role);
@@ -274,7 +275,10 @@ impl RealTarget<'_> {
             // The rollback still has to wait for a node that may be about to restart.
             let may_restart = !matches!(
                 it.ended,
-                Some((_, Err(Setback::Refused(_) | Setback::Hindered(_))))
+                Some((
+                    _,
+                    Err(Error::Refused(_) | Error::Denied(_) | Error::Hindered(_))
+                ))
             );
             self.progress
                 .awaited
@@ -304,7 +308,7 @@ impl RealTarget<'_> {
     /// Returns whether a request has had neither an answer nor any effect, so that sending it once
     /// more does no harm.
     fn never_arrived(&self, it: &Underway) -> bool {
-        matches!(it.ended, Some((_, Err(Setback::Unanswered(_)))))
+        matches!(&it.ended, Some((_, Err(why))) if why.is_unanswered())
             && is_request(&it.job)
             && !it.is_repeated
             && self.alarm.is_none()
@@ -319,18 +323,16 @@ impl RealTarget<'_> {
         let (ended_at, answer) = it.ended.as_ref()?;
         let refusal = match answer {
             Ok(()) => None,
-            Err(Setback::Refused(why)) => Some(why),
+            Err(Error::Refused(why)) => Some(why),
             // The polls show what has become of a request whose answer was lost.
-            Err(Setback::Unanswered(why)) if is_request(&it.job) => {
+            Err(why) if why.is_unanswered() && is_request(&it.job) => {
                 let unknown =
                     |found| Mismatch::Unknown(format!("{found}, and no answer has come: {why}"));
                 return Some(self.outcome_at_rest(it)?.map_err(unknown));
             }
             // A node that restarts may end the session before its answer is out.
-            Err(Setback::Unanswered(_)) if self.may_have_restarted(it) => None,
-            Err(Setback::Unanswered(why) | Setback::Hindered(why)) => {
-                return Some(Err(Mismatch::Unknown(why.clone())));
-            }
+            Err(why) if why.is_unanswered() && self.may_have_restarted(it) => None,
+            Err(why) => return Some(Err(Mismatch::Unknown(why.to_string()))),
         };
         let found = match it.job.effects.iter().any(Effect::is_outcome) {
             true => self.outcome_at_rest(it)?,

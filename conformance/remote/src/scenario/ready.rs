@@ -16,6 +16,7 @@ use crate::look::Look;
 use crate::operation::RemoteOperation;
 use crate::readiness::SQL_REMEDY;
 use crate::roles::RoleKind;
+use crate::states::NodeStatus;
 use crate::undo::MOVE_MAX;
 
 /// How long the repair of a virtual disk is waited for.
@@ -294,7 +295,7 @@ impl RealTarget<'_> {
         if look
             .nodes
             .iter()
-            .any(|it| it.state != "Up" && it.state != binding.found.state_of(&it.name))
+            .any(|it| it.state != NodeStatus::Up && it.state != binding.found.state_of(&it.name))
         {
             return None;
         }

@@ -8,6 +8,7 @@ use play::claims::{ClusterView, Mismatch};
 
 use super::{RealTarget, RoleState};
 use crate::look::Look;
+use crate::states::State;
 
 /// How long the polls must show no change, beyond the cluster's RestartDelay.
 const QUIET: Duration = Duration::from_secs(2);
@@ -109,7 +110,7 @@ impl RealTarget<'_> {
                     .last
                     .resources
                     .iter()
-                    .any(|it| it.state.ends_with("Pending"))
+                    .any(|it| it.state.is_pending())
                 || self.binding.roles.keys().any(is_pending)
         };
         let quiet_from = self.seen.changed_at.max(self.seen.blind_at) + QUIET;
@@ -124,18 +125,18 @@ impl RealTarget<'_> {
         let is_missing = |id: &GroupId| {
             binding
                 .group(&binding.found, *id)
-                .is_some_and(|it| it.state == "Online")
+                .is_some_and(|it| it.state == State::Online)
                 && !self.progress.stopped.contains(id)
                 && !self.planned.foreign.contains(id)
                 && binding
                     .group(last, *id)
-                    .is_none_or(|it| it.state != "Online" && it.state != "Failed")
+                    .is_none_or(|it| it.state != State::Online && it.state != State::Failed)
         };
         // A test that has already failed does not keep a role down to see whether it recovers.
         if self.has_found_failure() {
             return Duration::ZERO;
         }
-        let has_failure = last.resources.iter().any(|it| it.state == "Failed");
+        let has_failure = last.resources.iter().any(|it| it.state == State::Failed);
         let delays = binding
             .plan
             .model

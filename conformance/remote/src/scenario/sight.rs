@@ -36,10 +36,10 @@ impl RealTarget<'_> {
             .polls
             .reports
             .get(alias)
-            .and_then(|it| it.look.as_ref().err());
+            .and_then(|it| it.look.as_ref().err().map(ToString::to_string));
         Err(Mismatch::Unknown(format!(
             "there is no contact with {alias}: {}",
-            why.unwrap_or(&none)
+            why.unwrap_or(none)
         )))
     }
 

@@ -21,6 +21,7 @@ use super::{Binding, Connection, Translator};
 use crate::environment::Channel;
 use crate::look::{Logged, Records};
 use crate::polls::Polls;
+use crate::states::State;
 use crate::undo::Guarded;
 
 /// The longest time for which the player is not asked, even if no answer comes.
@@ -114,9 +115,10 @@ impl<'a> RealTarget<'a> {
         let look = guarded.cluster.roles_of_any()?;
         let is_moved = |id: &GroupId| {
             let was = binding.group(&binding.found, *id);
-            let matters = binding.is_service(*id) || was.is_some_and(|it| it.state == "Online");
+            let matters =
+                binding.is_service(*id) || was.is_some_and(|it| it.state == State::Online);
             matters
-                && was.is_some_and(|it| it.state != "Failed")
+                && was.is_some_and(|it| it.state != State::Failed)
                 && binding.group(&look, *id) != was
         };
         if look.nodes != binding.found.nodes || terms.allowed.iter().any(is_moved) {

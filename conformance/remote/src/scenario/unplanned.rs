@@ -16,7 +16,7 @@ use play::claims::Mismatch;
 use super::effects::Effect;
 use super::{Binding, Job, RealTarget, RoleState};
 use crate::look::{Failure, Held, Look};
-use crate::observer::group_state;
+use crate::states::{NodeStatus, State};
 
 /// How long a cluster must be quiet after a fault, until nothing more is put down to it.
 const AFTERMATH: Duration = Duration::from_secs(10);
@@ -67,7 +67,7 @@ impl Planned {
                 at: Timestamp::ZERO,
                 role: *role,
                 owner: binding.node(&held.by),
-                is_up: binding.is_up(*role, group_state(&held.state)),
+                is_up: binding.is_up(*role, held.state.of_group()),
             };
             Some((*role, state))
         };
@@ -180,7 +180,7 @@ impl RealTarget<'_> {
             binding
                 .members
                 .get(it)
-                .is_some_and(|it| look.state_of(&it.name) != "Up")
+                .is_some_and(|it| look.state_of(&it.name) != NodeStatus::Up)
         };
         planned.paused = planned.paused.iter().filter(is_paused).collect();
         planned.leaving = planned.leaving.difference(binding.view(look));
@@ -232,14 +232,16 @@ impl RealTarget<'_> {
         for (node, member) in binding.members.iter().filter(|_| look.quorate) {
             let (name, state) = (&member.name, look.state_of(&member.name));
             match state {
-                "Up" => {}
-                "Paused"
+                NodeStatus::Up => {}
+                NodeStatus::Paused
                     if self
                         .planned
                         .paused
                         .union(self.planned.leaving)
                         .contains(*node) => {}
-                "Paused" => self.note_disturbance(format!("somebody else has paused {name}")),
+                NodeStatus::Paused => {
+                    self.note_disturbance(format!("somebody else has paused {name}"))
+                }
                 _ if self.planned.leaving.contains(*node) => {}
                 _ => self.fail_cluster(format!("{name} is {state}, which no step has caused")),
             }
@@ -249,7 +251,8 @@ impl RealTarget<'_> {
                 "the cluster has lost its quorum, which no step has caused".to_owned(),
             );
         }
-        let is_new = |it: &&Held| it.state == "Failed" && !self.seen.last.resources.contains(it);
+        let is_new =
+            |it: &&Held| it.state == State::Failed && !self.seen.last.resources.contains(it);
         for resource in Vec::from_iter(look.resources.iter().filter(is_new)) {
             let node = look.group(&resource.by).and_then(|it| binding.node(&it.by));
             self.check_failure(resource, node, self.seen.at, "");

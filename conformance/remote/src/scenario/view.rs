@@ -13,8 +13,8 @@ use play::session::{Mark, Unfit};
 
 use super::{Owners, RealTarget};
 use crate::look::{Count, Held, Look};
-use crate::observer::{group_state, resource_state};
 use crate::roles::RoleKind;
+use crate::states::{AdapterState, NodeStatus, ReplicaHealth, State};
 
 fn unknown(what: &str) -> Mismatch {
     Mismatch::Unknown(format!("polls of this cluster do not show {what}"))
@@ -32,9 +32,9 @@ impl RealTarget<'_> {
         &self,
         nodes: NodeSet,
         networks: &Selector,
-    ) -> impl Iterator<Item = &Held> {
+    ) -> impl Iterator<Item = &Held<AdapterState>> {
         let is_picked =
-            move |it: &&Held| {
+            move |it: &&Held<AdapterState>| {
                 self.binding
                     .node(&it.by)
                     .is_some_and(|it| nodes.contains(it))
@@ -86,7 +86,7 @@ impl RealTarget<'_> {
     /// A network whose adapters are all up is up; otherwise polls cannot tell.
     fn network_is_up(&self, networks: &Selector) -> Truth {
         let mut adapters = self.adapters(self.binding.plan.all(), networks).peekable();
-        let is_up = adapters.peek().is_some() && adapters.all(|it| it.state == "Up");
+        let is_up = adapters.peek().is_some() && adapters.all(|it| it.state == AdapterState::Up);
         is_up
             .then_some(())
             .ok_or_else(|| unknown("this network's state; expect that of a `nic`"))
@@ -126,7 +126,7 @@ impl RealTarget<'_> {
             return Err(unknown("why a replica is not synchronized"));
         }
         match role.is_none_or(|it| it.to_string().eq_ignore_ascii_case(&found.by))
-            && (is.is_none() || found.state == "Synchronized")
+            && (is.is_none() || found.state == ReplicaHealth::Synchronized)
         {
             true => Ok(()),
             false => Err(Mismatch::False(format!(
@@ -174,12 +174,12 @@ impl ClusterView for RealTarget<'_> {
                 .iter()
                 .find(|it| self.binding.node(&it.name) == Some(node))
         });
-        let (state, standing) = match listed.map_or("", |it| &it.state) {
-            "Up" => (NodeState::Up, None),
-            "Paused" => (NodeState::Paused, None),
-            "Joining" => (NodeState::Joining, None),
-            "Isolated" => (NodeState::Down, Some(NodeStanding::Isolated)),
-            "Quarantined" => (NodeState::Down, Some(NodeStanding::Quarantined)),
+        let (state, standing) = match listed.map_or(&NodeStatus::Down, |it| &it.state) {
+            NodeStatus::Up => (NodeState::Up, None),
+            NodeStatus::Paused => (NodeState::Paused, None),
+            NodeStatus::Joining => (NodeState::Joining, None),
+            NodeStatus::Isolated => (NodeState::Down, Some(NodeStanding::Isolated)),
+            NodeStatus::Quarantined => (NodeState::Down, Some(NodeStanding::Quarantined)),
             _ => (NodeState::Down, None),
         };
         Ok(NodeView {
@@ -207,7 +207,7 @@ impl ClusterView for RealTarget<'_> {
                 &self
                     .binding
                     .group(look, group)
-                    .filter(|it| it.state != "Offline")?
+                    .filter(|it| it.state != State::Offline)?
                     .by,
             )
         };
@@ -217,16 +217,16 @@ impl ClusterView for RealTarget<'_> {
             .filter_map(running_on)
             .collect();
         // A role whose owner has left is waiting for that node, or for its next owner.
-        let is_orphan =
-            held.state == "Online" && !look.view().any(|it| it.name.eq_ignore_ascii_case(&held.by));
+        let is_orphan = held.state == State::Online
+            && !look.view().any(|it| it.name.eq_ignore_ascii_case(&held.by));
         let is_orphan = is_orphan
-            || (look.state_of(&held.by) == "Isolated"
+            || (look.state_of(&held.by) == NodeStatus::Isolated
                 && self.binding.was_serving(group)
-                && held.state != "Failed");
-        let state = if is_orphan || held.state.ends_with("Pending") || held.state == "Unmonitored" {
+                && held.state != State::Failed);
+        let state = if is_orphan || held.state.is_pending() || held.state == State::Unmonitored {
             GroupState::Pending
         } else {
-            group_state(&held.state)
+            held.state.of_group()
         };
         Ok(GroupSeen {
             state: (owners.len() < 2).then_some(state),
@@ -253,9 +253,8 @@ impl ClusterView for RealTarget<'_> {
                     .find(|it| it.name == *name && it.by == role.name),
             }
         };
-        Ok(Some(resource_state(
-            &find().ok_or_else(|| unknown("this resource"))?.state,
-        )))
+        let held = find().ok_or_else(|| unknown("this resource"))?;
+        Ok(Some(held.state.of_resource()))
     }
 
     fn votes(&self) -> Observed<Tally> {
@@ -344,7 +343,7 @@ impl ClusterView for RealTarget<'_> {
                     .peekable();
                 adapters.peek().ok_or_else(|| unknown("this adapter"))?;
                 adapters
-                    .find(|it| it.state != is.label())
+                    .find(|it| it.state != AdapterState::from(*is))
                     .map_or(Ok(()), |it| {
                         Err(Mismatch::False(format!(
                             "the adapter of {} on {} is {}",
@@ -352,7 +351,9 @@ impl ClusterView for RealTarget<'_> {
                         )))
                     })
             }
-            Claim::Network { networks, is } if is.label() == "Up" => self.network_is_up(networks),
+            Claim::Network { networks, is } if *is == base::NetworkState::Up => {
+                self.network_is_up(networks)
+            }
             _ => Err(unknown("what this expectation is about")),
         }
     }

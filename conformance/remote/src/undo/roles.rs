@@ -15,6 +15,7 @@ use crate::dialect;
 use crate::look::{Held, Look};
 use crate::operation::RemoteOperation;
 use crate::roles::{Placement, RoleCommand};
+use crate::states::{NodeStatus, State};
 
 /// Each attempt may interrupt a service, so there are few, with a pause between them.
 const ATTEMPTS_MAX: u32 = 2;
@@ -108,7 +109,7 @@ impl Restoration {
         };
         for entry in self.open().filter(|it| !it.was_rescued) {
             let is_down =
-                |it: &Held| entry.is_urgent || matches!(it.state.as_str(), "Offline" | "Failed");
+                |it: &Held| entry.is_urgent || matches!(it.state, State::Offline | State::Failed);
             let needs_it =
                 |it: &Held| is_down(it) && entry.change(it).is_none() && !entry.is_back(it, &look);
             if look.group(&entry.name).is_some_and(needs_it) {
@@ -130,7 +131,7 @@ impl Restoration {
                     self.open().for_each(|it| it.advance(&look, guarded));
                     (end, why) = (end + clock.since(began), None);
                 }
-                Err(error) => why = Some(error),
+                Err(error) => why = Some(error.to_string()),
             }
             if self.open().next().is_some() {
                 clock.sleep(AGAIN);
@@ -203,7 +204,7 @@ impl Entry {
         let is_online = |name: &String| {
             look.resources
                 .iter()
-                .any(|it| (&it.name, &it.by) == (name, &role.name) && it.state == "Online")
+                .any(|it| (&it.name, &it.by) == (name, &role.name) && it.state == State::Online)
         };
         role.by.eq_ignore_ascii_case(owner)
             && online.iter().all(is_online)
@@ -215,7 +216,7 @@ impl Entry {
         let left = self
             .left
             .as_ref()
-            .filter(|it| **it != Placement::of(role) && role.state != "Failed")?;
+            .filter(|it| **it != Placement::of(role) && role.state != State::Failed)?;
         Some(format!(
             "{} is {} on {}, and the test had left it {} on {}",
             role.name, role.state, role.by, left.state, left.owner
@@ -225,7 +226,7 @@ impl Entry {
     fn status_in(&self, look: &Look) -> Status {
         match look.group(&self.name) {
             None => Status::LeftAlone(format!("{} no longer exists", self.name)),
-            Some(role) if role.state.ends_with("Pending") => Status::Open,
+            Some(role) if role.state.is_pending() => Status::Open,
             Some(role) if self.is_back(role, look) => Status::Restored,
             Some(role) => self.change(role).map_or(Status::Open, Status::LeftAlone),
         }
@@ -243,10 +244,10 @@ impl Entry {
             self.status == Status::Open && guarded.cluster.clock.now() >= self.next_attempt;
         if let Some(role) = look
             .group(&self.name)
-            .filter(|it| is_due && !it.state.ends_with("Pending"))
+            .filter(|it| is_due && !it.state.is_pending())
         {
             let (owner, state) = (self.goal().0.to_owned(), look.state_of(self.goal().0));
-            if state != "Up" && role.state == "Online" {
+            if state != NodeStatus::Up && role.state == State::Online {
                 self.status = Status::GivenUp(format!(
                     "{} stays on {}, because {owner} is {state}",
                     role.name, role.by

@@ -9,6 +9,7 @@ use play::claims::Mismatch;
 
 use super::RealTarget;
 use crate::look::{Held, Logged};
+use crate::states::State;
 
 /// The event that a node logs for each failure of a resource.
 const RESOURCE_FAILED: u16 = 1069;
@@ -53,7 +54,7 @@ impl RealTarget<'_> {
             self.seen.at > self.seen.changed_at + TRANSIT_MAX
                 && binding
                     .group(&self.seen.last, *role)
-                    .is_some_and(|it| it.state == "Offline")
+                    .is_some_and(|it| it.state == State::Offline)
         };
         for role in Vec::from_iter(self.planned.drifted.iter().copied().filter(is_stopped)) {
             self.blame_others(role);
@@ -78,7 +79,7 @@ impl RealTarget<'_> {
             .resources
             .iter()
             .find(is_it)
-            .is_some_and(|it| it.state == "Online");
+            .is_some_and(|it| it.state == State::Online);
         let is_out = |node| {
             self.planned.gone.contains(node)
                 || (self.planned.leaving.contains(node)
@@ -167,7 +168,7 @@ mod tests {
         let held = |(name, by): (&str, &str)| Held {
             name: name.to_owned(),
             by: by.to_owned(),
-            state: String::new(),
+            state: State::Online,
         };
         let all = [
             ("Disk 1", "db"),
