@@ -79,8 +79,8 @@ it 'writes cluster logs in the format of the product' {
 it 'replaces its own logs and reports, and no file of the user' {
     $folder = (New-Item -ItemType Directory "$([IO.Path]::GetTempPath())/$([guid]::NewGuid())").FullName
     $writers = @{
-        'n1_cluster.log' = { Get-ClusterLog -Node n1 -Destination $folder -TimeSpan 1 }
-        'page.htm' = { Test-Cluster -ReportName "$folder/page" -WarningAction SilentlyContinue }
+        'n1_cluster.log' = { Get-ClusterLog -Node n1 -Destination $folder -TimeSpan 1 -ErrorAction Stop }
+        'page.htm' = { Test-Cluster -ReportName "$folder/page" -WarningAction Ignore -ErrorAction Stop }
     }
     $kept = foreach ($name in $writers.Keys) {
         1..2 | ForEach-Object { & $writers[$name] } | Out-Null

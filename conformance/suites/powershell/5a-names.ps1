@@ -100,8 +100,9 @@ it 'does so without privileges, and still finds the processes of nodes' {
     same "$seen" 'n3 n2 n3 True'
 }
 # A user without an id may not create namespaces.
-it 'warns where there are no namespaces, and renames nothing' {
-    $seen = env -u LOOKSALIVE_NAMES unshare --user @shell '$env:ComputerName; uname -n' 2>&1
-    "$($seen[0])" -like '*warning: cannot create a namespace*' -and (same "$($seen[1..9])" 'n3 n1')
+it 'renames nothing where there are no namespaces' {
+    $seen = env -u LOOKSALIVE_NAMES unshare --user $env:LOOKSALIVE pwsh --unprotected --node n3 `
+        '--' -NoProfile -Command '$env:ComputerName; uname -n' 2>&1
+    "$($seen[0])" -like '*warning: *cannot create a namespace*' -and (same "$($seen[-2, -1])" 'n3 n1')
 }
 done

@@ -20,7 +20,8 @@ pub(super) fn write(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Resul
     let (first, further) = families(columns);
     write!(
         f,
-        "<section class=card><h2>Results <small>passed of those that ran; – has no case</small></h2>"
+        "<section class=card><h2>Results \
+         <small>passed of those that ran; – has no case</small></h2>"
     )?;
     write_head(f, columns)?;
     first

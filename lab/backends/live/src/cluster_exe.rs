@@ -45,7 +45,7 @@ fn refusals(below: &Path) -> io::Result<PathBuf> {
     Ok(directory)
 }
 
-/// Adds cluster.exe and [`refusals`] to the PATH of a command that runs on a machine of backend
+/// Adds cluster.exe and `refusals` to the PATH of a command that runs on a machine of backend
 /// `local`, and sets the environment variables that cluster.exe needs.
 ///
 /// # Errors
