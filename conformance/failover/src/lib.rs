@@ -11,7 +11,7 @@ mod record;
 mod rehearsal;
 mod workstation;
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use file::RealCluster;
@@ -20,10 +20,12 @@ use import::Model;
 use play::Workstation;
 use play::claims::Mismatch;
 use play::report::{Step, StepType, Verdict};
+use remote::Services;
 use remote::scenario::{Binding, Connection, RealTarget, Trace};
 
 use measure::Run;
 pub use preview::Preview;
+use record::Clock;
 pub use record::{Circumstances, Impact, Record, RecordedStep, Times};
 use workstation::{Client, ThisMachine};
 
@@ -116,14 +118,28 @@ impl Test {
         let (binding, terms) = (&self.binding, self.preview.terms.clone());
         let mut target = RealTarget::open(self.cluster, binding, terms, clients, is_interrupted)?;
         let mut played = play::play_on(&mut target, progress);
+        let mut trace = target.finish();
         // A fault or action without a result ends the run at once too.
         let is_cut_short = |it: &Step| {
             it.verdict == Verdict::Inconclusive && matches!(it.step, StepType::Fault | StepType::Do)
         };
-        let was_stopped =
-            play::Target::has_stopped(&target) || played.steps.iter().any(is_cut_short);
-        let is_open = |it: &Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
-        let mut trace = target.finish(!played.steps.iter().any(is_open));
+        let was_stopped = trace.was_stopped
+            || played.steps.iter().any(is_cut_short)
+            || is_interrupted.load(Ordering::Relaxed)
+            || !matches!(trace.services, Services::Answer { .. });
+        for it in std::mem::take(&mut trace.rollback) {
+            // The error of a command does not matter if all has been restored all the same.
+            let error = it
+                .error
+                .filter(|_| !trace.doubts.is_empty())
+                .map(String::from);
+            played.add_disruption(Step::of_rollback(
+                it.text,
+                it.at.into(),
+                it.until.into(),
+                error,
+            ));
+        }
         // What fails after somebody else's change says nothing about the cluster.
         for step in played
             .steps
@@ -143,7 +159,9 @@ impl Test {
             states: std::mem::take(&mut trace.states),
             workloads,
         };
-        let mut record = Record::of(binding, &measured, &self.predicted, &trace);
+        // The simulator does not predict Pacemaker.
+        let predicted = Some(&self.predicted).filter(|_| binding.is_windows());
+        let mut record = Record::of(binding, &measured, predicted, &trace);
         record.thresholds = self.preview.thresholds_after(binding, &measured);
         // The clients of a run that was stopped have had no time for their last answer.
         (record.verdict, record.problems) = match was_stopped {
@@ -169,17 +187,31 @@ impl Record {
 
     /// Adds the supervisor's findings, any of which prevents a pass.
     fn conclude(&mut self, binding: &Binding, trace: Trace) {
+        let is_down = matches!(trace.services, Services::Down { .. });
         self.verdict = match (&trace.alarm, self.verdict) {
-            (Some(Mismatch::False(_)), _) => Verdict::Failed,
+            (Some((_, Mismatch::False(_))), _) => Verdict::Failed,
+            (None, _) if is_down && trace.doubts.is_empty() => Verdict::Failed,
             (alarm, Verdict::Passed) if alarm.is_some() || !trace.doubts.is_empty() => {
                 Verdict::Inconclusive
             }
             (_, other) => other,
         };
+        let first = trace.alarm.map(|it| it.1.to_string());
         self.problems
-            .splice(0..0, trace.alarm.map(|it| it.to_string()));
+            .splice(0..0, first.into_iter().chain(trace.later_failures));
         self.problems.extend(trace.doubts);
-        self.warnings = trace.warnings;
+        if self.problems.is_empty() && !matches!(trace.services, Services::Answer { .. }) {
+            self.problems
+                .push("not all services answer after the rollback".to_owned());
+        }
+        let clock = Clock::ending_now(trace.took);
+        for it in &mut self.steps {
+            it.time = clock.time(measure::time(it.step.at));
+        }
+        let notes = trace.notes.iter();
+        self.warnings
+            .extend(notes.map(|(at, what)| format!("{}: {what}", clock.time(*at))));
+        self.warnings.extend(trace.warnings);
         for (role, node) in trace.failed_on {
             let place = (binding.role_name(role), binding.plan.names.of_node(node));
             self.failed_on
@@ -190,7 +222,8 @@ impl Record {
             before: trace.before,
             after: trace.after,
             not_restored: trace.not_restored,
-            ..Circumstances::of_this_run(trace.took)
+            rollback_after_s: trace.rollback_at.since(base::Timestamp::ZERO).as_secs_f64(),
+            ..Circumstances::of_this_run(clock)
         };
     }
 }

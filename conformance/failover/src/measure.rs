@@ -14,6 +14,9 @@ use crate::record::Impact;
 /// What a real step takes beyond a simulated one: its command, and polls that show a quiet cluster.
 const STEP_OVERHEAD: Duration = Duration::from_secs(5);
 
+/// A request that a step has made fail may have begun this long before the step.
+const REQUEST_LEAD: Duration = Duration::from_secs(1);
+
 /// The line and column of a fault or action, and how often it was played before.
 pub(crate) type Place = (u32, u32, usize);
 
@@ -228,7 +231,7 @@ impl Run {
         )
     }
 
-    /// Returns, for each client, the seconds of the outages that lie mostly in a period.
+    /// Returns, for each client, the seconds of the outages that begin in a period.
     pub(crate) fn outages(&self, period: &Period) -> BTreeMap<String, f64> {
         let of_client = |it: &WorkloadSeen| {
             it.outages
@@ -236,7 +239,7 @@ impl Run {
                 .filter(|it| {
                     period
                         .time
-                        .contains(&(time(it.at) + it.took.duration() / 2))
+                        .contains(&(time(it.at) + REQUEST_LEAD.min(it.took.duration() / 2)))
                 })
                 .fold(0.0, |sum, it| sum + it.took.duration().as_secs_f64())
         };

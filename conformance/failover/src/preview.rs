@@ -1,7 +1,8 @@
 //! Decides whether a plan may be played, and describes what it will do.
 
+mod text;
+
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Duration;
 
 use base::{GroupId, NodeSet, Timestamp};
@@ -24,6 +25,9 @@ type Placed = (Option<Position>, Job);
 pub struct Preview {
     /// The roles that it interrupts, each with the predicted seconds of each interruption.
     pub roles: BTreeMap<String, Vec<f64>>,
+    /// The roles that the rollback interrupts once more if all steps pass, each with the predicted
+    /// seconds if there are any.
+    pub rollback: BTreeMap<String, Option<f64>>,
     /// The outage at which it fails and restores the service, in seconds.
     pub max_outage_s: f64,
     /// The predicted seconds from its start to its end, with the waits for health checks.
@@ -44,9 +48,9 @@ pub struct Preview {
     /// The steps that are no graceful stops, with the nodes that each takes away without notice.
     #[serde(skip)]
     losses: BTreeMap<Place, NodeSet>,
-    /// How many steps interrupt each role, by `crm_simulate`.
+    /// How many steps interrupt each role, by `crm_simulate`; `None` on Windows.
     #[serde(skip)]
-    counts: BTreeMap<String, usize>,
+    counts: Option<BTreeMap<String, usize>>,
     /// The predicted time of the steps, and the stay that follows each that restarts roles.
     #[serde(skip)]
     times: (Duration, Vec<Duration>),
@@ -103,21 +107,44 @@ impl Preview {
                     .entry((*line, *column))
                     .or_default()
                     .insert(role);
-                let seconds = it.downtime.length().map(|it| it.as_secs_f64());
+                let time = it.downtime.length().filter(|_| binding.is_windows());
+                let seconds = time.map(|it| it.as_secs_f64());
                 preview.roles.entry(it.role).or_default().extend(seconds);
             }
         }
+        preview.add_way_back(binding, predicted);
         preview.choose_limit(binding, predicted);
         preview.add_warnings(binding, predicted);
         preview.thresholds = preview.thresholds_after(binding, predicted);
         Ok(preview)
     }
 
+    /// Adds the roles that the simulator leaves on another node. Each takes as long as its quickest
+    /// move in the plan, which has no time for the detection of a fault.
+    fn add_way_back(&mut self, binding: &Binding, predicted: &Run) {
+        let last = predicted.owners(Timestamp::NEVER);
+        for (role, owner) in binding
+            .first_owners()
+            .into_iter()
+            .filter(|_| binding.is_windows())
+        {
+            let name = binding.role_name(role);
+            if let Some(times) = self
+                .roles
+                .get(&name)
+                .filter(|_| last.get(&role) != Some(&owner))
+            {
+                self.rollback
+                    .insert(name, times.iter().copied().reduce(f64::min));
+            }
+        }
+    }
+
     fn add_warnings(&mut self, binding: &Binding, predicted: &Run) {
         let failed = predicted
             .steps
             .iter()
-            .filter(|it| it.verdict == Verdict::Failed);
+            .filter(|it| it.verdict == Verdict::Failed && binding.is_windows());
         self.has_failing_action |= failed.clone().any(|it| it.step == StepType::Do);
         let failures = failed
             .map(|it| {
@@ -151,10 +178,20 @@ impl Preview {
         let clients = predicted.workloads.iter().map(|it| it.longest_outage_s);
         let longest =
             Duration::from_secs_f64((clients.fold(self.longest_s(), f64::max) * 2.0).ceil());
-        let (mut limit, mut steps) = (
-            longest + OUTAGE_MARGIN,
-            Vec::from_iter(&binding.lab.scenario),
-        );
+        let has_fault = predicted.steps.iter().any(|it| it.step == StepType::Fault);
+        let moves = self
+            .terms
+            .allowed
+            .iter()
+            .map(|it| binding.longest_move(*it, has_fault));
+        let mut limit = match binding.is_windows() {
+            true => longest + OUTAGE_MARGIN,
+            false => moves
+                .max()
+                .filter(|it| !it.is_zero())
+                .unwrap_or(OUTAGE_MARGIN),
+        };
+        let mut steps = Vec::from_iter(&binding.lab.scenario);
         while let Some(step) = steps.pop() {
             steps.extend(step.kind.inner());
             let StepKind::Expect(expectations) = &step.kind else {
@@ -194,7 +231,7 @@ impl Preview {
         Ok(())
     }
 
-    /// Sets how long a restarted role stays on its node, instead of one IsAlive interval.
+    /// Sets how long a restarted role stays on its node, instead of one health check.
     pub fn stay_for(&mut self, time: Duration) {
         self.terms.stay = Some(time);
         self.add_times();
@@ -215,6 +252,7 @@ impl Preview {
         cluster: &mut Connection,
     ) -> Result<(), String> {
         let all = cluster.forecast(binding, &Vec::from_iter(jobs.iter().map(|it| &it.1)))?;
+        self.counts = (!binding.is_windows()).then(BTreeMap::new);
         for ((position, _), it) in jobs.iter().zip(all) {
             let place =
                 position.map_or("the rollback".to_owned(), |it| format!("line {}", it.line));
@@ -231,16 +269,18 @@ impl Preview {
                     .push(format!("{place}: {}", it.actions.join(", ")));
             }
             self.terms.allowed.extend(&it.roles);
-            if let Some(at) = position {
-                for role in &it.roles {
-                    *self.counts.entry(binding.role_name(*role)).or_default() += 1;
-                }
-                self.terms
-                    .predicted
-                    .entry((at.line, at.column))
-                    .or_default()
-                    .extend(it.roles);
+            let names = it.roles.iter().map(|it| binding.role_name(*it));
+            let Some(at) = position.map(|it| (it.line, it.column)) else {
+                self.rollback.extend(names.map(|it| (it, None)));
+                continue;
+            };
+            for name in names {
+                *self.counts.get_or_insert_default().entry(name).or_default() += 1;
             }
+            self.terms
+                .stranding
+                .extend((!it.stranded.is_empty()).then_some(at));
+            self.terms.predicted.entry(at).or_default().extend(it.roles);
         }
         Ok(())
     }
@@ -408,64 +448,4 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-impl fmt::Display for Preview {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let width = self
-            .roles
-            .keys()
-            .map(|it| it.chars().count())
-            .max()
-            .unwrap_or_default();
-        writeln!(
-            f,
-            "Roles that will be interrupted{}",
-            if self.roles.is_empty() { ": none" } else { "" }
-        )?;
-        for (role, times) in &self.roles {
-            let (count, sum, longest) = (
-                times.len(),
-                times.iter().sum::<f64>(),
-                times.iter().copied().fold(0.0, f64::max),
-            );
-            let asked = self.counts.get(role).copied().unwrap_or_default();
-            match count {
-                _ if asked > count => {
-                    writeln!(f, "  {role:<width$}  {asked} ×, as crm_simulate says below")?
-                }
-                0 if !self.transitions.is_empty() => writeln!(f, "  {role:<width$}  possibly")?,
-                0 => writeln!(
-                    f,
-                    "  {role:<width$}  possibly; the simulator predicts no outage"
-                )?,
-                _ => writeln!(
-                    f,
-                    "  {role:<width$}  {count} ×, predicted {sum:.1} s in all, \
-                     at most {longest:.1} s at once"
-                )?,
-            }
-        }
-        if !self.roles.is_empty() {
-            writeln!(
-                f,
-                "  and once more each that has to be moved back afterwards"
-            )?;
-        }
-        crate::record::section(f, "What Pacemaker will do", &self.transitions)?;
-        writeln!(
-            f,
-            "\nDuration: about {} min, without the rollback\n  real boots, migrations and repairs \
-             may take much longer",
-            (self.duration_s / 60.0).ceil().max(1.0)
-        )?;
-        writeln!(
-            f,
-            "\nLongest outage: {}\n  a longer one fails the test, which then restores the \
-             service; --max-outage changes it",
-            file::span_text(self.terms.outage_max)
-        )?;
-        crate::record::section(f, "Thresholds that it uses up", &self.thresholds)?;
-        crate::record::section(f, "Warnings", &self.warnings)
-    }
 }

@@ -10,12 +10,14 @@ use std::fmt;
 
 use play::claims::Mismatch;
 use play::report::{Step, Verdict, WorkloadSeen};
+use remote::Services;
 use remote::scenario::{Binding, Trace};
 use serde::Serialize;
 
 use crate::measure::{Period, Place, Run, time};
 
 pub use circumstances::Circumstances;
+pub(crate) use circumstances::Clock;
 pub use compare::Times;
 
 /// The version of the JSON format.
@@ -51,6 +53,8 @@ pub struct RecordedStep {
     /// Its place, text and verdict.
     #[serde(flatten)]
     pub step: Step,
+    /// When it began, in UTC by this machine's clock.
+    pub time: String,
     /// What it does, in plain words.
     pub sentence: String,
     /// The roles that changed up to the next fault or action.
@@ -70,6 +74,10 @@ pub struct RecordedStep {
 pub struct Record {
     /// The version of this format.
     pub failover_record: u32,
+    /// Whether the services answered at the end, in one line.
+    pub last_line: String,
+    /// The same for programs.
+    pub services: Services,
     /// The name of the plan.
     pub lab: String,
     /// The name of the cluster.
@@ -88,7 +96,7 @@ pub struct Record {
     pub online_on: BTreeMap<String, Vec<String>>,
     /// The roles that have failed on a node or did not answer there, each with that node.
     pub failed_on: Vec<(String, String)>,
-    /// The steps that were begun.
+    /// The steps that were begun, and then the commands of the rollback.
     pub steps: Vec<RecordedStep>,
     /// What the clients have seen.
     pub workloads: Vec<WorkloadSeen>,
@@ -206,13 +214,14 @@ impl RecordedStep {
 
 /// Adds the cluster's own errors to the step that has failed.
 fn quote_errors(steps: &mut [RecordedStep], periods: &BTreeMap<Place, Period>, trace: &Trace) {
-    // A failure that the supervisor has found belongs to the latest fault or action.
-    let is_alarmed = matches!(trace.alarm, Some(Mismatch::False(_)));
+    // A failure that the supervisor has found belongs to the last fault or action before it.
+    let is_before_failure =
+        |it: &&Period| matches!(trace.alarm, Some((at, Mismatch::False(_))) if it.time.start < at);
     let latest = periods
         .values()
+        .filter(is_before_failure)
         .map(|it| it.row)
-        .max()
-        .filter(|_| is_alarmed);
+        .max();
     let failed = steps
         .iter()
         .position(|it| it.step.verdict == Verdict::Failed);
@@ -224,7 +233,7 @@ fn quote_errors(steps: &mut [RecordedStep], periods: &BTreeMap<Place, Period>, t
             .max()
             .unwrap_or_default();
         let RecordedStep { step, reasons, .. } = &mut steps[row];
-        if let (Verdict::Passed, Some(why)) = (step.verdict, &trace.alarm) {
+        if let (Verdict::Passed, Some((_, why))) = (step.verdict, &trace.alarm) {
             step.detail = Some(format!("the test failed after this step: {why}"));
         }
         for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
@@ -253,10 +262,16 @@ fn online_on(binding: &Binding, measured: &Run) -> BTreeMap<String, Vec<String>>
 }
 
 impl Record {
-    pub(crate) fn of(binding: &Binding, measured: &Run, predicted: &Run, trace: &Trace) -> Self {
+    pub(crate) fn of(
+        binding: &Binding,
+        measured: &Run,
+        predicted: Option<&Run>,
+        trace: &Trace,
+    ) -> Self {
         let sentences = sentences::of(binding, &measured.steps);
         let bare = |(it, sentence): (&Step, String)| RecordedStep {
             sentence,
+            time: String::new(),
             step: it.clone(),
             roles: Vec::new(),
             outages_s: BTreeMap::new(),
@@ -267,19 +282,21 @@ impl Record {
         let (mut steps, periods, expected) = (
             Vec::from_iter(measured.steps.iter().zip(sentences).map(bare)),
             measured.periods(),
-            predicted.periods(),
+            predicted.map(Run::periods).unwrap_or_default(),
         );
         for (place, period) in &periods {
             steps[period.row].measure(
                 binding,
                 (measured, period),
-                expected.get(place).map(|it| (predicted, it)),
+                predicted.zip(expected.get(place)),
             );
         }
         quote_errors(&mut steps, &periods, trace);
         let lab = &binding.lab;
         Self {
             failover_record: VERSION,
+            last_line: binding.hide_secrets(&trace.services.to_string()),
+            services: trace.services.clone(),
             lab: lab.name.clone(),
             cluster: lab.cluster.name.clone(),
             verdict: Verdict::Inconclusive,
@@ -347,7 +364,9 @@ impl Record {
             Some(longest) => format!("the longest outage of a client was {longest:.1} s"),
             None => "no client has tested their service".to_owned(),
         };
-        if all.is_empty() {
+        if all.is_empty() && moved == 0 {
+            format!("no role has changed its node; {clients}")
+        } else if all.is_empty() {
             format!(
                 "{moved} of {} roles came online on another node; {clients}",
                 self.online_on.values().filter(|it| !it.is_empty()).count()
@@ -388,14 +407,16 @@ pub(crate) fn section(f: &mut fmt::Formatter<'_>, title: &str, lines: &[String])
 
 impl fmt::Display for Record {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}", self.last_line)?;
         section(f, "Broken before the test", &self.broken)?;
         writeln!(f, "\nFailover test of {}", self.cluster)?;
         for it in &self.steps {
             let step = &it.step;
             writeln!(
                 f,
-                "  {:<15}{:<10}{:<7}{}",
+                "  {:<15}{} {:<10}{:<7}{}",
                 step.verdict.label(),
+                it.time.split_once('T').unwrap_or_default().1,
                 step.place(),
                 step.step.label(),
                 step.text
@@ -409,9 +430,10 @@ impl fmt::Display for Record {
             .try_for_each(|(title, lines)| section(f, title, lines))?;
         writeln!(
             f,
-            "\n{}: {}",
+            "\n{}: {}\n{}",
             self.verdict.label(),
-            self.headline().replace(char::is_control, " ")
+            self.headline().replace(char::is_control, " "),
+            self.last_line
         )
     }
 }

@@ -20,9 +20,10 @@ use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::polls::{POLL_MAX, Polls};
 use crate::roles::Manual;
+pub(crate) use objects::NO_EVENTS;
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
-const ANSWER_MAX: Duration = Duration::from_secs(300);
+pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(300);
 /// How long a poll waits for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
 /// The silence after which the session with a powered-off node is replaced. SSH times out by itself
@@ -30,7 +31,7 @@ const AWAY_MAX: Duration = Duration::from_millis(200);
 const LOST_AFTER: Duration = Duration::from_secs(30);
 /// The timeout of a request that does not involve the cluster service.
 const QUICK_MAX: Duration = Duration::from_secs(1);
-/// How long a rollback that has a service to bring back waits for a node while others answer.
+/// How long a single poll waits for a node while others answer.
 const SLOW_AFTER: Duration = Duration::from_secs(3);
 
 pub(crate) fn no_member() -> Error {

@@ -18,6 +18,18 @@ pub(crate) enum Locking {
     Release,
 }
 
+/// What an operator can try for a service that is down. Each names a role, if it needs one.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Remedy<'a> {
+    StartNode,
+    /// Shows the states of all resources.
+    List,
+    Start(&'a str),
+    /// Starts a role that has failed.
+    Clear(&'a str),
+    Restart(&'a str),
+}
+
 pub(crate) trait Dialect: Sync {
     /// Returns the script that runs the commands on a node.
     fn agent(&self, file: &RealCluster) -> Agent;
@@ -37,6 +49,8 @@ pub(crate) trait Dialect: Sync {
     /// Returns the command that runs a line of the user's. If that fails, the error begins with
     /// `exit code N`.
     fn run_line(&self, line: &str) -> String;
+    /// Returns a command for the operator to type on a node.
+    fn remedy(&self, remedy: Remedy<'_>) -> String;
     /// Parses a status report; its groups are sorted by name.
     fn look(&self, answer: &str) -> Result<Look, String>;
     /// Returns the command for an operation, or `None` if this product has none.

@@ -17,7 +17,7 @@ pub use crate::look::Records;
 pub use crate::operation::{
     Files, Flag, Member, Object, Own, Property, RemoteOperation, Turn, Verify,
 };
-pub use crate::roles::{Manual, Placement, Role, RoleCommand, RoleKind};
+pub use crate::roles::{FailedOn, Manual, Placement, Role, RoleCommand, RoleKind};
 pub use crate::spare::SpareCommand;
 pub use crate::states::State;
 pub use network::Network;

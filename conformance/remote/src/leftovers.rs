@@ -1,5 +1,7 @@
 //! The changes that a killed run has left on a real cluster, for `looksalive gc`.
 
+mod watch;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +10,11 @@ use file::{May, RealCluster};
 
 use crate::environment::Environment;
 use crate::factory;
-use crate::undo::{Guarded, Rollback};
+use crate::undo::{Guarded, Rollback, roll_back};
+use watch::Watch;
+
+/// How long services have to come back after a rollback.
+const RETURN_MAX: Duration = Duration::from_secs(60);
 
 /// The ledger of a cluster, locked against other runs.
 #[derive(Debug)]
@@ -49,25 +55,34 @@ impl Leftovers {
     /// # Errors
     /// The ledger cannot be read.
     pub fn preview(&mut self) -> Result<Rollback, String> {
-        self.0.preview()
+        let mut preview = self.0.preview()?;
+        if self.is_of_failover_test()? {
+            preview.services = Some(Watch::new(&mut self.0)?.services(Duration::ZERO));
+        }
+        Ok(preview)
     }
 
     /// Rolls the changes back.
     ///
     /// # Errors
-    /// Another operator is running a failover test, or the rollback is incomplete.
+    /// The ledger cannot be read, or another operator is running a failover test.
     pub fn take_back(mut self) -> Result<Rollback, String> {
-        if self
-            .0
-            .owed()?
-            .iter()
-            .any(|it| it.needs() == May::DisturbRoles)
-        {
-            self.0.cluster.look_past_silent_nodes();
-            self.0.cluster.lock()?;
+        if !self.is_of_failover_test()? {
+            return Ok(roll_back(&mut self.0));
         }
-        let rollback = self.0.take_back();
+        self.0.cluster.look_past_silent_nodes();
+        self.0.cluster.lock()?;
+        let mut watch = Watch::new(&mut self.0)?;
+        let mut rollback = roll_back(&mut watch);
+        // Nothing is going to start a role that somebody has stopped.
+        let waits = rollback.left_alone.is_empty() && rollback.incomplete.is_none();
+        rollback.services = Some(watch.services(if waits { RETURN_MAX } else { Duration::ZERO }));
         self.0.cluster.unlock();
-        rollback
+        Ok(rollback)
+    }
+
+    fn is_of_failover_test(&self) -> Result<bool, String> {
+        let owed = self.0.owed()?;
+        Ok(owed.iter().any(|it| it.needs() == May::DisturbRoles))
     }
 }

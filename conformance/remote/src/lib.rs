@@ -32,6 +32,7 @@ mod rehearsal;
 mod roles;
 pub mod scenario;
 mod script;
+mod services;
 mod shape;
 mod snapshot;
 mod spare;
@@ -50,6 +51,7 @@ pub use factory::{Remote, take_all_back};
 pub use leftovers::Leftovers;
 pub use lock::{LOCK_TIME, operator};
 pub use rehearsal::Forecast;
+pub use services::Services;
 pub use survey::{Survey, diagnose, examine};
 pub use undo::Rollback;
 

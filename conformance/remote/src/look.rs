@@ -1,6 +1,7 @@
 //! The status and configuration that one node reports, in the cluster's own names.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::Deserialize;
 
@@ -42,9 +43,21 @@ pub(crate) struct Setup {
     /// Pacemaker's constraints that hold a resource on a node as firmly as a move pulls it away.
     #[serde(skip)]
     pub(crate) ties: Vec<Hindrance>,
+    /// The times in the configuration of each of Pacemaker's resources.
+    #[serde(skip)]
+    pub(crate) times: BTreeMap<String, ResourceTimes>,
     /// The holder of the node's lock; empty if that is free.
     #[serde(default)]
     pub(crate) holder: String,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct ResourceTimes {
+    /// The longest interval of its monitors.
+    pub(crate) monitor: Duration,
+    /// The sum of its timeouts for a stop and a start, and of those for a demotion and a promotion.
+    pub(crate) restart: Duration,
+    pub(crate) switch: Duration,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -98,6 +111,15 @@ pub(crate) struct Look {
     pub(crate) promotable: Vec<String>,
     #[serde(skip)]
     pub(crate) clones: Vec<String>,
+    /// The instances of both, each by its resource and node. One that runs is online.
+    #[serde(skip)]
+    pub(crate) instances: Vec<Held>,
+    /// The promotion score of each resource on each node.
+    #[serde(skip)]
+    pub(crate) scores: BTreeMap<(String, String), i32>,
+    /// The fencing actions that Pacemaker remembers, each in a clause.
+    #[serde(skip)]
+    pub(crate) fencings: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -128,6 +150,16 @@ pub(crate) struct Held<S = State> {
     pub(crate) state: S,
 }
 
+impl Held {
+    /// Describes the state of a group, and its owner if it has one.
+    pub(crate) fn whereabouts(&self) -> String {
+        match self.by.as_str() {
+            "" => self.state.to_string(),
+            owner => format!("{} on {owner}", self.state),
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Program {
     pub(crate) resource: String,
@@ -143,6 +175,7 @@ pub(crate) struct Hindrance {
     pub(crate) text: String,
     /// Whether it belongs in a health check, unlike a ban that is part of the design.
     pub(crate) is_defect: bool,
+    pub(crate) is_maintenance: bool,
 }
 
 /// A failed operation of a resource.
@@ -150,8 +183,15 @@ pub(crate) struct Hindrance {
 pub(crate) struct Failure {
     pub(crate) resource: String,
     pub(crate) node: String,
+    pub(crate) task: Task,
     /// The operation with its time, and the agent's reason.
     pub(crate) text: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Task {
+    Stop,
+    Other,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -215,6 +255,38 @@ impl Look {
             .iter()
             .find(|it| it.name == name)
             .map_or(name, |it| &it.by)
+    }
+
+    pub(crate) fn is_online(&self, role: &str, resource: &str) -> bool {
+        let mut all = self.resources.iter();
+        all.any(|it| it.name == resource && it.by == role && it.state == State::Online)
+    }
+
+    /// Returns whether a role is online, or at least these of its resources are.
+    pub(crate) fn runs(&self, role: &str, resources: &[String]) -> bool {
+        self.group(role).is_some_and(|it| it.state == State::Online)
+            || resources.iter().all(|it| self.is_online(role, it))
+    }
+
+    /// Returns what keeps Pacemaker from placing a role, each after a semicolon.
+    pub(crate) fn hindrances_of(&self, role: &str) -> String {
+        let all = self.hindrances.iter();
+        let own = all.filter(|it| self.role_of(&it.resource) == role);
+        own.map(|it| format!("; {}", it.text)).collect()
+    }
+
+    /// Returns whether a node has an instance of a promotable clone that cannot be promoted yet. An
+    /// agent gives it a negative score or none until it has caught up with the primary.
+    pub(crate) fn is_catching_up(&self, role: &str, node: &str) -> bool {
+        let is_own = |it: &&Held| it.by == node && self.role_of(&it.name) == role;
+        let is_behind = |it: &Held| match self.scores.get(&(it.name.clone(), node.to_owned())) {
+            _ if it.state.is_pending() => true,
+            Some(score) => *score < 0,
+            None => self.scores.keys().any(|(resource, _)| *resource == it.name),
+        };
+        self.promotable.iter().any(|it| it == role)
+            && self.group(role).is_some_and(|it| it.by != node)
+            && self.instances.iter().filter(is_own).any(is_behind)
     }
 
     /// Counts a failed address of another subnet as offline, if all else in its role is online.

@@ -10,10 +10,12 @@
 //! [`RemoteOperation::Role`], which no conformance case uses, is for a group whose name does not
 //! begin with `la-`.
 
+use std::collections::BTreeMap;
+
 use file::May;
 use serde::{Deserialize, Serialize};
 
-use crate::roles::{Manual, Placement, Role, RoleCommand, RoleKind};
+use crate::roles::{FailedOn, Manual, Placement, Role, RoleCommand, RoleKind};
 use crate::spare::SpareCommand;
 
 const PREFIX: &str = "la-";
@@ -205,6 +207,10 @@ pub enum RemoteOperation {
     /// An entry of the ledger that says how a step has left a role. If that has changed, somebody
     /// else has decided about the role, and the earlier entry that restores it does not apply.
     Left(Placement),
+    /// An entry of the ledger that keeps a rollback from moving a role to a node.
+    Failed(FailedOn),
+    /// An entry of the ledger with the services that a test has found, and their online resources.
+    Found(BTreeMap<String, Vec<String>>),
     /// Schedules the node to remove a firewall rule after the subject file's `partition-timeout`.
     /// This operation is sent before the rule is added.
     Expire {
@@ -237,7 +243,9 @@ impl RemoteOperation {
             Self::Node(_, Turn::Reboot | Turn::PowerOff | Turn::PowerOn) => May::Reboot,
             Self::Node(..) => May::StopService,
             Self::Expire { .. } | Self::Cut { .. } | Self::Reconnect { .. } => May::Partition,
-            Self::Role(..) | Self::Unpin | Self::Manual(_) => May::DisturbRoles,
+            Self::Role(..) | Self::Unpin | Self::Manual(_) | Self::Failed(_) | Self::Found(_) => {
+                May::DisturbRoles
+            }
             _ => May::OwnGroups,
         }
     }

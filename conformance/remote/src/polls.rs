@@ -185,6 +185,19 @@ impl Polls {
         })
     }
 
+    /// Returns whether a node answers as quickly as it has before.
+    pub(crate) fn is_prompt(&self, alias: &str, now: Timestamp) -> bool {
+        self.reports.get(alias).is_some_and(|last| {
+            let is_late = |at: &Timestamp| now > *at + REST * 5 + last.took() * 2;
+            last.look.is_ok() && !self.asked.get(alias).is_some_and(is_late)
+        })
+    }
+
+    /// Returns whether a node's last poll has failed, and the others report the loss of a node.
+    pub(crate) fn has_lost(&self, alias: &str) -> bool {
+        self.of(alias).is_none() && self.cluster().is_some_and(|it| !it.is_whole())
+    }
+
     pub(crate) fn looks(&self) -> Looks {
         let all = self.reports.iter();
         all.map(|(alias, it)| (alias.clone(), it.look.clone()))

@@ -41,6 +41,8 @@ pub enum RoleCommand {
         online: Vec<String>,
         offline: Vec<String>,
     },
+    /// Makes Pacemaker forget the role's failures, and start it on none of these nodes.
+    Revive(Vec<String>),
 }
 
 /// The owner and state of a role at some time.
@@ -62,6 +64,15 @@ impl Placement {
             state: role.state.clone(),
         }
     }
+}
+
+/// A node on which a role has not worked, each by its name in the cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedOn {
+    /// The role.
+    pub role: String,
+    /// The node.
+    pub node: String,
 }
 
 /// A command of the user's, or an instruction for the operator.

@@ -19,6 +19,7 @@ use crate::observer::Observer;
 use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
+use crate::states::State;
 use crate::survey::Survey;
 use crate::undo::in_order;
 
@@ -169,10 +170,7 @@ fn a_case_that_would_pass_by_being_blind_does_not_apply() {
 fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
     let complaints = |may: &[May], name: &str| {
         let mut survey = two_nodes(may);
-        survey.look.groups.push(Held {
-            name: name.into(),
-            ..Held::default()
-        });
+        survey.look.groups.push(offline(name));
         survey
             .findings(crate::survey::Paused::Refused)
             .iter()
@@ -187,23 +185,31 @@ fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
     assert!(complaints(&beside, "LA-app").contains("it has LA-app"));
 }
 
+fn offline(name: &str) -> Held {
+    Held {
+        name: name.into(),
+        by: String::new(),
+        state: State::Offline,
+    }
+}
+
 #[test]
 fn a_failed_witness_is_named_where_faults_are_allowed() {
-    let complaints = |may: &[May], state: &str| {
+    let complaints = |may: &[May], state: State| {
         let mut survey = two_nodes(may);
         survey.look.witness = Some(Held {
             name: "Witness".into(),
             by: "SRV1".into(),
-            state: state.into(),
+            state,
         });
         survey
             .for_faults()
             .filter_map(|it| it.complaint())
             .collect::<String>()
     };
-    assert!(complaints(&[May::StopService], "Failed").contains("Witness is Failed"));
-    assert_eq!(complaints(&ALL, "Online"), "");
-    assert_eq!(complaints(&[May::OwnGroups], "Failed"), "");
+    assert!(complaints(&[May::StopService], State::Failed).contains("Witness is Failed"));
+    assert_eq!(complaints(&ALL, State::Online), "");
+    assert_eq!(complaints(&[May::OwnGroups], State::Failed), "");
 }
 
 #[test]
@@ -211,11 +217,11 @@ fn what_has_not_recovered_after_a_rollback_is_named() {
     let online = |name: &str| Held {
         name: name.into(),
         by: "SRV1".into(),
-        state: crate::states::State::Online,
+        state: State::Online,
     };
     let mut before = two_nodes(&ALL);
     before.look.witness = Some(online("Witness"));
-    before.look.groups = vec![online("payroll"), Held::default()];
+    before.look.groups = vec![online("payroll"), offline("spare")];
     before.setup.storage = vec!["Volume1".into()];
     let after = |change: fn(&mut Survey)| {
         let mut after = before.clone();
@@ -223,9 +229,9 @@ fn what_has_not_recovered_after_a_rollback_is_named() {
         after.damage(&before).unwrap_or_default()
     };
     assert_eq!(after(|it| it.look.groups[0].by = "SRV2".into()), "");
-    assert!(after(|it| it.look.groups[0].state = crate::states::State::Failed).contains("payroll"));
+    assert!(after(|it| it.look.groups[0].state = State::Failed).contains("payroll"));
     assert!(after(|it| it.setup.storage.clear()).contains("Volume1"));
-    assert!(after(|it| it.look.witness = Some(Held::default())).contains("witness"));
+    assert!(after(|it| it.look.witness = Some(offline("Witness"))).contains("witness"));
     assert!(after(|it| it.setup.broken_interfaces.push("NIC2".into())).contains("NIC2"));
 }
 
@@ -279,8 +285,10 @@ fn a_program_is_seen_where_it_runs_though_the_cluster_knows_one_owner_or_none() 
         <group id='la-app'><resource id='la-app.prog' role='Started'><node name='SRV1'/></resource>
         </group></resources></pacemaker-result>{program}"
     );
-    let looks =
-        |one, two| [("vm1", one), ("vm2", two)].map(|(n, it)| (n.into(), Pacemaker.look(it)));
+    let looks = |one, two| {
+        [("vm1", one), ("vm2", two)]
+            .map(|(n, it)| (n.into(), Pacemaker.look(it).map_err(crate::Error::Hindered)))
+    };
     let mut observer = Observer::new(Arc::new(two_nodes(&ALL)));
     observer.take(&looks(status.as_str(), "").into(), Some("vm1"));
     assert!(observer.seen.online("app") && observer.seen.up("n1") && !observer.seen.up("n2"));

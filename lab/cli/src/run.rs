@@ -126,12 +126,12 @@ pub(crate) struct RealFlags {
     #[arg(long, requires = "real_cluster")]
     pub(crate) despite_defects: bool,
     /// Fail, and restore the service, once a role or client has been down this long [default: a
-    /// minute more than twice the longest predicted outage]
+    /// minute more than twice the longest predicted outage; on Pacemaker the resources' timeouts]
     #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
     #[arg(requires = "real_cluster")]
     pub(crate) max_outage: Option<Duration>,
     /// How long a restarted role stays on its new node before the next step [default: its IsAlive
-    /// interval]
+    /// or monitor interval]
     #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
     #[arg(requires = "real_cluster")]
     pub(crate) stay: Option<Duration>,

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use base::WallTime;
+use base::{Timestamp, WallTime};
 use serde::Serialize;
 
 /// Who has run a test, when, and on which terms.
@@ -12,6 +12,8 @@ pub struct Circumstances {
     pub started: String,
     /// When its rollback ended.
     pub ended: String,
+    /// The seconds from its start to that of its rollback.
+    pub rollback_after_s: f64,
     /// The account and the machine that it was run from.
     pub operator: String,
     /// The version of looksalive.
@@ -30,13 +32,27 @@ pub struct Circumstances {
     pub plan: String,
 }
 
-impl Circumstances {
-    /// Describes a test that has just ended, and took this long.
-    pub(crate) fn of_this_run(took: Duration) -> Self {
+/// The start and the end of a test by this machine's clock, since 1970.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Clock(Duration, Duration);
+
+impl Clock {
+    pub(crate) fn ending_now(took: Duration) -> Self {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        Self(now.saturating_sub(took), now)
+    }
+
+    /// Returns the clock time of a moment of the test.
+    pub(crate) fn time(self, at: Timestamp) -> String {
+        clock_time(self.0 + at.since(Timestamp::ZERO))
+    }
+}
+
+impl Circumstances {
+    pub(crate) fn of_this_run(Clock(start, end): Clock) -> Self {
         Self {
-            started: clock_time(now.saturating_sub(took)),
-            ended: clock_time(now),
+            started: clock_time(start),
+            ended: clock_time(end),
             operator: remote::operator(),
             program: format!("looksalive {}", version::full()),
             ..Self::default()

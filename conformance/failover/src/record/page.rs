@@ -65,7 +65,7 @@ impl Record {
         let mut page = Page {
             title: format!("Failover test of {}", self.cluster),
             verdict: (self.verdict.label().to_owned(), tone(self.verdict)),
-            lead: Some(self.headline()),
+            lead: Some(format!("{}. The test: {}", self.last_line, self.headline())),
             facts: [("Plan", self.lab.clone()), ("Nodes", self.nodes.join(", "))]
                 .into_iter()
                 .chain(facts.facts())
@@ -89,11 +89,12 @@ fn step(it: &RecordedStep) -> String {
             .map(|it| format!("<dd>{}", Text(&it))),
     );
     format!(
-        "<dt><span class={}>{}</span> {} <small>{}</small>{}",
+        "<dt><span class={}>{}</span> {} <small>{}, {}</small>{}",
         tone(step.verdict),
         step.verdict.label(),
         Text(&it.sentence),
         Text(&step.place()),
+        it.time,
         lines.collect::<String>()
     )
 }

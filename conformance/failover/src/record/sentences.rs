@@ -28,6 +28,7 @@ pub(super) fn of(binding: &Binding, rows: &[report::Step]) -> Vec<String> {
         own.and_then(Vec::pop)
             .flatten()
             .unwrap_or_else(|| match row.step {
+                _ if row.is_rollback() => format!("Roll back: {}", row.text),
                 StepType::Fault => format!("Cause the fault `{text}`"),
                 StepType::Expect => format!("Check `{text}`"),
                 StepType::When => format!("Go on if `{text}`"),

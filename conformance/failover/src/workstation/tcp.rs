@@ -31,9 +31,17 @@ impl Server {
     pub(super) fn probe(self, every: Duration, zero: Instant) -> Receiver<Look> {
         let ((sender, receiver), mut last) = (sync_channel(QUEUED_MAX), None);
         std::thread::spawn(move || {
+            let mut was_served = false;
             loop {
                 let began = zero.elapsed();
-                let reached = self.connect(last).ok();
+                let reached = match self.connect(last) {
+                    // One lost packet is no outage.
+                    Err(why) if was_served && why.kind() == io::ErrorKind::TimedOut => {
+                        self.connect(last).ok()
+                    }
+                    result => result.ok(),
+                };
+                was_served = reached.is_some();
                 last = reached.or(last);
                 let at = if reached.is_some() {
                     zero.elapsed()

@@ -247,6 +247,7 @@ fn of_role(session: &Session, role: &Role, command: &RoleCommand) -> Vec<Part> {
         RoleCommand::Fail(name) => Operation::FailResource {
             resource: format!("{group}/{name}"),
         },
+        RoleCommand::Revive(_) => panic!("only Pacemaker needs {command:?}"),
         RoleCommand::Restore {
             owner,
             online,

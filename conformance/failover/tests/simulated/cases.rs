@@ -11,7 +11,8 @@ use crate::trial::{Outcome, Trial};
 
 pub(crate) const MOVE_DB: &str =
     "{ do: move, role: db, to: n2, expect: { role: db, is: online, node: n2 } }";
-const MOVE_WEB: &str = "{ do: move, role: web, to: n2, expect: { role: web, is: online } }";
+pub(crate) const MOVE_WEB: &str =
+    "{ do: move, role: web, to: n2, expect: { role: web, is: online } }";
 const ALL_ONLINE: &str = "expect: { role: all, is: online }";
 
 pub(crate) fn trial(roles: &[&str], steps: &[&'static str], surprises: &[Scheduled]) -> Trial {
@@ -20,7 +21,7 @@ pub(crate) fn trial(roles: &[&str], steps: &[&'static str], surprises: &[Schedul
     trial
 }
 
-fn with_client(mut trial: Trial, role: &str) -> Trial {
+pub(crate) fn with_client(mut trial: Trial, role: &str) -> Trial {
     trial.plan.clients.push(PlanClient {
         role: role.to_owned(),
         host: role.to_owned(),
@@ -29,7 +30,7 @@ fn with_client(mut trial: Trial, role: &str) -> Trial {
     trial
 }
 
-fn lost_contact(time_s: u64) -> Surprise {
+pub(crate) fn lost_contact(time_s: u64) -> Surprise {
     Surprise::LostContact {
         node: None,
         time: seconds(time_s),
@@ -464,7 +465,7 @@ fn a_node_that_is_lost_during_the_rollback_prevents_a_pass() {
         slow.after(1, 30),
         Surprise::NodeFails("n3".to_owned()).after(2, 0),
     ];
-    assert_ends(&trial.run(), Inconclusive, "n3 is Down after the rollback");
+    assert_ends(&trial.run(), Failed, "n3 is Down, which no step has caused");
 }
 
 #[test]

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use base::Timestamp;
 use file::model::{Workload, WorkloadCommands};
+use play::Workstation;
 use play::shell::{Command, CommandId, End, Finished, Shell};
 use play::workload::Look;
-use play::{Workstation, serving};
 use surroundings::net::Station;
 
 use crate::cluster::Simulated;
@@ -15,8 +15,6 @@ use crate::cluster::Simulated;
 pub(crate) struct Clients {
     pub(crate) cluster: Arc<Simulated>,
     pub(crate) zero: Timestamp,
-    /// A node on which no server answers, as behind a firewall.
-    pub(crate) closed_on: Option<&'static str>,
 }
 
 impl Clients {
@@ -31,11 +29,10 @@ impl Workstation for Clients {
     }
 
     fn probes(&mut self, workload: &str) -> Vec<Look> {
-        let (now, state) = (self.now(), self.cluster.0.lock());
-        let names = &state.world().plan.names;
-        let host = serving::group(state.world(), names.group(workload).unwrap());
-        let is_open = host.is_ok_and(|it| Some(names.of_node(it).as_str()) != self.closed_on);
-        vec![(now, is_open && !state.is_cut_off())]
+        let now = self.now();
+        let mut state = self.cluster.0.lock();
+        state.truth.polled_until = state.now();
+        vec![(now, state.answers(workload))]
     }
 }
 

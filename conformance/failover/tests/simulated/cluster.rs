@@ -1,21 +1,22 @@
 //! A simulated cluster, with the connections to it, as the environment of a failover test.
 
+mod surprises;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use admin::Operation;
 use base::{GroupId, NodeId, Timestamp};
 use parking_lot::Mutex;
-use play::{Backend, Session, machines};
+use play::Backend;
 use remote::environment::{Answer, Channel, Environment, Records, RemoteOperation, Request};
 
-use crate::agent::{Command, Firewalls, Locks, inject, plain_move};
+use crate::agent::{Command, Firewalls, Locks};
 use crate::seconds;
-use crate::status::{resource_name, setup, status};
+use crate::status::{setup, status};
 use crate::surprise::{Scheduled, Surprise};
-use crate::truth::{Truth, services};
+use crate::truth::{Truth, services, states};
 
 /// The time for a request to reach its node, and for an answer to come back.
 const LATENCY: Duration = Duration::from_millis(300);
@@ -75,6 +76,10 @@ pub(crate) struct State {
     pub(crate) denied: BTreeSet<String>,
     /// The nodes that no hook can power on.
     broken: BTreeSet<NodeId>,
+    /// The roles that answer no client, each with the end of that, and whether it fails then.
+    hung: BTreeMap<String, (Timestamp, bool)>,
+    /// A node on which no server answers, as behind a firewall.
+    pub(crate) closed_on: Option<&'static str>,
     is_killed: bool,
     pub(crate) is_interrupted: Arc<AtomicBool>,
 }
@@ -112,6 +117,8 @@ impl Simulated {
             lost: None,
             denied: BTreeSet::new(),
             broken: BTreeSet::new(),
+            hung: BTreeMap::new(),
+            closed_on: None,
             is_killed: false,
             is_interrupted: Arc::default(),
         })))
@@ -135,9 +142,9 @@ impl State {
 
     fn release(&mut self) {
         let (count, now) = (self.truth.commands.len(), self.now());
-        let released = self
-            .scheduled
-            .extract_if(.., |it| it.after_commands <= count);
+        let rolls_back = self.truth.first_rollback_command().is_some();
+        let is_due = |it: &mut Scheduled| it.after_commands.map_or(rolls_back, |it| it <= count);
+        let released = self.scheduled.extract_if(.., is_due);
         self.due
             .extend(released.map(|it| (now + it.delay, it.surprise)));
     }
@@ -175,79 +182,19 @@ impl State {
             // Operations have timeouts of their own.
             let next = next.fold(until.min(self.now() + seconds(1)), Ord::min);
             self.session.run_to_change(next);
-            self.truth.follow(self.session.world(), &self.services);
             let now = self.now();
             for (_, surprise) in Vec::from_iter(self.due.extract_if(.., |it| it.0 <= now)) {
                 if self.surprise(&surprise) {
                     self.truth.surprises.push((now, surprise));
                 }
             }
+            self.follow();
             if self.is_killed {
                 std::panic::resume_unwind(Box::new(Killed));
             }
             self.break_links();
             self.work();
         }
-    }
-
-    /// Returns whether the surprise has had an effect.
-    fn surprise(&mut self, surprise: &Surprise) -> bool {
-        let (now, names) = (self.now(), self.world().plan.names.clone());
-        let session: &mut Session = &mut self.session;
-        let serves =
-            |role: &String| play::serving::group(session.world(), self.services[role]).is_ok();
-        match surprise.clone() {
-            Surprise::LostContact { node, time, hangs } => {
-                let all = session
-                    .world()
-                    .plan
-                    .all()
-                    .iter()
-                    .map(|it| names.of_node(it));
-                let nodes = all.filter(|it| node.as_ref().is_none_or(|node| node == it));
-                self.unreachable
-                    .extend(nodes.map(|it| (it, (now + time, hangs))));
-            }
-            Surprise::SlowContact(time) => self.slow_until = now + time,
-            Surprise::LostRequest | Surprise::LostReply => self.lost = Some(surprise.clone()),
-            Surprise::MissingRight(role) => drop(self.denied.insert(role)),
-            Surprise::NodeFails(node) => {
-                self.broken.extend(names.node(&node));
-                machines::power_off(session.world_mut(), names.node(&node).unwrap());
-            }
-            Surprise::Fault(fault) => inject(session, fault),
-            Surprise::RoleFails(role) if serves(&role) => {
-                let last = session
-                    .world()
-                    .plan
-                    .model
-                    .of_group(self.services[&role])
-                    .last()
-                    .unwrap()
-                    .0;
-                let resource = format!("{role}/{}", resource_name(session.world(), last));
-                return session
-                    .operate(&Operation::FailResource { resource })
-                    .is_ok();
-            }
-            Surprise::ColleagueMoves(role) if serves(&role) => {
-                return session.operate(&plain_move(role, None)).is_ok();
-            }
-            Surprise::ColleagueStops(group) if serves(&group) => {
-                return session.operate(&Operation::OfflineGroup { group }).is_ok();
-            }
-            Surprise::RoleFails(_) | Surprise::ColleagueMoves(_) | Surprise::ColleagueStops(_) => {
-                return false;
-            }
-            Surprise::ColleaguePauses(node) => {
-                let is_up = session.observer().node(names.node(&node).unwrap()).state
-                    == base::NodeState::Up;
-                return is_up && session.operate(&Operation::PauseNode { node }).is_ok();
-            }
-            Surprise::CtrlC => self.is_interrupted.store(true, Ordering::Relaxed),
-            Surprise::Kill(_) => self.is_killed = true,
-        }
-        true
     }
 
     /// Returns after how long a session with a node fails; `None` if the node can be reached.
@@ -421,7 +368,7 @@ impl Environment for Simulated {
             _ => return Err("no program runs here".to_owned()),
         };
         if channel == Channel::Watch {
-            state.truth.watched_until = now;
+            (state.truth.polled_until, state.truth.last_states) = (now, states(state.world()));
         }
         let lost = state
             .lost

@@ -6,15 +6,17 @@
 use std::time::Duration;
 
 use base::{Rng, Timestamp};
+use import::PlanClient;
 use play::report::Verdict;
 use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::surprise::{self, Surprise};
 use crate::trial::{Outcome, Trial};
+use crate::truth::states;
 use crate::{designs, seconds};
 
 /// The time in which a cluster notices a lost node, and a poll shows that.
-const DETECTION: Duration = seconds(45);
+pub(crate) const DETECTION: Duration = seconds(45);
 /// The age of the poll on which a command may rest.
 const POLL: Duration = seconds(3);
 /// The time around a step in which a change cannot be told from the step's own effects.
@@ -23,33 +25,62 @@ const STEP: Duration = seconds(20);
 const FAULT: Duration = seconds(400);
 
 /// Seeds that have found a defect. They are added to a search that begins at 1.
-const KNOWN: &[u64] = &[116, 340, 903, 1227, 1636, 2380, 2463, 4348, 8634];
+const KNOWN: &[u64] = &[819, 4322, 4433, 5829, 7604, 10601];
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
     let mut trial = Trial::on(&designs::draw(&mut rng), seed);
     let (nodes, roles, plan) = (trial.nodes(), trial.roles(), &mut trial.plan);
-    match rng.below(8) {
+    match rng.below(10) {
+        8 | 9 => {
+            let role = rng.pick(&roles).unwrap();
+            let is_on_n1 = states(trial.cluster.0.lock().world())[role].ends_with("n1");
+            trial
+                .steps
+                .push(one_move(role, if is_on_n1 { "n2" } else { "n1" }));
+        }
         0 | 1 => plan.roles.extend(rng.pick(&roles).cloned()),
         2 => plan.restarts = true,
         3 => plan.power_offs = true,
         4 => plan.partitions = true,
         _ => plan.drains = true,
     }
-    if rng.below(2) == 0 {
-        plan.clients = trial.model.plan_clients();
+    if rng.below(3) > 0 {
+        let client = |role: &String| PlanClient {
+            role: role.clone(),
+            host: role.clone(),
+            port: 80,
+        };
+        let has_address = |it: &&String| ["web", "files", "orders"].contains(&it.as_str());
+        plan.clients = roles.iter().filter(has_address).map(client).collect();
     }
-    let commands = nodes.len() * (roles.len() + if plan.roles.is_empty() { 2 } else { 0 });
+    let commands = match trial.steps.len() {
+        0 => nodes.len() * (roles.len() + if plan.roles.is_empty() { 2 } else { 0 }),
+        steps => steps,
+    };
     for _ in 0..*rng.pick(&[0, 1, 1, 1, 1, 2, 2, 2]).unwrap() {
-        trial
-            .surprises
-            .push(surprise::draw(&mut rng, &nodes, &roles, commands as u64));
+        let mut it = surprise::draw(&mut rng, &nodes, &roles, commands as u64);
+        let may_roll_back = !trial.steps.is_empty() || !trial.surprises.is_empty();
+        if may_roll_back && rng.below(2) == 0 {
+            (it.after_commands, it.delay) = (None, it.delay / 20);
+        }
+        trial.surprises.push(it);
     }
     trial
 }
 
+/// Returns a step whose way back is left to the rollback.
+fn one_move(role: &str, to: &str) -> &'static str {
+    let verb = match role {
+        "guest" => "migrate",
+        "orders" => "failover",
+        _ => "move",
+    };
+    format!("{{ do: {verb}, role: {role}, to: {to}, expect: {{ role: all, is: online }} }}").leak()
+}
+
 impl Outcome {
-    fn surprises(&self) -> impl Iterator<Item = &Surprise> {
+    pub(crate) fn surprises(&self) -> impl Iterator<Item = &Surprise> {
         self.truth.surprises.iter().map(|it| &it.1)
     }
 
@@ -70,7 +101,7 @@ impl Outcome {
             .any(|it| matches!(it, Surprise::LostContact { .. } | Surprise::SlowContact(_)));
         let (before, after) = if is_slow { (STEP, FAULT) } else { (POLL, STEP) };
         // A step that was cut short stays open in the ledger.
-        let (end, seen_at) = (self.truth.watched_until, at.min(self.truth.watched_until));
+        let (end, seen_at) = (self.plan_ended_at, at.min(self.plan_ended_at));
         self.is_near_fault(seen_at)
             || self.truth.commands.iter().any(|(sent, _)| {
                 *sent < at + before && (*sent > end + POLL || seen_at < *sent + after)
@@ -84,13 +115,27 @@ impl Outcome {
         own.any(|it| it.period.from < after + STEP && it.period.to.is_none_or(|end| end > after))
     }
 
+    /// Returns whether nothing else can have silenced a client at this time.
+    fn is_undisturbed(&self, at: Timestamp) -> bool {
+        let is_recent = |time: Timestamp| time < at + POLL && at < time + STEP;
+        self.truth.surprises.len() == 1
+            && at > self.began_at + POLL
+            && !self.is_near_fault(at)
+            && !self.truth.commands.iter().any(|it| is_recent(it.0))
+    }
+
     /// A failure that the test could see, and an interruption, prevent a pass.
     fn has_no_false_pass(&self) -> bool {
         let prevents = |(at, surprise): &(Timestamp, Surprise)| {
             let margin = match surprise {
                 Surprise::RoleFails(_) if !self.is_near_fault(*at) => seconds(6),
                 Surprise::NodeFails(_) => DETECTION,
-                Surprise::CtrlC => Duration::ZERO,
+                Surprise::CtrlC => return *at < self.plan_ended_at,
+                Surprise::Hangs(role, _) | Surprise::Crashes(role, _)
+                    if self.has_client(role) && self.is_undisturbed(*at) =>
+                {
+                    seconds(1)
+                }
                 Surprise::ColleagueStops(role)
                     if !self.is_near_fault(*at) && self.went_down(role, *at) =>
                 {
@@ -98,7 +143,7 @@ impl Outcome {
                 }
                 _ => return false,
             };
-            *at + margin < self.truth.watched_until
+            *at + margin < self.truth.polled_until
         };
         self.verdict() != Some(Verdict::Passed) || !self.truth.surprises.iter().any(prevents)
     }
@@ -131,11 +176,14 @@ impl Outcome {
     fn rolls_back_in_time(&self) -> bool {
         let limit = self.max_outage + DETECTION;
         self.truth.outages.iter().all(|it| {
-            it.period
-                .to
-                .unwrap_or(Timestamp::NEVER)
-                .min(self.truth.watched_until)
-                <= it.period.from + limit
+            // A killed test leaves no record, and its rollback may begin with the end of a fault.
+            let mut commands = self.truth.commands.iter().filter(|_| self.record.is_none());
+            let repair = commands.find(|(at, command)| {
+                use RemoteOperation::{Node, Reconnect};
+                *at > it.period.from && matches!(command, Node(_, Turn::PowerOn) | Reconnect { .. })
+            });
+            let ends = it.period.to.into_iter().chain(repair.map(|it| it.0));
+            ends.fold(self.plan_ended_at, Ord::min) <= it.period.from + limit
         })
     }
 
@@ -223,6 +271,11 @@ impl Outcome {
                 "a colleague's change is kept",
                 self.keeps_colleagues_changes(),
             ),
+            (
+                "each outage of a client is recorded",
+                self.records_all_outages(),
+            ),
+            ("the last line is true", self.ends_with_the_truth()),
         ];
         properties
             .into_iter()
@@ -253,7 +306,7 @@ fn surprises_cause_no_false_verdict_and_no_harm() {
                 Some(Verdict::Passed) => passes += 1,
                 _ => eprintln!(
                     "seed {seed} has not passed: {}",
-                    outcome.text().lines().last().unwrap()
+                    outcome.text().lines().nth_back(1).unwrap_or_default()
                 ),
             }
         }

@@ -26,6 +26,12 @@ pub(crate) enum Surprise {
     NodeFails(String),
     /// The last resource of a role fails once.
     RoleFails(String),
+    /// A role answers no client for this long, or until it is stopped, and stays online.
+    Hangs(String, Duration),
+    /// A role answers no client, and its health check fails this much later unless it is stopped.
+    Crashes(String, Duration),
+    /// From now on the last resource of a role takes this long for `online` or `offline`.
+    Slow(String, &'static str, Duration),
     /// A fault as in lab files.
     Fault(&'static str),
     /// Another administrator moves a role.
@@ -42,7 +48,8 @@ pub(crate) enum Surprise {
 /// A surprise that comes some time after the test has sent a number of commands.
 #[derive(Debug, Clone)]
 pub(crate) struct Scheduled {
-    pub(crate) after_commands: usize,
+    /// `None` stands for the first command of the rollback.
+    pub(crate) after_commands: Option<usize>,
     pub(crate) delay: Duration,
     pub(crate) surprise: Surprise,
 }
@@ -51,9 +58,17 @@ impl Surprise {
     /// Schedules it for some seconds after a command; the first is number 1.
     pub(crate) fn after(self, command: usize, delay_s: u64) -> Scheduled {
         Scheduled {
-            after_commands: command,
+            after_commands: Some(command),
             delay: seconds(delay_s),
             surprise: self,
+        }
+    }
+
+    /// Schedules it for some seconds after the first command of the rollback.
+    pub(crate) fn in_rollback(self, delay_s: u64) -> Scheduled {
+        Scheduled {
+            after_commands: None,
+            ..self.after(0, delay_s)
         }
     }
 
@@ -62,7 +77,12 @@ impl Surprise {
         self.is_colleague()
             || matches!(
                 self,
-                Self::NodeFails(_) | Self::RoleFails(_) | Self::Fault(_)
+                Self::NodeFails(_)
+                    | Self::RoleFails(_)
+                    | Self::Fault(_)
+                    | Self::Hangs(..)
+                    | Self::Crashes(..)
+                    | Self::Slow(..)
             )
     }
 
@@ -85,7 +105,7 @@ pub(crate) fn draw(rng: &mut Rng, nodes: &[String], roles: &[String], commands: 
         rng.pick(nodes).unwrap().clone(),
         rng.pick(roles).unwrap().clone(),
     );
-    let surprise = match rng.below(16) {
+    let surprise = match rng.below(22) {
         kind @ 0..=3 => Surprise::LostContact {
             time: seconds(if kind == 0 {
                 rng.between(11, 200)
@@ -105,12 +125,18 @@ pub(crate) fn draw(rng: &mut Rng, nodes: &[String], roles: &[String], commands: 
         12 => Surprise::ColleagueStops(role),
         13 => Surprise::ColleaguePauses(node),
         14 => Surprise::CtrlC,
+        15 | 16 => Surprise::Hangs(role, seconds(*rng.pick(&[4, 20, 10_000]).unwrap())),
+        17 | 18 => Surprise::Crashes(role, seconds(rng.between(5, 60))),
+        // Polls cannot tell a guest that is slow to start or stop from one that migrates live.
+        19 | 20 if role == "guest" => Surprise::RoleFails(role),
+        19 => Surprise::Slow(role, "online", seconds(rng.between(5, 150))),
+        20 => Surprise::Slow(role, "offline", seconds(rng.between(5, 150))),
         _ => Surprise::Kill(seconds(rng.between(20, 200))),
     };
     // Half of them hit a command that is under way.
     let longest_ms = *rng.pick(&[3_000, 70_000]).unwrap();
     Scheduled {
-        after_commands: rng.below(commands + 1).try_into().unwrap(),
+        after_commands: Some(rng.below(commands + 1).try_into().unwrap()),
         delay: Duration::from_millis(rng.below(longest_ms)),
         surprise,
     }

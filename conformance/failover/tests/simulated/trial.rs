@@ -12,7 +12,7 @@ use file::{Hooks, May, RealCluster, Transport};
 use import::{Input, Model, TestPlan};
 use play::report::Verdict;
 use remote::scenario::Connection;
-use remote::{Leftovers, Rollback};
+use remote::{Leftovers, Rollback, Services};
 
 use crate::clients::Clients;
 use crate::cluster::{Killed, Simulated};
@@ -45,6 +45,9 @@ pub(crate) struct Outcome {
     /// The preview and the result of `gc` after a kill.
     pub(crate) gc: Option<(Rollback, Result<Rollback, String>)>,
     pub(crate) truth: Truth,
+    /// When the test began, when its rollback did or it was killed, and when all had ended.
+    pub(crate) began_at: Timestamp,
+    pub(crate) plan_ended_at: Timestamp,
     pub(crate) ended_at: Timestamp,
     /// The true state of each node and service before the test, and a while after it.
     pub(crate) before: BTreeMap<String, String>,
@@ -154,12 +157,12 @@ impl Trial {
         let (zero, is_interrupted) = {
             let mut state = self.cluster.0.lock();
             state.schedule(&self.surprises);
+            state.closed_on = self.closed_on;
             (state.now(), Arc::clone(&state.is_interrupted))
         };
         let mut clients = Clients {
             cluster: self.cluster.clone(),
             zero,
-            closed_on: self.closed_on,
         };
         let run = AssertUnwindSafe(|| test.run_with(&mut clients, &is_interrupted, &mut |_| {}));
         catch_unwind(run)
@@ -188,7 +191,15 @@ impl Trial {
             Duration::from_secs_f64(test.preview.max_outage_s),
         );
         let before = states(cluster.0.lock().world());
+        let began_at = cluster.0.lock().now();
         let record = self.play(test);
+        let plan_ended_at = match &record {
+            Some(Ok(it)) => began_at + Duration::from_secs_f64(it.circumstances.rollback_after_s),
+            _ => {
+                let truth = &cluster.0.lock().truth;
+                truth.first_rollback_command().unwrap_or(truth.polled_until)
+            }
+        };
         let gc = record
             .is_none()
             .then(|| self.collect_garbage(folder.path()));
@@ -202,6 +213,8 @@ impl Trial {
             record,
             gc,
             truth: state.truth.clone(),
+            began_at,
+            plan_ended_at,
             ended_at,
             before,
             after: states(state.world()),
@@ -216,12 +229,28 @@ impl Outcome {
         Some(self.record.as_ref()?.as_ref().ok()?.verdict)
     }
 
+    /// Returns what the last line says.
+    pub(crate) fn services(&self) -> Option<&Services> {
+        match (&self.record, &self.gc) {
+            (Some(Ok(record)), _) => Some(&record.services),
+            (_, Some((_, Ok(rollback)))) => rollback.services.as_ref(),
+            _ => None,
+        }
+    }
+
     /// Returns all that the user is told about the run and its rollback.
     pub(crate) fn text(&self) -> String {
         match (&self.record, &self.gc) {
             (Some(Ok(record)), _) => record.to_string(),
             (Some(Err(why)), _) | (_, Some((_, Err(why)))) => why.clone(),
-            (_, Some((_, Ok(rollback)))) => rollback.left_alone.join("\n"),
+            (_, Some((_, Ok(rollback)))) => {
+                let last_line = rollback.services.iter().map(ToString::to_string);
+                let all = [&rollback.left_alone, &rollback.not_restored]
+                    .into_iter()
+                    .flatten();
+                let all = all.chain(&rollback.incomplete).cloned().chain(last_line);
+                Vec::from_iter(all).join("\n")
+            }
             (None, None) => String::new(),
         }
     }
@@ -232,13 +261,17 @@ impl Outcome {
             outages,
             commands,
             surprises,
-            watched_until,
+            silences,
+            polled_until,
+            ..
         } = &self.truth;
         let commands = Vec::from_iter(commands.iter().map(|it| format!("{it:?}"))).join("\n");
         format!(
-            "{}\n{commands}\n{surprises:?}\n{outages:?}\n\
-             watched until {watched_until:?}, ended {:?}\n{:?}\n{:?}",
+            "{}\n{commands}\n{surprises:?}\n{outages:?}\n{silences:?}\n\
+             began {:?}, plan ended {:?}, polled until {polled_until:?}, ended {:?}\n{:?}\n{:?}",
             self.text(),
+            self.began_at,
+            self.plan_ended_at,
             self.ended_at,
             self.before,
             self.after

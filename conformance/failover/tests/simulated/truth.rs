@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use base::{GroupId, Period, Timestamp};
 use play::observation::Observer;
-use play::{Backend, CORE_GROUP, Outage, serving};
-use remote::environment::RemoteOperation;
+use play::{Backend, CORE_GROUP, Outage};
+use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::status::role_name;
 use crate::surprise::Surprise;
@@ -13,12 +13,16 @@ use crate::surprise::Surprise;
 #[derive(Debug, Default, Clone)]
 pub(crate) struct Truth {
     pub(crate) outages: Vec<Outage>,
+    /// The times in which a client of each role would get no answer.
+    pub(crate) silences: Vec<Outage>,
     /// The commands that have changed the cluster, each with the time of its arrival.
     pub(crate) commands: Vec<(Timestamp, RemoteOperation)>,
     /// The surprises that have had an effect.
     pub(crate) surprises: Vec<(Timestamp, Surprise)>,
-    /// When the test last polled, after which it has rolled back.
-    pub(crate) watched_until: Timestamp,
+    /// When the test or `gc` last polled, or a client last tried.
+    pub(crate) polled_until: Timestamp,
+    /// The state of each node and service at the last poll.
+    pub(crate) last_states: BTreeMap<String, String>,
 }
 
 /// Returns the roles that serve clients.
@@ -56,27 +60,41 @@ pub(crate) fn states(world: &dyn Backend) -> BTreeMap<String, String> {
     nodes.chain(roles).collect()
 }
 
+fn note(outages: &mut Vec<Outage>, role: &str, now: Timestamp, is_down: bool) {
+    let is_open = |it: &&mut Outage| it.period.to.is_none() && it.role == role;
+    match outages.iter_mut().find(is_open) {
+        Some(open) => open.period.to = (!is_down).then_some(now),
+        None if is_down => outages.push(Outage {
+            role: role.to_owned(),
+            period: Period {
+                from: now,
+                to: None,
+            },
+        }),
+        None => {}
+    }
+}
+
 impl Truth {
-    /// Notes which of these services are down now.
-    pub(crate) fn follow(&mut self, world: &dyn Backend, services: &BTreeMap<String, GroupId>) {
-        for (role, id) in services {
-            let (now, is_down) = (world.now(), serving::group(world, *id).is_err());
-            match self
-                .outages
-                .iter_mut()
-                .find(|it| it.period.to.is_none() && it.role == *role)
-            {
-                Some(open) => open.period.to = (!is_down).then_some(now),
-                None if is_down => self.outages.push(Outage {
-                    role: role.clone(),
-                    period: Period {
-                        from: now,
-                        to: None,
-                    },
-                }),
-                None => {}
-            }
+    /// Notes for each service whether it runs now, and whether its clients get an answer.
+    pub(crate) fn follow(&mut self, now: Timestamp, states: &[(String, bool, bool)]) {
+        for (role, runs, answers) in states {
+            note(&mut self.outages, role, now, !runs);
+            note(&mut self.silences, role, now, !answers);
         }
+    }
+
+    /// Returns when the first command arrived that no step of a plan sends.
+    pub(crate) fn first_rollback_command(&self) -> Option<Timestamp> {
+        let mut all = self.commands.iter();
+        let first = all.find(|it| {
+            matches!(
+                it.1,
+                RemoteOperation::Role(_, RoleCommand::Restore { .. })
+                    | RemoteOperation::Node(_, Turn::Unpause)
+            )
+        });
+        first.map(|it| it.0)
     }
 
     /// Returns the seconds of a role's longest outage.

@@ -7,7 +7,7 @@ use crate::look::{Look, Records};
 use crate::polls::POLL_MAX;
 
 /// Records that no log reaches, after which there is no event.
-const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
+pub(crate) const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
 
 impl Cluster {
     /// Polls the speaker.

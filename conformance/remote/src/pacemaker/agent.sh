@@ -67,6 +67,10 @@ setup() {
     corosync -v | sed -n "s/.* version '\([0-9a-z.-]*\)'.*/<version is='corosync \1'\/>/p"
     cibadmin --query --scope crm_config
     cibadmin --query --scope constraints
+    # Parameters of resources may be passwords, so only their operations are read.
+    cibadmin --query --scope resources |
+        sed -nE 's/^ *<(primitive|template|op) (.*[^/])\/?>$/<\1 \2\/>/p'
+    cibadmin --query --scope op_defaults 2>/dev/null
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi
     if [ -d /run/systemd/system ] && ! ssh_is_enabled; then echo '<manual-ssh/>'; fi
 }
@@ -85,6 +89,15 @@ boot() {
 
 stopped() {
     ! corosync-cmapctl >/dev/null 2>&1 || { echo 'corosync is still running' && return 1; }
+}
+
+# A stop of corosync also stops the client of a quorum device, and no unit starts that again.
+start_services() {
+    systemctl start corosync || return
+    if corosync-cmapctl -g quorum.device.model >/dev/null 2>&1; then
+        systemctl start corosync-qdevice || return
+    fi
+    systemctl start pacemaker
 }
 
 look() {
@@ -237,14 +250,30 @@ owner() {
     fi | sort -u
 }
 
-runs_on() {
-    settle 30m && [ "$(owner "$1")" = "$2" ]
-}
-
 # restore ROLE NODE
 restore() {
-    runs_on "$@" || { pin "$@" && unpin && runs_on "$@"; } ||
-        { echo "$1 is not on $2" && return 1; }
+    [ "$(owner "$1")" = "$2" ] || { pin "$@"; unpin && settle 30m; } || return
+    [ "$(owner "$1")" = "$2" ] || { echo "$1 is not on $2" && return 1; }
+}
+
+# revive ROLE NODE...: clears its failures, and bans it from those nodes while it starts. A ban
+# stays if the role would start there without it, as an instance of a clone does.
+revive() {
+    failed=$1
+    shift
+    for node; do
+        cibadmin --modify --allow-create --scope constraints --xml-text "<rsc_location
+            id='la-ban-$failed-$node' rsc='$failed' node='$node' score='-INFINITY'/>" || return
+    done
+    crm_resource --cleanup --resource "$failed" >/dev/null && settle 30m || return
+    for node; do
+        lift="cibadmin --delete --xpath \"//rsc_location[@id='la-ban-$failed-$node']\""
+        if plan=$(forecast "$lift") && ! echo "$plan" | grep -q "^#action .* start $node\$"; then
+            eval "$lift" || return
+        else
+            echo "warning: $failed stays banned from $node; once that is repaired, run: $lift"
+        fi
+    done
 }
 
 # simulate OPTION...: plays a transition on the copy of the configuration, and prints its actions.

@@ -1,7 +1,7 @@
 //! Reads clones and bundles from the XML of `crm_mon`.
 //!
 //! A promotable clone is a role that is online where it is promoted. Any other runs on several
-//! nodes at once, so it has no owner.
+//! nodes at once, so it has no owner, and is online while any instance runs.
 
 use super::status::Element;
 use crate::look::{Held, Look};
@@ -17,12 +17,15 @@ const STATES: [State; 4] = [
 
 /// Adds a clone or bundle to a report; `inner` has the elements inside it.
 pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
-    let name = clone.text("id");
-    let (mut resources, mut owners, mut is_promoted) = (Vec::<Held>::new(), Vec::new(), false);
+    let (name, is_promotable) = (clone.text("id"), clone.is("multi_state"));
+    let (mut resources, mut owners, mut instance) = (Vec::<Held>::new(), Vec::new(), None);
     for it in inner {
         if it.path.ends_with("/resource") {
-            let (id, state) = (primitive(&it.text("id")).to_owned(), state(it));
-            is_promoted = state == State::Online;
+            instance = Some(it);
+            let (id, state) = (
+                primitive(&it.text("id")).to_owned(),
+                state(it, is_promotable),
+            );
             let rank = |state: &State| STATES.iter().position(|it| it == state);
             match resources.iter_mut().find(|it| it.name == id) {
                 Some(known) if rank(&known.state) >= rank(&state) => {}
@@ -33,13 +36,21 @@ pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
                     state,
                 }),
             }
-        } else if is_promoted && it.path.ends_with("/node") && !owners.contains(&it.text("name")) {
-            owners.push(it.text("name"));
+        } else if let Some(own) = instance.filter(|_| it.path.ends_with("/resource/node")) {
+            let node = it.text("name");
+            if is_promotable && state(own, true) == State::Online && !owners.contains(&node) {
+                owners.push(node.clone());
+            }
+            look.instances.push(Held {
+                name: primitive(&own.text("id")).to_owned(),
+                by: node,
+                state: state(own, false),
+            });
         }
     }
-    if clone.is("multi_state") && owners.len() < 2 {
+    look.resources.append(&mut resources);
+    if is_promotable && owners.len() < 2 {
         look.promotable.push(name.clone());
-        look.resources.append(&mut resources);
     } else {
         look.clones.push(name.clone());
         owners.clear();
@@ -57,10 +68,11 @@ pub(super) fn primitive(instance: &str) -> &str {
 }
 
 /// Before 2.1, Pacemaker calls a promoted instance `Master`.
-fn state(instance: &Element) -> State {
+fn state(instance: &Element, needs_promotion: bool) -> State {
     match instance.text("role").as_str() {
         _ if instance.is("failed") => State::Failed,
         "Promoted" | "Master" => State::Online,
+        "Started" | "Unpromoted" | "Slave" if !needs_promotion => State::Online,
         "Promoting" | "Demoting" | "Starting" | "Stopping" => State::OnlinePending,
         _ => State::Offline,
     }

@@ -3,9 +3,11 @@
 use super::clones::primitive;
 use super::{Pacemaker, word};
 use crate::dialect::Dialect;
-use crate::look::Look;
+use crate::error::Error;
+use crate::look::{Held, Look};
 use crate::operation::{RemoteOperation, Turn};
 use crate::roles::RoleCommand;
+use crate::states::State;
 
 /// Something that Pacemaker does to a resource, and that interrupts it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,6 +66,40 @@ pub(crate) fn read(answer: &str) -> Result<Vec<(Vec<Interruption>, Look)>, Strin
         Ok((actions.collect(), Pacemaker.look(state.trim())?))
     };
     answer.split("#step").skip(1).map(step).collect()
+}
+
+/// Reads the state after the last step from the answer to [`command`].
+pub(crate) fn last_state(answer: Result<sessions::Answer, Error>) -> Result<Look, Error> {
+    let text = answer
+        .and_then(Error::check)
+        .map_err(|why| why.within("crm_simulate"))?;
+    let last = read(&text).map_err(Error::Hindered)?.pop();
+    last.map(|it| it.1)
+        .ok_or_else(|| Error::Hindered("crm_simulate has printed no state".to_owned()))
+}
+
+/// Returns the roles that run in one state, and nowhere in a later one.
+pub(crate) fn stranded<'l>(before: &'l Look, after: &'l Look) -> impl Iterator<Item = &'l String> {
+    let runs = |role: &Held| role.state == State::Online;
+    let is_lost = move |it: &&Held| !runs(it) && before.group(&it.name).is_some_and(runs);
+    after.groups.iter().filter(is_lost).map(|it| &it.name)
+}
+
+/// Returns a promotable clone that would lose its primary or get one that is not ready, and the
+/// node of the replica that is catching up.
+pub(crate) fn unready_primary<'l>(now: &'l Look, after: &Look) -> Option<(&'l String, &'l String)> {
+    now.promotable.iter().find_map(|role| {
+        let next = &after.group(role)?.by;
+        let has_instance = |node: &String| {
+            let mut all = now.instances.iter();
+            all.any(|it| it.by == *node && now.role_of(&it.name) == role)
+        };
+        let is_unready = |node: &&String| match next == *node {
+            true => !has_instance(node) || now.is_catching_up(role, node),
+            false => next.is_empty() && now.is_catching_up(role, node),
+        };
+        Some((role, now.view().map(|it| &it.name).find(is_unready)?))
+    })
 }
 
 fn interruption(action: &str) -> Option<Interruption> {

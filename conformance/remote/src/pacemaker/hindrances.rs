@@ -15,6 +15,7 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
         let it = Hindrance {
             resource: resource.to_owned(),
             node: node.to_owned(),
+            is_maintenance: is_defect && resource.is_empty(),
             text,
             is_defect,
         };
@@ -40,7 +41,8 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
             "bans/ban" => {
                 let (resource, node) = (it.text("resource"), it.text("node"));
                 let text = format!("the constraint {id} bans {resource} from {node}");
-                add(&resource, &node, false, text);
+                // A rollback leaves its ban where a resource would fail again.
+                add(&resource, &node, id.starts_with("la-ban-"), text);
             }
             "node_history/node" => node = name,
             "node_history/node/resource_history" => {
@@ -76,6 +78,7 @@ pub(super) fn tie(it: &Element) -> Option<Hindrance> {
         resource,
         node: String::new(),
         is_defect: false,
+        is_maintenance: false,
     })
 }
 

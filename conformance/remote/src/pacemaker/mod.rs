@@ -4,11 +4,12 @@ mod clones;
 pub(crate) mod forecast;
 mod hindrances;
 mod status;
+mod times;
 
 use file::RealCluster;
 use sessions::Agent;
 
-use crate::dialect::{Dialect, Locking};
+use crate::dialect::{Dialect, Locking, Remedy};
 use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Flag, Own, RemoteOperation, Turn, Verify};
@@ -60,6 +61,17 @@ impl Dialect for Pacemaker {
         format!("run_line {}", word(line))
     }
 
+    fn remedy(&self, remedy: Remedy<'_>) -> String {
+        let (option, role) = match remedy {
+            Remedy::StartNode => return "systemctl start corosync pacemaker".to_owned(),
+            Remedy::List => return "crm_mon --one-shot --inactive --failcounts".to_owned(),
+            Remedy::Start(role) => ("why", role),
+            Remedy::Clear(role) => ("cleanup", role),
+            Remedy::Restart(role) => ("restart", role),
+        };
+        format!("crm_resource --{option} --resource {}", word(role))
+    }
+
     fn ask_programs(&self) -> &'static str {
         "programs"
     }
@@ -89,6 +101,10 @@ impl Dialect for Pacemaker {
             }
             RemoteOperation::Role(role, RoleCommand::Restore { owner, .. }) => {
                 format!("restore {} {}", word(&role.name), word(&owner.name))
+            }
+            RemoteOperation::Role(role, RoleCommand::Revive(banned)) => {
+                let nodes: String = banned.iter().map(|it| format!(" {}", word(it))).collect();
+                format!("revive {}{nodes}", word(&role.name))
             }
             RemoteOperation::Unpin => "unpin".to_owned(),
             RemoteOperation::Discard(group) => format!("discard {}", word(group)),
@@ -177,7 +193,7 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
         Turn::DrainAndWait => format!("{standby} --update on && settle 30m"),
         Turn::FailBack | Turn::Resume | Turn::Unpause => format!("{standby} --delete"),
         Turn::Stop => "systemctl stop pacemaker corosync && stopped".to_owned(),
-        Turn::Start => "systemctl start corosync pacemaker".to_owned(),
+        Turn::Start => "start_services".to_owned(),
         Turn::Pause
         | Turn::StopCluster
         | Turn::Readmit
@@ -202,7 +218,7 @@ mod tests {
     fn a_failed_operation_is_read_with_its_reason_and_a_failed_probe_is_not() {
         let status = "<pacemaker-result><failures>
             <failure op_key='my_web_start_0' node='p2' exitstatus='error' task='start'
-                exitreason='no licence' last-rc-change='noon'/>
+                exitreason='no &amp;quot;licence&amp;quot;' last-rc-change='noon'/>
             <failure op_key='db_monitor_0' node='p2' exitstatus='not installed' task='monitor'/>
             </failures></pacemaker-result>";
         let texts = Pacemaker
@@ -213,7 +229,7 @@ mod tests {
             .map(|it| it.text);
         assert_eq!(
             Vec::from_iter(texts),
-            ["the start of my_web failed on p2 at noon: error no licence"]
+            ["the start of my_web failed on p2 at noon: error no \"licence\""]
         );
     }
 
@@ -238,7 +254,7 @@ mod tests {
         );
         assert_eq!(
             groups,
-            [["db-clone", "Online", "p2"], ["ping-clone", "Offline", ""]]
+            [["db-clone", "Online", "p2"], ["ping-clone", "Online", ""]]
         );
         assert_eq!(look.clones, ["ping-clone"]);
     }

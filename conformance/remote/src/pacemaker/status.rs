@@ -7,8 +7,9 @@ use base::GroupState;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
+use super::times::{self, millis};
 use super::{clones, hindrances};
-use crate::look::{Adapter, Failure, Held, Look, Node, Program, Setup};
+use crate::look::{Adapter, Failure, Held, Look, Node, Program, Setup, Task};
 use crate::states::{NodeStatus, State};
 
 pub(super) fn setup(text: &str) -> Result<Setup, String> {
@@ -38,6 +39,7 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
         no_logon: has("manual-ssh").then(|| "the SSH server is not enabled in systemd".to_owned()),
         votes: votes.map(|it| (it.text("node"), it.number("is"))).collect(),
         settings: settings(&elements),
+        times: times::all(&elements),
         ..Setup::default()
     })
 }
@@ -66,19 +68,6 @@ fn settings(elements: &[Element]) -> BTreeMap<String, u32> {
     settings.into_iter().filter_map(known).collect()
 }
 
-/// Parses a time of Pacemaker's options, such as `90`, `90s` or `2min`, into milliseconds.
-fn millis(text: &str) -> Option<u32> {
-    let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
-    let number: u32 = text.strip_suffix(unit)?.parse().ok()?;
-    number.checked_mul(match unit.trim() {
-        "ms" | "msec" => 1,
-        "" | "s" | "sec" => 1_000,
-        "m" | "min" => 60_000,
-        "h" | "hr" => 3_600_000,
-        _ => return None,
-    })
-}
-
 pub(super) fn look(text: &str) -> Result<Look, String> {
     let mut look = Look::default();
     let elements = elements(text)?;
@@ -92,13 +81,13 @@ pub(super) fn look(text: &str) -> Result<Look, String> {
         }
         take(&mut look, it);
     }
-    look.hindrances = hindrances::all(&elements);
+    (look.hindrances, look.scores) = (hindrances::all(&elements), scores(&elements));
     for resource in look
         .resources
         .iter_mut()
         .filter(|it| it.state == State::Offline)
     {
-        if has_failed(&elements, &resource.name) {
+        if has_failed(&elements, &look.failures, &resource.name) {
             resource.state = State::Failed;
         }
     }
@@ -110,13 +99,28 @@ pub(super) fn look(text: &str) -> Result<Look, String> {
     Ok(look)
 }
 
-/// Returns whether a stopped resource should run, and has a failed monitor.
-fn has_failed(elements: &[Element], resource: &str) -> bool {
-    let monitor = format!("{resource}_monitor_");
-    let failed =
-        |it: &Element| it.path.ends_with("/failure") && it.text("op_key").starts_with(&monitor);
+/// Returns whether a stopped resource should run, and has a failed operation.
+fn has_failed(elements: &[Element], failures: &[Failure], resource: &str) -> bool {
     let disabled = |it: &Element| it.text("id") == resource && it.text("target_role") == "Stopped";
-    elements.iter().any(failed) && !elements.iter().any(disabled)
+    failures.iter().any(|it| it.resource == resource) && !elements.iter().any(disabled)
+}
+
+/// Reads the promotion scores, which are attributes of nodes.
+fn scores(elements: &[Element]) -> BTreeMap<(String, String), i32> {
+    let (mut all, mut node) = (BTreeMap::new(), String::new());
+    for it in elements {
+        let name = it.text("name");
+        if it.path.ends_with("node_attributes/node") {
+            node = name;
+        } else if it.path.ends_with("node_attributes/node/attribute")
+            && let Some(resource) = name.strip_prefix("master-")
+        {
+            let value = it.text("value").replace("INFINITY", "1000000");
+            let key = (clones::primitive(resource).to_owned(), node.clone());
+            all.extend(value.parse().ok().map(|score| (key, score)));
+        }
+    }
+    all
 }
 
 fn take(look: &mut Look, it: &Element) {
@@ -134,6 +138,12 @@ fn take(look: &mut Look, it: &Element) {
             process: 0,
         }),
         "failures/failure" => look.failures.extend(failure(it)),
+        "fence_history/fence_event" => {
+            let (action, target) = (it.text("action"), it.text("target"));
+            let end = format!("{} {}", it.text("status"), it.text("completed"));
+            let text = format!("fencing of {target} ({action}): {}", end.trim());
+            look.fencings.push(text);
+        }
         "summary/current_dc" => look.quorate = it.is("with_quorum"),
         "nodes/node" if it.text("type") == "member" => look.nodes.push(node(it)),
         // A fencing resource belongs to the cluster, and does not count as a role.
@@ -162,19 +172,31 @@ fn take(look: &mut Look, it: &Element) {
     }
 }
 
-/// Reads a failed operation. A probe fails wherever a resource is not installed, which harms no
-/// role.
+/// Reads a failed operation. A probe fails wherever a resource is not installed or configured,
+/// which harms no role.
 fn failure(it: &Element) -> Option<Failure> {
     let (key, task, node) = (it.text("op_key"), it.text("task"), it.text("node"));
     let (resource, interval) = key.rsplit_once(&format!("_{task}_"))?;
-    let reason = format!("{} {}", it.text("exitstatus"), it.text("exitreason"));
-    (task != "monitor" || interval != "0").then(|| Failure {
+    // Pacemaker 2.1 escapes a reason twice.
+    let reason = format!(
+        "{} {}",
+        it.text("exitstatus"),
+        unescaped(it.text("exitreason"))
+    );
+    let is_absent =
+        ["not installed", "invalid parameter"].contains(&&*it.text("exitstatus").to_lowercase());
+    (task != "monitor" || interval != "0" || !is_absent).then(|| Failure {
         text: format!(
             "the {task} of {resource} failed on {node} at {}: {}",
             it.text("last-rc-change"),
             reason.trim()
         ),
-        resource: resource.to_owned(),
+        resource: clones::primitive(resource).to_owned(),
+        task: if task == "stop" {
+            Task::Stop
+        } else {
+            Task::Other
+        },
         node,
     })
 }
@@ -221,7 +243,7 @@ impl Element {
         Self {
             path: parent.map_or(name.clone(), |it| format!("{it}/{name}")),
             attributes: attributes
-                .map(|it| (text(it.key.0), text(&it.value)))
+                .map(|it| (text(it.key.0), unescaped(text(&it.value))))
                 .collect(),
         }
     }
@@ -237,6 +259,13 @@ impl Element {
     pub(super) fn is(&self, name: &str) -> bool {
         self.text(name) == "true"
     }
+}
+
+/// Replaces the entities of XML. A text that has a bare `&` stays as it is.
+fn unescaped(text: String) -> String {
+    quick_xml::escape::unescape(&text)
+        .map(String::from)
+        .unwrap_or(text)
 }
 
 const DEPTH_MAX: usize = 32;

@@ -235,7 +235,7 @@ impl Binding {
             .look
             .groups
             .iter()
-            .filter(|it| it.state != State::Offline);
+            .filter(|it| it.state != State::Offline && !self.found.clones.contains(&it.name));
         running
             .filter(|it| self.roles.values().all(|role| role.name != it.name))
             .map(|it| it.name.clone())
@@ -292,7 +292,30 @@ impl Binding {
         self.is_service(role)
             && self
                 .group(&self.found, role)
-                .is_some_and(|it| it.state.runs())
+                .is_some_and(|it| it.state.runs() && !self.found.clones.contains(&it.name))
+    }
+
+    /// Returns all services that were found running, in the lab or not, each with the resources
+    /// that were online.
+    pub(super) fn services(&self) -> BTreeMap<String, Vec<String>> {
+        let is_service = |it: &&Held| {
+            it.state.runs()
+                && self
+                    .role_named(&it.name)
+                    .is_none_or(|it| self.is_service(it))
+        };
+        let running = self.found.groups.iter().filter(is_service);
+        let mut all = BTreeMap::from_iter(running.map(|it| (it.name.clone(), Vec::new())));
+        for it in self
+            .found
+            .resources
+            .iter()
+            .filter(|it| it.state == State::Online)
+        {
+            all.entry(it.by.clone())
+                .and_modify(|own| own.push(it.name.clone()));
+        }
+        all
     }
 
     /// Returns whether a role in this state is up. Partly online is enough if it was found so.

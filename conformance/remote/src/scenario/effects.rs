@@ -201,11 +201,10 @@ impl RealTarget<'_> {
             && !it.state.runs();
         unless(!is_there || has_failed || is_down, || {
             format!(
-                "{} did not come online on {}; it is {} on {}",
+                "{} did not come online on {}; it is {}",
                 it.name,
                 self.binding.plan.names.of_nodes(nodes),
-                it.state,
-                it.by
+                it.whereabouts()
             )
         })
     }

@@ -1,4 +1,4 @@
-//! Keeps the ledger to the changes that are the test's own, and ends a run.
+//! Keeps the ledger to the changes that are the test's own, and sums a run up.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -6,17 +6,14 @@ use std::time::Duration;
 use base::{GroupId, NodeId, Timestamp};
 use play::claims::Mismatch;
 
-use super::sight::BLIND_MIN;
-use super::target::TICK;
-use super::{RealTarget, RoleState};
+use super::{RealTarget, RoleState, RollbackStep};
+use crate::error::Error;
 use crate::look::{Hindrance, Look};
 use crate::operation::{RemoteOperation, Turn};
 use crate::roles::Placement;
+use crate::services::Services;
 use crate::states::{NodeStatus, State};
 use crate::undo::in_order;
-
-/// How long the rollback waits for a command that is under way, unless a service needs it sooner.
-const COMMAND_MAX: Duration = Duration::from_secs(60);
 
 /// What a run has shown, and how it has left the cluster.
 #[derive(Debug)]
@@ -27,14 +24,26 @@ pub struct Trace {
     pub errors: Vec<(Timestamp, String)>,
     /// The roles that have not worked on a node, each with that node.
     pub failed_on: Vec<(GroupId, NodeId)>,
-    /// Why the supervisor has ended the run: a failure, or a doubt.
-    pub alarm: Option<Mismatch>,
+    /// The supervisor's first failure, or else its first doubt, with its time.
+    pub alarm: Option<(Timestamp, Mismatch)>,
+    /// The failures that it has found after that one.
+    pub later_failures: Vec<String>,
+    /// Whether it has ended the plan.
+    pub was_stopped: bool,
+    /// When the rollback began.
+    pub rollback_at: Timestamp,
+    /// The commands of the rollback.
+    pub rollback: Vec<RollbackStep>,
+    /// The state of the services at the end.
+    pub services: Services,
     /// When somebody else changed the cluster, unless a failure has been found too.
     pub disturbed_at: Option<Timestamp>,
     /// Why else the run cannot pass, such as an incomplete rollback.
     pub doubts: Vec<String>,
     /// What does not change the verdict, but has to be mentioned.
     pub warnings: Vec<String>,
+    /// More of that, each with its time.
+    pub notes: Vec<(Timestamp, String)>,
     /// The nodes and roles before the run, each in a clause.
     pub before: Vec<String>,
     /// The same after the rollback; empty if the cluster did not answer.
@@ -47,14 +56,17 @@ pub struct Trace {
 
 impl RealTarget<'_> {
     /// Enters into the ledger that these roles have to be restored, whatever becomes of them.
-    pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), String> {
-        let entries = self.binding.restoration(roles, &self.translator.started);
-        Ok(self.guarded.owe(&entries)?)
+    pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), Error> {
+        let mut entries = self.binding.restoration(roles, &self.translator.started);
+        if !self.guarded.journal.path.exists() {
+            entries.push(RemoteOperation::Found(self.binding.services()));
+        }
+        self.guarded.owe(&entries)
     }
 
     /// Enters into the ledger how the steps have left these roles, and cancels the entries of the
     /// nodes that are back. Later changes are then known to be somebody else's.
-    pub(super) fn note_calm_in_ledger(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), String> {
+    pub(super) fn note_calm_in_ledger(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), Error> {
         let (binding, look) = (self.binding, &self.seen.last);
         let mut entries = Vec::new();
         for role in roles.iter().filter(|it| binding.is_service(**it)) {
@@ -76,111 +88,58 @@ impl RealTarget<'_> {
         };
         let over = in_order(self.guarded.owed()?).into_iter().filter(is_over);
         entries.extend(over.map(|it| RemoteOperation::Done(Box::new(it))));
-        Ok(self.guarded.owe(&entries)?)
+        self.guarded.owe(&entries)
     }
 
-    /// Ends all faults, and restores the owners and states of the roles. If the steps have passed,
-    /// it first waits until the cluster is ready.
+    /// Unlocks the cluster after the rollback, and sums the run up.
     #[must_use]
-    pub fn finish(mut self, has_passed: bool) -> Trace {
-        while has_passed && !play::Target::has_stopped(&self) && !self.may_end() {
-            self.tick(self.now + TICK);
-        }
-        self.wind_down();
-        let restored = self.restore();
-        let cluster = &mut self.guarded.cluster;
-        let after = cluster.roles_of_any();
-        cluster.unlock();
-        let took = cluster.clock.since(Timestamp::ZERO);
-        let before = self.describe(&self.binding.found);
-        let damage = match &after {
-            Ok(look) => self.damage(look),
-            Err(why) => Some(format!(
-                "the cluster could not be read after the rollback: {why}"
-            )),
+    pub fn finish(mut self) -> Trace {
+        let (services, binding) = (self.services(), self.binding);
+        let look = self.polls.cluster().filter(|_| self.has_contact());
+        let damage = match look {
+            Some(look) => self.damage(look).or_else(|| self.unheard_node()),
+            None => Some("the cluster could not be read after the rollback".to_owned()),
         };
-        let after = after.map(|it| self.describe(&it)).unwrap_or_default();
+        let before = self.describe(&binding.found);
+        let after = look.map(|it| self.describe(it)).unwrap_or_default();
+        binding
+            .plan
+            .all()
+            .iter()
+            .for_each(|it| self.note_lost_contact(it));
+        let (errors, has_failed) = (self.errors(), self.has_found_failure());
+        let undoing = self.undoing.unwrap_or_default();
+        let rollback = undoing.result.unwrap_or_default();
+        let cluster = &mut self.guarded.cluster;
+        let is_complete = rollback.incomplete.is_none();
+        let booted = is_complete.then(|| self.jobs.faults.after_rollback(cluster));
+        cluster.unlock();
+        let unbooted = booted.and_then(Result::err).map(String::from);
+        let doubts = rollback.incomplete.into_iter().chain(rollback.not_restored);
+        let differences = after.iter().filter(|it| !before.contains(it));
         Trace {
-            errors: self.errors(),
-            disturbed_at: self
-                .planned
-                .disturbed_at
-                .filter(|_| !self.has_found_failure()),
-            doubts: restored.err().into_iter().chain(damage).collect(),
-            not_restored: after
-                .iter()
-                .filter(|it| !before.contains(it))
-                .cloned()
-                .collect(),
+            errors,
+            disturbed_at: self.planned.disturbed_at.filter(|_| !has_failed),
+            doubts: doubts.chain(unbooted).chain(damage).collect(),
+            not_restored: differences.cloned().collect(),
             before,
             after,
-            took,
-            warnings: [self.warnings, self.jobs.warnings].concat(),
+            took: cluster.clock.since(Timestamp::ZERO),
+            notes: self.notes,
+            warnings: [self.jobs.warnings, rollback.warnings].concat(),
             states: self.seen.states,
             failed_on: self.progress.failed_on,
-            alarm: self.alarm.map(|it| it.why),
+            later_failures: self.alarm.iter().flat_map(|it| it.later.clone()).collect(),
+            alarm: self.alarm.map(|it| (it.at, it.why)),
+            was_stopped: undoing.was_stopped,
+            rollback_at: undoing.began,
+            rollback: undoing.steps,
+            services,
         }
     }
 
-    /// Waits for what a rollback would collide with: a command that is under way, a restart that
-    /// has not begun, and the recovery of a database.
-    fn wind_down(&mut self) {
-        self.jobs.cancel();
-        self.progress.timed.clear();
-        let end = self.now + COMMAND_MAX;
-        loop {
-            self.progress.underway.clear();
-            let mut awaited = self.progress.awaited.iter();
-            let is_busy = !self.jobs.is_idle() || awaited.any(|it| it.is_for_restart());
-            let is_needed =
-                self.outages.is_exceeded() || (self.outages.is_open() && self.has_lost_a_node());
-            // Without contact there is no end to wait for.
-            let is_needed = is_needed || self.now > self.seen.at + BLIND_MIN;
-            if (is_needed || !is_busy || self.now > end) && !self.is_recovering() {
-                return self.jobs.abandon(&mut self.guarded.cluster);
-            }
-            self.tick(self.now + TICK);
-            for workload in &self.binding.lab.workloads {
-                if self
-                    .workstation
-                    .probes(&workload.name)
-                    .last()
-                    .is_some_and(|it| it.1)
-                {
-                    self.outages
-                        .note_client(&workload.name, BTreeSet::new(), None);
-                }
-            }
-        }
-    }
-
-    fn has_lost_a_node(&self) -> bool {
-        let expected = self.binding.plan.all().difference(self.planned.leaving);
-        !expected.is_subset(self.binding.view(&self.seen.last))
-    }
-
-    /// Rolls everything back. An error says what was not restored, or which fault had no effect.
-    fn restore(&mut self) -> Result<(), String> {
-        // A role that a failure has moved on from where a step had put it is still ours to restore.
-        let mut ours = BTreeSet::new();
-        if self.has_found_failure() {
-            ours.extend(&self.planned.displaced);
-            ours.extend(self.terms.allowed.iter().filter(|_| self.planned.has_fault));
-        }
-        let entered = self.owe_restoration(&(&ours - &self.planned.foreign));
-        self.route_commands();
-        let binding = self.binding;
-        let silent = binding.plan.all().iter().filter(|it| !self.answers(*it));
-        let silent = Vec::from_iter(silent.map(|it| binding.alias(it).to_owned()));
-        self.guarded.cluster.away.extend(silent);
-        let unanswered = self.outages.unanswered().map(|it| binding.role_name(it));
-        self.guarded.take_back_first(&unanswered.collect())?;
-        entered?;
-        Ok(self.jobs.faults.after_rollback(&mut self.guarded.cluster)?)
-    }
-
-    /// Describes a node or service that has failed by the end of the rollback, which no poll of a
-    /// step has watched. An alarm has already ended a run that saw it earlier.
+    /// Describes a node or service that has failed by the end of the rollback, although a fault
+    /// of the plan explains that. Any other failure has raised an alarm.
     fn damage(&self, look: &Look) -> Option<String> {
         let binding = self.binding;
         let node = look.nodes.iter().find(|it| !it.is_member());
@@ -195,6 +154,18 @@ impl RealTarget<'_> {
             .then(|| format!("{name} is {state} after the rollback"))
     }
 
+    /// Describes a node that has not answered since the rollback. Only its own events show a
+    /// failure that was repaired between two polls.
+    pub(super) fn unheard_node(&self) -> Option<String> {
+        let since = self.undoing.as_ref()?.answers_from;
+        let is_unheard = |it: &NodeId| self.planned.heard_at.get(it).is_none_or(|it| *it < since);
+        let node = self.binding.plan.all().iter().find(is_unheard)?;
+        let alias = self.binding.alias(node);
+        self.alarm
+            .is_none()
+            .then(|| format!("{alias} has not answered since the rollback"))
+    }
+
     /// Describes the nodes and services of a report.
     fn describe(&self, look: &Look) -> Vec<String> {
         let binding = self.binding;
@@ -203,13 +174,8 @@ impl RealTarget<'_> {
             .iter()
             .map(|it| format!("node {} is {}", it.name, it.state));
         let roles = binding.roles.keys().filter(|it| binding.is_service(**it));
-        let roles =
-            roles
-                .filter_map(|it| binding.group(look, *it))
-                .map(|it| match it.by.as_str() {
-                    "" => format!("{} is {}", it.name, it.state),
-                    owner => format!("{} is {} on {owner}", it.name, it.state),
-                });
+        let roles = roles.filter_map(|it| binding.group(look, *it));
+        let roles = roles.map(|it| format!("{} is {}", it.name, it.whereabouts()));
         nodes.chain(roles).collect()
     }
 

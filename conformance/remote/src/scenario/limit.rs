@@ -13,19 +13,16 @@ use crate::look::Held;
 /// How long a database that is online may take to recover before it answers its clients.
 const RECOVERY_MAX: Duration = Duration::from_secs(300);
 
-/// A client without an answer.
-#[derive(Debug)]
-struct Silence {
-    roles: BTreeSet<GroupId>,
-    since: Timestamp,
-}
+/// A shorter time between two reports is no loss of sight.
+const GAP_MIN: Duration = Duration::from_secs(15);
 
 /// The outages that have not ended.
 #[derive(Debug, Default)]
 pub(super) struct Outages {
     /// The time since which each service is down.
     roles: BTreeMap<GroupId, Timestamp>,
-    clients: BTreeMap<String, Silence>,
+    /// For those that were found down after a time without reports, the start of that time.
+    unseen: BTreeMap<GroupId, Timestamp>,
     /// The nodes that the latest fault took away without notice, and when. Polls show their roles
     /// as online until the cluster has noticed that.
     lost: Option<(NodeSet, Timestamp)>,
@@ -33,17 +30,6 @@ pub(super) struct Outages {
 }
 
 impl Outages {
-    pub(super) fn note_client(
-        &mut self,
-        name: &str,
-        roles: BTreeSet<GroupId>,
-        since: Option<Timestamp>,
-    ) {
-        self.clients.remove(name);
-        self.clients
-            .extend(since.map(|since| (name.to_owned(), Silence { roles, since })));
-    }
-
     pub(super) fn note_fault(&mut self, job: &Job, now: Timestamp) {
         if !job.lost.is_empty() {
             self.lost = Some((job.lost, now));
@@ -59,30 +45,32 @@ impl Outages {
         self.is_exceeded
     }
 
-    /// Returns whether a service or client is down now.
-    pub(super) fn is_open(&self) -> bool {
-        !self.roles.is_empty() || !self.clients.is_empty()
-    }
-
-    /// Returns the roles whose clients have no answer.
-    pub(super) fn unanswered(&self) -> impl Iterator<Item = GroupId> {
-        self.clients
-            .values()
-            .flat_map(|it| it.roles.iter().copied())
+    /// Returns whether polls show a service as down.
+    pub(super) fn has_role_down(&self) -> bool {
+        !self.roles.is_empty()
     }
 }
 
 impl RealTarget<'_> {
+    /// Returns whether a service or client is down now.
+    pub(super) fn has_outage(&self) -> bool {
+        self.outages.has_role_down() || self.clients.silent().next().is_some()
+    }
+
     /// Learns of a change of a service.
     pub(super) fn note_outage(&mut self, was: RoleState, now: RoleState) {
         if now.is_up {
             self.outages.roles.remove(&now.role);
+            self.outages.unseen.remove(&now.role);
         } else if was.is_up && self.binding.was_serving(now.role) {
             let hit = |it: &(NodeSet, Timestamp)| {
                 was.at < it.1 && was.owner.is_some_and(|node| it.0.contains(node))
             };
             let since = self.outages.lost.filter(hit).map_or(now.at, |it| it.1);
             self.outages.roles.insert(now.role, since);
+            if since > self.seen.at + GAP_MIN {
+                self.outages.unseen.insert(now.role, self.seen.at);
+            }
         }
     }
 
@@ -110,21 +98,29 @@ impl RealTarget<'_> {
         }
     }
 
+    /// Ends the run if a role is down that may have been so for longer than the limit.
+    fn check_unseen_outages(&mut self) {
+        let (limit, mut all) = (self.terms.outage_max, self.outages.unseen.iter());
+        if let Some((role, _)) = all.find(|it| self.seen.at > *it.1 + limit) {
+            let (name, limit) = (self.binding.role_name(*role), file::span_text(limit));
+            let why = format!("{name} is down, and has not been seen online for {limit}");
+            self.raise(Mismatch::Unknown(why), true);
+        }
+    }
+
     /// Fails the run if an outage is known to have reached the limit.
     pub(super) fn check_outages(&mut self) {
-        if !self.outages.is_open() || self.outages.is_exceeded {
+        if !self.has_outage() || self.outages.is_exceeded {
             return;
         }
         self.discount_pending_guests();
+        self.check_unseen_outages();
         let (limit, now, outages) = (self.terms.outage_max, self.now, &self.outages);
         // A client that is silent while the polls are says nothing about its server.
         let is_cut_off = self.sight().is_err() || (!self.has_contact() && !self.planned.has_fault);
-        if let Some(name) = outages
-            .clients
-            .keys()
-            .next()
-            .filter(|_| is_cut_off && self.terms.times_clients)
-        {
+        let silent = self.clients.silent().next().map(|it| it.0.clone());
+        let is_timed = self.terms.times_clients && self.undoing.is_none();
+        if let Some(name) = silent.filter(|_| is_cut_off && is_timed) {
             let why = format!(
                 "workload {name} cannot be timed, because this machine has lost \
                  contact with the cluster"
@@ -143,17 +139,20 @@ impl RealTarget<'_> {
                     BTreeSet::new(),
                 )
             });
-        let mut clients = outages.clients.iter();
-        let client = clients
-            .find(|it| now > it.1.since.max(self.seen.blind_at) + limit)
+        let client = self
+            .clients
+            .silent()
+            .find(|it| {
+                it.1.silent_since
+                    .is_some_and(|it| now > it.max(self.seen.blind_at) + limit)
+            })
             .map(|(name, it)| (format!("workload {name} had no answer"), it.roles.clone()));
         let Some((what, roles)) = role.or(client) else {
             return;
         };
-        let places = roles
-            .iter()
-            .filter_map(|it| Some((*it, self.seen.roles.get(it)?.owner?)));
-        self.progress.failed_on.extend(places);
+        roles
+            .into_iter()
+            .for_each(|it| self.note_failure_at_owner(it));
         self.outages.is_exceeded = true;
         let limit = file::span_text(limit);
         self.raise(
@@ -178,6 +177,6 @@ impl RealTarget<'_> {
             resources.any(|it| matches!(it.1.kind().runner(), Runner::SqlServer { .. }))
                 && self.seen.roles.get(&role).is_some_and(is_recent)
         };
-        self.outages.roles.is_empty() && self.outages.unanswered().any(is_recovering)
+        self.outages.roles.is_empty() && self.clients.unanswered().any(is_recovering)
     }
 }

@@ -7,10 +7,11 @@
 //! polls whether a job has done what it should.
 //!
 //! The supervisor's rules have a file each: `sight` says what the polls prove, `ready` when a step
-//! may begin, `unplanned` which changes no step explains, `limit` when an outage is too long, and
-//! `ending` what is restored.
+//! may begin, `unplanned` and `clients` which changes and silences no step explains, and `limit`
+//! when an outage is too long. They also apply during the `rollback`; `ending` sums the run up.
 
 mod binding;
+mod clients;
 mod effects;
 mod ending;
 mod forecast;
@@ -18,6 +19,7 @@ mod jobs;
 mod limit;
 mod progress;
 mod ready;
+mod rollback;
 mod settling;
 mod sight;
 mod steps;
@@ -44,6 +46,7 @@ pub use binding::Binding;
 pub use ending::Trace;
 pub use forecast::Consequences;
 pub use ready::REPAIR_MAX;
+pub use rollback::RollbackStep;
 pub use steps::{Job, Owners, Translator};
 pub use target::{RealTarget, RoleState, Terms};
 

@@ -135,7 +135,7 @@ impl RealTarget<'_> {
         if !job.gives_back() {
             binding.check_rights(job, |node| self.polls.of(node))?;
         }
-        self.plan_for(job, predicted)
+        Ok(self.plan_for(job, predicted)?)
     }
 
     fn send(&mut self, id: usize, job: &Job) {
@@ -159,6 +159,14 @@ impl RealTarget<'_> {
             since,
             until,
         });
+    }
+
+    /// Expects the nodes back that steps have taken away.
+    pub(super) fn await_return_of_nodes(&mut self) {
+        for node in self.planned.gone.iter() {
+            let effect = Effect::Back([node].into_iter().collect());
+            self.wait_for(Some(effect), Rest::Recovered, Duration::ZERO);
+        }
     }
 
     /// Tells the commands which nodes are members that no fault has been aimed at.
@@ -323,9 +331,10 @@ impl RealTarget<'_> {
         let (ended_at, answer) = it.ended.as_ref()?;
         let refusal = match answer {
             Ok(()) => None,
-            Err(Error::Refused(why)) => Some(why),
-            // The polls show what has become of a request whose answer was lost.
-            Err(why) if why.is_unanswered() && is_request(&it.job) => {
+            Err(Error::Refused(why)) if !it.is_repeated => Some(why),
+            // The polls show what has become of a request whose answer was lost. Its repetition
+            // may be refused only because the first one has arrived after all.
+            Err(why) if (why.is_unanswered() || it.is_repeated) && is_request(&it.job) => {
                 let unknown =
                     |found| Mismatch::Unknown(format!("{found}, and no answer has come: {why}"));
                 return Some(self.outcome_at_rest(it)?.map_err(unknown));

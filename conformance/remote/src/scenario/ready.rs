@@ -32,7 +32,7 @@ const CHECK_MAX: Duration = Duration::from_secs(5);
 
 /// Something that keeps a cluster from being ready.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Obstacle {
+pub(super) enum Obstacle {
     Contact,
     Node(String),
     Replica(String),
@@ -40,6 +40,12 @@ enum Obstacle {
     Storage,
     Repair(String),
     Stay(String, String),
+    /// A client has had no answer just now, or the reason for its silence is not known yet.
+    Client(String),
+    /// A client has no answer, as a step explains.
+    Silence(String),
+    /// What Pacemaker would do at the next step, or why it cannot tell.
+    Forecast(String),
 }
 
 impl std::fmt::Display for Obstacle {
@@ -51,6 +57,8 @@ impl std::fmt::Display for Obstacle {
             Self::Storage => write!(f, "the health of the storage"),
             Self::Repair(disk) => write!(f, "the repair of the virtual disk {disk}"),
             Self::Stay(role, node) => write!(f, "a health check of {role} on {node}"),
+            Self::Client(name) | Self::Silence(name) => write!(f, "an answer to workload {name}"),
+            Self::Forecast(what) => write!(f, "a safe moment for the next step: {what}"),
         }
     }
 }
@@ -66,6 +74,18 @@ pub(super) struct Readiness {
     waiting: Option<(Obstacle, Timestamp, bool)>,
     /// Whether polls have to read the health of pooled storage.
     pub(super) wants_storage: bool,
+    /// The time since which only the answers of clients are waited for.
+    ready_since: Option<Timestamp>,
+    /// The last forecast for each step that waits, by its line and column, with its time.
+    pub(super) forecasts: BTreeMap<(u32, u32), (Timestamp, Option<Obstacle>)>,
+}
+
+impl Readiness {
+    /// Learns that a step begins, after which nothing is known about the next.
+    pub(super) fn note_step(&mut self) {
+        self.ready_since = None;
+        self.forecasts.clear();
+    }
 }
 
 impl Binding {
@@ -130,10 +150,14 @@ impl Binding {
     #[must_use]
     pub fn stay(&self, role: GroupId) -> Duration {
         let (model, defaults) = (&self.plan.model, &self.plan.defaults);
-        let intervals = model
-            .of_group(role)
-            .map(|it| model.intervals(it.1, defaults).is_alive_interval);
-        intervals.max().unwrap_or_default().min(STAY_MAX) + CHECK_MAX
+        let interval = match self.is_windows() {
+            true => model
+                .of_group(role)
+                .map(|it| model.intervals(it.1, defaults).is_alive_interval)
+                .max(),
+            false => self.times_of(role).map(|it| it.monitor).max(),
+        };
+        interval.unwrap_or_default().min(STAY_MAX) + CHECK_MAX
     }
 }
 
@@ -156,15 +180,19 @@ impl RealTarget<'_> {
         if self.alarm.is_some() {
             return false;
         }
-        let obstacle = self.obstacle().filter(|it| {
-            let gives_back = || {
-                self.translator
-                    .clone()
-                    .job(0, step, self.owners())
-                    .is_ok_and(|it| it.gives_back())
-            };
-            matches!(it, Obstacle::Stay(..)) || !gives_back()
-        });
+        let job = self.translator.clone().job(0, step, self.owners()).ok();
+        let gives_back = job.as_ref().is_some_and(Job::gives_back);
+        // A client may be silent until this very step, or a command of the user's, ends a fault.
+        let has_fault = self.planned.has_fault || self.translator.has_lasting_fault();
+        let may_cure = gives_back || has_fault || job.is_none();
+        let obstacle = self
+            .obstacle(may_cure)
+            .filter(|it| matches!(it, Obstacle::Stay(..) | Obstacle::Client(_)) || !gives_back);
+        let obstacle = match (obstacle, job) {
+            (None, Some(job)) if !gives_back && self.can_wait() => self.forecast_for(step, &job),
+            (obstacle, _) => obstacle,
+        };
+        let obstacle = self.or_stale_client(obstacle, !has_fault);
         let is_ready = self.wait_out(obstacle);
         if let (true, StepKind::Do(Action::Exec { nodes, timeout, .. }, _)) = (is_ready, &step.kind)
         {
@@ -183,7 +211,8 @@ impl RealTarget<'_> {
 
     /// Returns whether a run whose steps have passed may end.
     pub(super) fn may_end(&mut self) -> bool {
-        let obstacle = self.obstacle();
+        let obstacle = self.obstacle(false);
+        let obstacle = self.or_stale_client(obstacle, true);
         self.alarm.is_none() && self.wait_out(obstacle)
     }
 
@@ -194,10 +223,12 @@ impl RealTarget<'_> {
             return true;
         };
         self.readiness.wants_storage = matches!(obstacle, Obstacle::Storage | Obstacle::Repair(_));
-        let limit = if matches!(obstacle, Obstacle::Repair(_)) {
-            REPAIR_MAX
-        } else {
-            READY_MAX
+        let limit = match obstacle {
+            Obstacle::Repair(_) => REPAIR_MAX,
+            Obstacle::Forecast(_) => self.terms.outage_max,
+            // The longest outage ends this wait.
+            Obstacle::Silence(_) => READY_MAX + self.terms.outage_max,
+            _ => READY_MAX,
         };
         let waiting = self.readiness.waiting.take().filter(|it| it.0 == obstacle);
         let (_, since, was_told) = waiting.unwrap_or((Obstacle::Contact, self.now, false));
@@ -216,16 +247,36 @@ impl RealTarget<'_> {
         false
     }
 
-    fn obstacle(&mut self) -> Option<Obstacle> {
+    /// Returns whether a wait neither prolongs an outage nor changes the plan's timing.
+    fn can_wait(&self) -> bool {
+        !self.outages.has_role_down()
+            && self.progress.underway.is_empty()
+            && self.progress.timed.is_empty()
+    }
+
+    /// Returns an obstacle, or else a client that has had no answer since the last one has gone.
+    fn or_stale_client(&mut self, obstacle: Option<Obstacle>, waits: bool) -> Option<Obstacle> {
+        if obstacle.is_some() || !waits || !self.can_wait() {
+            self.readiness.ready_since = None;
+            return obstacle;
+        }
+        let since = *self.readiness.ready_since.get_or_insert(self.now);
+        self.clients.stale(since).map(Obstacle::Client)
+    }
+
+    /// If the next step `may_cure` a client whose silence is explained, nothing else delays it.
+    fn obstacle(&mut self, may_cure: bool) -> Option<Obstacle> {
         if !self.has_contact() || self.seen.at < self.seen.blind_at {
             return Some(Obstacle::Contact);
         }
-        // Waiting would prolong an outage, or change the timing that the plan asks for.
-        if self.outages.is_open()
-            || !self.progress.underway.is_empty()
-            || !self.progress.timed.is_empty()
-        {
+        if let Some(name) = self.clients.unexplained() {
+            return Some(Obstacle::Client(name));
+        }
+        if !self.can_wait() {
             return None;
+        }
+        if let Some((name, _)) = self.clients.silent().next() {
+            return (!may_cure).then(|| Obstacle::Silence(name.clone()));
         }
         let mut nodes = self
             .binding

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, Timestamp};
+use base::{GroupId, GroupState, NodeId, Timestamp};
 use play::claims::{ClusterView, Mismatch};
 
 use super::{RealTarget, RoleState};
@@ -25,6 +25,10 @@ pub(super) struct Seen {
     pub(super) at: Timestamp,
     /// The last time at which there was no contact.
     pub(super) blind_at: Timestamp,
+    /// The last time at which a node that no step has taken away was slow to answer, or silent.
+    pub(super) troubled_at: Timestamp,
+    /// The time since which each such node is silent.
+    pub(super) silent_since: BTreeMap<NodeId, Timestamp>,
     /// The first state of each role and all changes, in order.
     pub(super) states: Vec<RoleState>,
     /// The latest of those for each role.
@@ -53,8 +57,8 @@ impl RealTarget<'_> {
         let (none, last) = (Look::default(), &self.seen.last);
         let look = look.unwrap_or(&none);
         let has_changed = self.seen.roles.is_empty()
-            || (&look.nodes, &look.groups, &look.resources)
-                != (&last.nodes, &last.groups, &last.resources);
+            || (&look.nodes, &look.groups, &look.resources, &look.instances)
+                != (&last.nodes, &last.groups, &last.resources, &last.instances);
         if has_changed {
             let look = look.clone();
             self.check_objects(&look);
@@ -62,6 +66,7 @@ impl RealTarget<'_> {
             self.follow_roles();
         }
         self.check_failures();
+        self.check_conditions();
         self.seen.at = at;
         if let Some(what) = self.split_brain() {
             self.raise(Mismatch::False(what), true);
@@ -110,6 +115,7 @@ impl RealTarget<'_> {
                     .last
                     .resources
                     .iter()
+                    .chain(&self.seen.last.instances)
                     .any(|it| it.state.is_pending())
                 || self.binding.roles.keys().any(is_pending)
         };
@@ -133,7 +139,7 @@ impl RealTarget<'_> {
                     .is_none_or(|it| it.state != State::Online && it.state != State::Failed)
         };
         // A test that has already failed does not keep a role down to see whether it recovers.
-        if self.has_found_failure() {
+        if self.has_found_failure() || self.undoing.is_some() {
             return Duration::ZERO;
         }
         let has_failure = last.resources.iter().any(|it| it.state == State::Failed);

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet};
+use base::{NodeId, NodeSet, Timestamp};
 use play::claims::{Mismatch, Observed};
 
 use super::RealTarget;
@@ -62,8 +62,43 @@ impl RealTarget<'_> {
         }
     }
 
+    /// Returns whether each node that no step has taken away has answered a poll since a time.
+    pub(super) fn has_all_reports_since(&self, since: Timestamp) -> bool {
+        let present = self.binding.plan.all().difference(self.planned.absent());
+        present.iter().all(|node| {
+            let report = self.polls.reports.get(self.binding.alias(node));
+            report.is_some_and(|it| it.look.is_ok() && it.began >= since)
+        })
+    }
+
+    /// Notes each loss of contact with a node that no step has taken away.
+    fn follow_contact(&mut self) {
+        let (binding, now) = (self.binding, self.now);
+        for node in binding.plan.all().difference(self.planned.leaving).iter() {
+            let alias = binding.alias(node);
+            if !self.polls.is_prompt(alias, now) {
+                self.seen.troubled_at = now;
+            }
+            if self.answers(node) {
+                self.note_lost_contact(node);
+            } else if self.polls.reports.contains_key(alias) {
+                let since = self.planned.heard_at.get(&node).copied().unwrap_or(now);
+                self.seen.silent_since.entry(node).or_insert(since);
+            }
+        }
+    }
+
+    /// Ends the silence of a node, if there is one, with a note in the record.
+    pub(super) fn note_lost_contact(&mut self, node: NodeId) {
+        if let Some(since) = self.seen.silent_since.remove(&node) {
+            let (alias, time) = (self.binding.alias(node), self.now.since(since).as_secs());
+            self.note(since, format!("contact with {alias} was lost for {time} s"));
+        }
+    }
+
     /// Ends a run that has been out of contact for longer than an outage may last.
     pub(super) fn check_contact(&mut self) {
+        self.follow_contact();
         if self.has_contact() {
             return;
         }

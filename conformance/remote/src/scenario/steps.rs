@@ -81,6 +81,11 @@ impl Job {
         self.lost.is_empty() && matches!(self.effects[..], [Effect::Gone { .. }])
     }
 
+    /// Returns the operations that a forecast plays for it.
+    pub(super) fn simulated(&self) -> Vec<RemoteOperation> {
+        [&self.operations[..], &self.replaced].concat()
+    }
+
     pub(super) fn is_manual(&self) -> bool {
         self.operations
             .iter()
@@ -211,6 +216,12 @@ impl<'b> Translator<'b> {
         let is_prompt = |it: &Effect| matches!(it, Effect::Gone { .. } | Effect::Split(_));
         let mut faults = self.standing.iter().map(|it| &it.1);
         faults.any(|it| it.is_manual() && !it.effects.iter().any(is_prompt))
+    }
+
+    /// Returns whether a fault is in force that has to be undone.
+    pub(super) fn has_lasting_fault(&self) -> bool {
+        let mut faults = self.standing.iter().map(|it| &it.1);
+        faults.any(|it| it.is_manual() || it.effects.iter().any(Effect::lasts))
     }
 
     /// Returns the job that ends all faults and restores these roles, as the rollback does.

@@ -11,24 +11,28 @@ use play::claims::{Mismatch, Truth};
 use play::session::Mark;
 use play::{Rest, Stop, Target, Workstation};
 
+use super::clients::Clients;
 use super::jobs::Jobs;
 use super::limit::Outages;
 use super::progress::Progress;
 use super::ready::Readiness;
+use super::rollback::{Supervised, Undoing};
 use super::settling::Seen;
 use super::unplanned::Planned;
 use super::{Binding, Connection, Translator};
 use crate::environment::Channel;
 use crate::look::{Logged, Records};
 use crate::polls::Polls;
+use crate::services::Services;
 use crate::states::State;
-use crate::undo::Guarded;
+use crate::undo::{Guarded, TICK};
 
-/// The longest time for which the player is not asked, even if no answer comes.
-pub(super) const TICK: Duration = Duration::from_millis(250);
 /// How long an unexplained change waits for the report of a failure that would explain it.
 const EXPLANATION_MAX: Duration = Duration::from_secs(10);
 const EVENTS_MAX: usize = 10_000;
+/// How many notes a record has at most, and how many failures after the first.
+const NOTES_MAX: usize = 100;
+const FAILURES_MAX: usize = 5;
 
 /// The state of a role from some time on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,9 +54,11 @@ pub struct Terms {
     pub allowed: BTreeSet<GroupId>,
     /// The roles that each step changes in the simulator, by its line and column.
     pub predicted: BTreeMap<(u32, u32), BTreeSet<GroupId>>,
+    /// The steps after which the user has accepted that a role runs nowhere.
+    pub stranding: BTreeSet<(u32, u32)>,
     /// The longest outage of a role or client.
     pub outage_max: Duration,
-    /// How long a restarted role stays on its node; by default for one IsAlive interval.
+    /// How long a restarted role stays on its node; by default for one health check.
     pub stay: Option<Duration>,
     /// Whether an expectation is about the outages of a client.
     pub times_clients: bool,
@@ -62,12 +68,14 @@ pub struct Terms {
 #[derive(Debug)]
 pub(super) struct Alarm {
     pub(super) why: Mismatch,
-    at: Timestamp,
+    pub(super) at: Timestamp,
+    /// The failures that were found after the first.
+    pub(super) later: Vec<String>,
     /// Whether the run ends without waiting for the result of its step.
     pub(super) is_urgent: bool,
 }
 
-/// A real cluster on which a scenario is played. [`Self::finish`] restores it.
+/// A real cluster on which a scenario is played. [`Self::finish`] sums the run up.
 pub struct RealTarget<'a> {
     pub(super) binding: &'a Binding,
     pub(super) terms: Terms,
@@ -87,8 +95,10 @@ pub struct RealTarget<'a> {
     pub(super) readiness: Readiness,
     pub(super) alarm: Option<Alarm>,
     /// What the record has to mention, although it does not change the verdict.
-    pub(super) warnings: Vec<String>,
-    pub(super) workstation: &'a mut dyn Workstation,
+    pub(super) notes: Vec<(Timestamp, String)>,
+    pub(super) clients: Clients,
+    pub(super) undoing: Option<Undoing>,
+    workstation: &'a mut dyn Workstation,
     is_interrupted: &'a AtomicBool,
 }
 
@@ -129,7 +139,12 @@ impl<'a> RealTarget<'a> {
         let warnings = guarded.cluster.lock()?;
         warnings.iter().for_each(|it| (guarded.progress)(it));
         Ok(Self {
-            warnings,
+            notes: warnings
+                .into_iter()
+                .map(|it| (Timestamp::ZERO, it))
+                .collect(),
+            clients: Clients::default(),
+            undoing: None,
             binding,
             terms,
             now: guarded.cluster.clock.now(),
@@ -156,14 +171,37 @@ impl<'a> RealTarget<'a> {
 
     /// Ends the run. The first failure is its reason, or else the first doubt.
     pub(super) fn raise(&mut self, why: Mismatch, is_urgent: bool) {
+        self.raise_at(self.now, why, is_urgent);
+    }
+
+    /// Ends the run for something that happened at an earlier time.
+    pub(super) fn raise_at(&mut self, at: Timestamp, why: Mismatch, is_urgent: bool) {
         let alarm = self.alarm.get_or_insert_with(|| Alarm {
             why: why.clone(),
-            at: self.now,
+            at,
+            later: Vec::new(),
             is_urgent,
         });
         alarm.is_urgent |= is_urgent;
-        if let (Mismatch::Unknown(_), Mismatch::False(_)) = (&alarm.why, &why) {
-            alarm.why = why;
+        match (&alarm.why, why) {
+            (Mismatch::Unknown(_), why @ Mismatch::False(_)) => (alarm.why, alarm.at) = (why, at),
+            (Mismatch::False(first), Mismatch::False(next)) => {
+                // A poll and an event may show the same failure, and only one has its reason.
+                let differs = |it: &String| !it.starts_with(&next) && !next.starts_with(it);
+                let is_new = differs(first) && alarm.later.iter().all(differs);
+                if is_new && alarm.later.len() < FAILURES_MAX {
+                    alarm.later.push(next);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes something that the record has to mention.
+    pub(super) fn note(&mut self, at: Timestamp, what: String) {
+        let is_repeated = self.notes.last().is_some_and(|it| it.1 == what);
+        if !is_repeated && self.notes.len() < NOTES_MAX {
+            self.notes.push((at, what));
         }
     }
 
@@ -183,13 +221,14 @@ impl<'a> RealTarget<'a> {
         if let Some((alias, events)) = report {
             self.take_report(&alias, events);
         }
-        if self.is_interrupted.load(Ordering::Relaxed) {
+        if self.undoing.is_none() && self.is_interrupted.load(Ordering::Relaxed) {
             self.raise(
                 Mismatch::Unknown("the test was interrupted".to_owned()),
                 true,
             );
         }
         self.check_contact();
+        self.check_clients();
         self.check_outages();
         self.advance_jobs();
     }
@@ -198,7 +237,7 @@ impl<'a> RealTarget<'a> {
         let Some((node, _)) = self.binding.aliases().find(|it| it.1 == alias) else {
             return;
         };
-        if self.polls.of(alias).is_none() && !self.jobs.uses(alias) {
+        if self.polls.of(alias).is_none() && !self.jobs.uses(alias) && self.undoing.is_none() {
             self.guarded.cluster.renew(alias);
         }
         self.check_events(node, &events);
@@ -237,6 +276,11 @@ impl Target for RealTarget<'_> {
     }
 
     fn has_stopped(&self) -> bool {
+        // After the rollback, clients read their data back if they can.
+        if self.undoing.is_some() {
+            return self.is_interrupted.load(Ordering::Relaxed)
+                || !matches!(self.services(), Services::Answer { .. });
+        }
         self.alarm.as_ref().is_some_and(|it| {
             let is_explained =
                 matches!(it.why, Mismatch::False(_)) || self.now > it.at + EXPLANATION_MAX;
@@ -244,12 +288,21 @@ impl Target for RealTarget<'_> {
         })
     }
 
-    fn note_client(&mut self, name: &str, roles: BTreeSet<GroupId>, since: Option<Timestamp>) {
-        self.outages.note_client(name, roles, since);
+    fn note_client(&mut self, name: &str, roles: &BTreeSet<GroupId>, look: play::workload::Look) {
+        self.clients.note(name, roles, look, self.now);
+    }
+
+    fn roll_back(&mut self, has_passed: bool, clients: &mut dyn FnMut(&mut dyn Target)) {
+        Supervised {
+            target: self,
+            clients,
+        }
+        .roll_back(has_passed);
     }
 
     fn start(&mut self, id: usize, step: &Step) {
         self.close_if_calm();
+        self.readiness.note_step();
         let owners = self.owners();
         let job = self.translator.job(id, step, owners.clone());
         let (position, heal_after) = match &step.kind {

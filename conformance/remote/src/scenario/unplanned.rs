@@ -15,6 +15,7 @@ use play::claims::Mismatch;
 
 use super::effects::Effect;
 use super::{Binding, Job, RealTarget, RoleState};
+use crate::error::Error;
 use crate::look::{Failure, Held, Look};
 use crate::states::{NodeStatus, State};
 
@@ -32,6 +33,11 @@ pub(super) struct Planned {
     /// The time up to which each role may change, and up to which it may fail.
     changes: BTreeMap<GroupId, Timestamp>,
     failures: BTreeMap<GroupId, Timestamp>,
+    /// The time up to which any step explains changes, up to which one may silence any client, and
+    /// up to which a fault explains the failure of what is no service of the lab.
+    steps_until: Timestamp,
+    clients_until: Timestamp,
+    faults_until: Timestamp,
     /// The nodes that `exec` steps have run on, and the time up to which these may cause failures.
     commanded: Option<(NodeSet, Timestamp)>,
     /// The nodes that may be no members, and those of them that are known to be none.
@@ -53,9 +59,11 @@ pub(super) struct Planned {
     /// The roles that a step has left on another node or in another state than it found.
     pub(super) displaced: BTreeSet<GroupId>,
     /// When the last answered poll of each node began; its next events are from after that.
-    heard_at: BTreeMap<NodeId, Timestamp>,
+    pub(super) heard_at: BTreeMap<NodeId, Timestamp>,
     /// Pacemaker's failed operations, each with the time at which it was first seen in this run.
     pub(super) known_failures: BTreeMap<Failure, Option<Timestamp>>,
+    /// The fencings and maintenance modes that need no further mention.
+    known_conditions: BTreeSet<String>,
 }
 
 impl Planned {
@@ -75,6 +83,7 @@ impl Planned {
             paused: binding.paused(),
             with_quorum: binding.roles.keys().filter_map(state).collect(),
             known_failures: look.failures.iter().map(|it| (it.clone(), None)).collect(),
+            known_conditions: conditions(look).map(|it| it.0.clone()).collect(),
             ..Self::default()
         }
     }
@@ -91,8 +100,8 @@ impl Planned {
         self.note_verified(effect);
         if let Effect::Back(nodes) = effect {
             self.returned = self.returned.union(*nodes);
-            (self.gone, self.is_open, self.has_returned) =
-                (self.gone.difference(*nodes), true, true);
+            (self.gone, self.has_returned) = (self.gone.difference(*nodes), true);
+            self.open(true);
         }
     }
 
@@ -101,13 +110,27 @@ impl Planned {
         self.leaving.difference(self.returned)
     }
 
+    fn open(&mut self, concerns_all_clients: bool) {
+        (self.is_open, self.steps_until) = (true, Timestamp::NEVER);
+        if concerns_all_clients {
+            self.clients_until = Timestamp::NEVER;
+        }
+    }
+
     fn explain(&mut self, changes: &BTreeSet<GroupId>, failures: &BTreeSet<GroupId>) {
-        self.is_open = true;
+        self.open(false);
         self.changes
             .extend(changes.iter().map(|it| (*it, Timestamp::NEVER)));
         self.failures
             .extend(failures.iter().map(|it| (*it, Timestamp::NEVER)));
     }
+}
+
+/// Returns the fencings and maintenance modes of a report, and whether each is one of the latter.
+fn conditions(look: &Look) -> impl Iterator<Item = (&String, bool)> {
+    let modes = look.hindrances.iter().filter(|it| it.is_maintenance);
+    let fencings = look.fencings.iter().map(|it| (it, false));
+    fencings.chain(modes.map(|it| (&it.text, true)))
 }
 
 impl RealTarget<'_> {
@@ -120,7 +143,7 @@ impl RealTarget<'_> {
         &mut self,
         job: &Job,
         predicted: &BTreeSet<GroupId>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         let (binding, own) = (self.binding, &job.roles | predicted);
         // The simulator does not predict Pacemaker, nor exactly which roles return to a node.
         let may_follow = |role: &GroupId| {
@@ -134,6 +157,12 @@ impl RealTarget<'_> {
         let may_fail = job.is_fault() || (job.is_manual() && !job.is_repair);
         planned.explain(&roles, &own.into_iter().filter(|_| may_fail).collect());
         planned.has_fault |= job.is_fault();
+        if may_fail {
+            planned.faults_until = Timestamp::NEVER;
+        }
+        // A client may use a node, a volume or the core group besides its own role.
+        let is_shared = roles.iter().any(|it| !binding.is_service(*it));
+        planned.open(is_shared || may_fail || !job.is_confined());
         let restarts = matches!(job.effects[..], [Effect::Gone { returns: true, .. }]);
         planned.has_returned |= restarts || (job.gives_back() && !job.is_confined());
         for effect in &job.effects {
@@ -156,7 +185,7 @@ impl RealTarget<'_> {
     /// make resources fail on the nodes that it runs `on`.
     pub(super) fn plan_for_command(&mut self, on: NodeSet, time: Duration) {
         if let Err(why) = self.owe_restoration(&self.planned.displaced.clone()) {
-            self.raise(Mismatch::Unknown(why), true);
+            self.raise(Mismatch::Unknown(why.into()), true);
         }
         let (roles, nodes) = (
             self.binding.roles.keys().copied().collect(),
@@ -164,15 +193,60 @@ impl RealTarget<'_> {
         );
         let planned = &mut self.planned;
         planned.explain(&roles, &BTreeSet::new());
+        planned.open(true);
         let earlier = planned.commanded.filter(|it| it.1 == Timestamp::NEVER);
         planned.commanded = Some((on.union(earlier.unwrap_or_default().0), Timestamp::NEVER));
         (planned.leaving, planned.paused, planned.returned) = (nodes, nodes, NodeSet::EMPTY);
         planned.held_until = planned.held_until.max(self.now + time);
     }
 
+    /// Notes that a rollback may change the roles that the user has allowed, up to its end.
+    pub(super) fn plan_for_rollback(&mut self) {
+        let roles = self.binding.roles.keys().copied();
+        let is_ours =
+            |it: &GroupId| self.terms.allowed.contains(it) || !self.binding.is_service(*it);
+        self.planned
+            .explain(&roles.filter(is_ours).collect(), &BTreeSet::new());
+        self.planned.open(true);
+        self.planned.has_returned = true;
+    }
+
+    /// Returns whether a step or somebody else's change may have silenced a client at some time.
+    pub(super) fn explains_silence(
+        &self,
+        client: &str,
+        roles: &BTreeSet<GroupId>,
+        since: Timestamp,
+    ) -> bool {
+        // The roles of a command are only guessed from its words.
+        let mut workloads = self.binding.lab.workloads.iter();
+        let is_command = workloads.any(|it| it.name == client && it.commands.is_some());
+        self.planned.disturbed_at.is_some()
+            || self.planned.clients_until > since
+            || (self.planned.steps_until > since && (is_command || roles.is_empty()))
+            || roles.iter().any(|it| self.is_explained(*it, since))
+    }
+
+    /// Notes each new fencing, and ends the test at a new maintenance mode.
+    pub(super) fn check_conditions(&mut self) {
+        let all = self.polls.cluster().into_iter().flat_map(conditions);
+        let new = all.filter(|it| self.planned.known_conditions.insert(it.0.clone()));
+        for (what, is_maintenance) in Vec::from_iter(new.map(|it| (it.0.clone(), it.1))) {
+            // A command of the user's may begin it on purpose.
+            let is_ours = self
+                .planned
+                .commanded
+                .is_some_and(|it| it.1 >= self.seen.at);
+            if is_maintenance && !is_ours {
+                self.note_disturbance(format!("{what}, which no step has asked for"));
+            }
+            self.note(self.now, what);
+        }
+    }
+
     /// Ends the explanations of the steps so far, if the cluster has finished reacting to them.
     pub(super) fn close_if_calm(&mut self) {
-        if !self.planned.is_open || !self.is_calm() {
+        if !self.planned.is_open || self.undoing.is_some() || !self.is_calm() {
             return;
         }
         let (binding, look, planned) = (self.binding, &self.seen.last, &mut self.planned);
@@ -198,13 +272,18 @@ impl RealTarget<'_> {
             .values_mut()
             .chain(planned.failures.values_mut())
             .chain(planned.commanded.as_mut().map(|it| &mut it.1))
+            .chain([
+                &mut planned.steps_until,
+                &mut planned.clients_until,
+                &mut planned.faults_until,
+            ])
         {
             *until = self.seen.at.min(*until);
         }
         (planned.is_open, planned.has_fault) = (false, false);
         self.outages.forget_faults();
         if let Err(why) = self.note_calm_in_ledger(&roles) {
-            self.raise(Mismatch::Unknown(why), true);
+            self.raise(Mismatch::Unknown(why.into()), true);
         }
     }
 
@@ -224,6 +303,7 @@ impl RealTarget<'_> {
             && doomed.iter().all(|it| self.answers(it))
             && !self.translator.has_latent_fault()
             && self.is_at_rest()
+            && self.clients.stale(self.seen.changed_at).is_none()
     }
 
     /// Checks the nodes and resources of a report that differs from the last one.
@@ -251,11 +331,15 @@ impl RealTarget<'_> {
                 "the cluster has lost its quorum, which no step has caused".to_owned(),
             );
         }
-        let is_new =
-            |it: &&Held| it.state == State::Failed && !self.seen.last.resources.contains(it);
+        // Pacemaker lists its failures with their nodes and reasons.
+        let is_new = |it: &&Held| {
+            binding.is_windows()
+                && it.state == State::Failed
+                && !self.seen.last.resources.contains(it)
+        };
         for resource in Vec::from_iter(look.resources.iter().filter(is_new)) {
             let node = look.group(&resource.by).and_then(|it| binding.node(&it.by));
-            self.check_failure(resource, node, self.seen.at, "");
+            self.check_failure(&resource.name, Some(&resource.by), node, self.seen.at, "");
         }
     }
 
@@ -292,7 +376,7 @@ impl RealTarget<'_> {
         }
         if self.moves_by_itself(role) {
             self.planned.drifted.insert(role);
-            self.planned.is_open = true;
+            self.planned.open(true);
         } else if self.planned.has_fault && was.is_up {
             let name = binding.role_name(role);
             self.raise(

@@ -112,11 +112,13 @@ fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
     assert!(
         before(Turn::PowerOff)
             .unwrap_err()
+            .to_string()
             .contains("Set-Service sshd")
     );
     assert!(
         before(Turn::Reboot)
             .unwrap_err()
+            .to_string()
             .contains("Set-Service sshd")
     );
     assert_eq!(
@@ -130,7 +132,10 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
     // Without nodes in the file no session is opened.
     let mut cluster = Cluster::new(&two_nodes(&ALL).file);
     let looks = |look| Looks::from([(member(1).alias, look)]);
-    let (answers, silent) = (looks(Ok(Look::default())), looks(Err("silent".to_owned())));
+    let (answers, silent) = (
+        looks(Ok(Look::default())),
+        looks(Err(crate::Error::TimedOut("silent".to_owned()))),
+    );
     let (mut faults, turn) = (Faults::default(), |it| {
         [RemoteOperation::Node(member(1), it)]
     });
@@ -144,6 +149,7 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
         faults
             .watch(&mut cluster, &answers)
             .unwrap_err()
+            .to_string()
             .contains("had no effect")
     );
     faults.after(&mut cluster, &turn(Turn::PowerOn)).unwrap();
@@ -154,6 +160,7 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
         faults
             .watch(&mut cluster, &silent)
             .unwrap_err()
+            .to_string()
             .contains("boot-timeout")
     );
 }

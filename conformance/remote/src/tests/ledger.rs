@@ -30,3 +30,12 @@ fn a_ledger_of_format_2_owes_its_newest_entries_and_can_be_continued() {
     journal.enter(std::slice::from_ref(restore), || ()).unwrap();
     assert_eq!(in_order(journal.owed().unwrap()), owed[1..]);
 }
+
+#[test]
+fn a_ledger_of_format_3_knows_the_services_and_their_failures() {
+    let text = r#"[{"found":{"db":["engine"]}},{"failed":{"role":"db","node":"SRV2"}}]"#;
+    let owed: Vec<RemoteOperation> = serde_json::from_str(text).unwrap();
+    assert_eq!(serde_json::to_string(&owed).unwrap(), text);
+    // A conformance run must not roll it back.
+    assert!(owed.iter().all(|it| it.needs() == May::DisturbRoles));
+}

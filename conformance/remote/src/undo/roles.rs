@@ -1,152 +1,176 @@
-//! Gives the user's roles back their owners and states, unless somebody has changed them since.
+//! Brings the user's services back, and then gives their roles the owners that they had, unless
+//! somebody has changed them since.
 //!
-//! A role without service is restored as soon as any member answers. The others wait until the
-//! nodes are back, because only then do polls show where they really are.
+//! A role without service is seen to as soon as any member answers. The others wait until the nodes
+//! are back, because only then do polls show where they really are. Each move is an outage, so a
+//! role moves at most once, and never to a node where it has failed.
+
+mod entry;
+mod pacemaker;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
-use base::Timestamp;
 use file::{ClusterKind, RealCluster};
 
-use super::{AGAIN, Guarded, MOVE_MAX, Rollback, UNDO_MAX};
-use crate::cluster::Cluster;
+use super::{AGAIN, Rollback, Supervisor, UNDO_MAX};
+use crate::cluster::{Cluster, no_member};
 use crate::dialect;
-use crate::look::{Held, Look};
+use crate::error::Error;
+use crate::look::Look;
 use crate::operation::RemoteOperation;
-use crate::roles::{Placement, RoleCommand};
-use crate::states::{NodeStatus, State};
-
-/// Each attempt may interrupt a service, so there are few, with a pause between them.
-const ATTEMPTS_MAX: u32 = 2;
-const PAUSE: Duration = Duration::from_secs(10);
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Status {
-    Open,
-    Restored,
-    /// It has changed since a step left it; the text says how.
-    LeftAlone(String),
-    GivenUp(String),
-}
-
-/// A role in the ledger.
-#[derive(Debug)]
-struct Entry {
-    name: String,
-    operation: RemoteOperation,
-    /// How the last step has left it; `None` if that step has not ended.
-    left: Option<Placement>,
-    is_urgent: bool,
-    status: Status,
-    was_rescued: bool,
-    refusals: u32,
-    next_attempt: Timestamp,
-}
+use entry::{Entry, Status};
 
 /// The restoration of all roles in a ledger.
-#[derive(Debug)]
-pub(super) struct Restoration(Vec<Entry>);
+#[derive(Debug, Default)]
+pub(super) struct Restoration {
+    entries: Vec<Entry>,
+    /// The roles whose failures Pacemaker was told to forget.
+    revived: BTreeSet<String>,
+    /// Whether Pacemaker may still act on what the rollback has done, and so meet a failure.
+    is_busy: bool,
+    /// What the user has to know about the failures that it has forgotten.
+    warnings: Vec<String>,
+}
 
 impl Restoration {
-    pub(super) fn of(owed: &[RemoteOperation], urgent: &BTreeSet<String>) -> Self {
-        let left = |name: &String| {
-            owed.iter().find_map(|it| match it {
-                RemoteOperation::Left(it) if it.role == *name => Some(it.clone()),
-                _ => None,
-            })
-        };
-        let entry = |operation: &RemoteOperation| match operation {
-            RemoteOperation::Role(role, _) => Some(Entry {
-                name: role.name.clone(),
-                operation: operation.clone(),
-                left: left(&role.name),
-                is_urgent: urgent.contains(&role.name),
-                status: Status::Open,
-                was_rescued: false,
-                refusals: 0,
-                next_attempt: Timestamp::ZERO,
-            }),
-            _ => None,
-        };
-        Self(owed.iter().filter_map(entry).collect())
+    /// `written` are all entries of the ledger, and `owed` those that still apply.
+    pub(super) fn of(owed: &[RemoteOperation], written: &[RemoteOperation]) -> Self {
+        let entries = owed.iter().filter_map(|it| Entry::of(it, owed, written));
+        Self {
+            entries: entries.collect(),
+            is_busy: owed.contains(&RemoteOperation::Unpin),
+            ..Self::default()
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.entries.is_empty() && !self.is_busy
+    }
+
+    fn is_done(&mut self) -> bool {
+        !self.is_busy && self.open().next().is_none()
     }
 
     fn open(&mut self) -> impl Iterator<Item = &mut Entry> {
-        self.0.iter_mut().filter(|it| it.status == Status::Open)
+        self.entries
+            .iter_mut()
+            .filter(|it| it.status == Status::Open)
     }
 
     /// Notes which roles are still as the test has left them, before the rollback of a node or of a
     /// constraint moves them.
-    pub(super) fn claim(&mut self, guarded: &mut Guarded) {
-        if self.open().all(|it| it.left.is_none()) {
-            return;
-        }
-        let Ok(look) = guarded.cluster.roles() else {
-            return;
-        };
+    pub(super) fn claim(&mut self, supervisor: &mut dyn Supervisor, look: &Look) {
         for entry in self.open() {
-            if look
-                .group(&entry.name)
-                .is_some_and(|it| entry.change(it).is_none())
-            {
-                entry.claim(guarded);
-            }
-        }
-    }
-
-    /// Makes one attempt for each role without service, while nodes are still missing.
-    pub(super) fn rescue(&mut self, guarded: &mut Guarded) {
-        if self.open().all(|it| it.was_rescued) {
-            return;
-        }
-        let Ok(look) = guarded.cluster.roles() else {
-            return;
-        };
-        for entry in self.open().filter(|it| !it.was_rescued) {
-            let is_down =
-                |it: &Held| entry.is_urgent || matches!(it.state, State::Offline | State::Failed);
-            let needs_it =
-                |it: &Held| is_down(it) && entry.change(it).is_none() && !entry.is_back(it, &look);
-            if look.group(&entry.name).is_some_and(needs_it) {
-                entry.was_rescued = true;
-                let _tried_again_later = entry.attempt(guarded);
-            }
-        }
-    }
-
-    /// Restores all roles, and returns why some are not restored.
-    pub(super) fn finish(&mut self, guarded: &mut Guarded) -> Vec<String> {
-        let clock = guarded.cluster.clock.clone();
-        let (mut end, mut why) = (clock.now() + UNDO_MAX, None);
-        while self.open().next().is_some() && clock.now() < end {
-            guarded.cluster.look_past_silent_nodes();
-            match guarded.cluster.roles() {
-                Ok(look) => {
-                    let began = clock.now();
-                    self.open().for_each(|it| it.advance(&look, guarded));
-                    (end, why) = (end + clock.since(began), None);
+            if let Some(role) = look.group(&entry.role.name) {
+                entry.first_owner.get_or_insert_with(|| role.by.clone());
+                if entry.change(role).is_none() {
+                    entry.claim(supervisor.guarded());
                 }
-                Err(error) => why = Some(error.to_string()),
-            }
-            if self.open().next().is_some() {
-                clock.sleep(AGAIN);
             }
         }
+    }
+
+    /// Sends at most one command for a role without service, while nodes are still missing.
+    pub(super) fn rescue(&mut self, supervisor: &mut dyn Supervisor) {
+        if !self.is_empty() {
+            let _tried_again = self.advance(supervisor, false);
+            self.is_busy = is_pacemaker(supervisor);
+        }
+    }
+
+    /// Restores all roles, and returns why some are not restored yet.
+    pub(super) fn finish(&mut self, supervisor: &mut dyn Supervisor) -> Vec<String> {
+        let (mut end, mut why) = (supervisor.now() + UNDO_MAX, None);
+        while !self.is_done() && supervisor.now() < end {
+            match self.advance(supervisor, true) {
+                Ok(true) => {
+                    (end, why) = (supervisor.now() + UNDO_MAX, None);
+                    self.is_busy = is_pacemaker(supervisor);
+                }
+                Ok(false) if self.is_done() => {}
+                waits => {
+                    why = waits.err();
+                    supervisor.pause(AGAIN);
+                }
+            }
+        }
+        let why = why.map_or("it does not come to rest".to_owned(), String::from);
         let problem = |it: &Entry| match &it.status {
-            Status::Open => Some(format!(
-                "{} is not restored: {}",
-                it.name,
-                why.as_deref().unwrap_or("it does not come to rest")
-            )),
-            Status::GivenUp(why) => Some(why.clone()),
-            Status::Restored | Status::LeftAlone(_) => None,
+            Status::Open => Some(format!("{} is not restored: {why}", it.role.name)),
+            Status::Postponed(why) => Some(why.clone()),
+            _ => None,
         };
-        self.0.iter().filter_map(problem).collect()
+        let mut problems = Vec::from_iter(self.entries.iter().filter_map(problem));
+        // A move that was cut short may have left its constraint behind.
+        if is_pacemaker(supervisor) && self.entries.iter().any(|it| it.error.is_some()) {
+            let unpinned = supervisor.run(&RemoteOperation::Unpin);
+            problems.extend(unpinned.err().map(String::from));
+        }
+        problems
+    }
+
+    /// Looks at the cluster, and returns whether it has sent a command. An error says what it waits
+    /// for.
+    fn advance(
+        &mut self,
+        supervisor: &mut dyn Supervisor,
+        are_nodes_back: bool,
+    ) -> Result<bool, Error> {
+        let look = supervisor.look_at_cluster()?.ok_or_else(no_member)?;
+        let (failures, is_pacemaker) = (supervisor.guarded().failures()?, is_pacemaker(supervisor));
+        self.claim(supervisor, &look);
+        let calm = is_pacemaker.then(|| supervisor.forecast(&[])).transpose()?;
+        if calm
+            .as_ref()
+            .is_some_and(|calm| self.revive(supervisor, (&look, calm), &failures))
+        {
+            return Ok(true);
+        }
+        self.is_busy = calm
+            .as_ref()
+            .is_some_and(|it| pacemaker::is_busy(&look, it));
+        let (mut due, now) = (Vec::new(), supervisor.now());
+        let all = self.entries.iter_mut().enumerate();
+        for (index, entry) in all.filter(|it| it.1.status == Status::Open) {
+            let is_unanswered = supervisor.is_unanswered(&entry.role.name);
+            entry.observe(&look, &failures, is_unanswered, is_pacemaker);
+            match entry.next(&look) {
+                _ if calm
+                    .as_ref()
+                    .is_some_and(|it| !entry.is_alike_in(&look, it)) => {}
+                _ if self.is_busy && !entry.is_down => {}
+                Ok(owner) if supervisor.restarting().contains(&owner) => {}
+                Ok(_) if now < entry.next_attempt => {}
+                Ok(owner) if are_nodes_back || entry.is_down => {
+                    // Other roles follow the primary of a promotable clone.
+                    let follows = !look.promotable.contains(&entry.role.name);
+                    due.push(((!entry.is_down, follows), index, owner));
+                }
+                Err(status) if are_nodes_back => entry.close(status, &look, supervisor.guarded()),
+                _ => {}
+            }
+        }
+        due.sort_by_key(|it| it.0);
+        let mut waits = Ok(false);
+        for ((_, follows), index, owner) in due {
+            let objection = match is_pacemaker {
+                true => self.objection(supervisor, &look, index, &owner),
+                false => Ok(None),
+            };
+            match (objection, self.entries.get_mut(index)) {
+                (Ok(None), Some(entry)) => {
+                    entry.attempt(supervisor, &look, owner);
+                    return Ok(true);
+                }
+                (Ok(Some(status)), Some(entry)) if are_nodes_back => {
+                    entry.close(status, &look, supervisor.guarded());
+                }
+                (Err(why), _) if follows => waits = Err(why),
+                (Err(why), _) => return Err(why),
+                _ => {}
+            }
+        }
+        waits
     }
 
     /// Finds the roles that need nothing or would be left alone, if the cluster answers.
@@ -156,139 +180,41 @@ impl Restoration {
         }
         cluster.look_past_silent_nodes();
         if let Ok(look) = cluster.roles() {
-            self.open().for_each(|it| it.status = it.status_in(&look));
+            for entry in self.open() {
+                let status = entry.next(&look).err();
+                let is_final = |it: &Status| matches!(it, Status::Restored | Status::LeftAlone(_));
+                entry.status = status.filter(is_final).unwrap_or(Status::Open);
+            }
         }
-        self.0.retain(|it| it.status != Status::Restored);
+        self.entries.retain(|it| it.status != Status::Restored);
     }
 
     /// Describes the rollback of a ledger that these are the roles of.
-    pub(super) fn describe(&self, owed: &[RemoteOperation], file: &RealCluster) -> Rollback {
-        let mut rollback = Rollback::default();
+    pub(super) fn describe(self, owed: &[RemoteOperation], file: &RealCluster) -> Rollback {
+        let mut rollback = Rollback {
+            warnings: self.warnings,
+            ..Rollback::default()
+        };
         let others = owed
             .iter()
             .filter(|it| !matches!(it, RemoteOperation::Role(..)));
-        let mut operations = Vec::from_iter(others);
-        for it in &self.0 {
-            match &it.status {
-                Status::LeftAlone(how) => rollback.left_alone.push(how.clone()),
-                _ => operations.push(&it.operation),
+        let mut operations = Vec::from_iter(others.cloned());
+        for it in self.entries {
+            match it.status {
+                Status::LeftAlone(how) => rollback.left_alone.push(how),
+                Status::Stays(why) => rollback.not_restored.push(why),
+                Status::Postponed(_) => {}
+                Status::Open | Status::Restored => operations.push(it.restore(it.owner.clone())),
             }
         }
         let commands = operations
-            .into_iter()
+            .iter()
             .filter_map(|it| dialect::command(it, file).ok());
         rollback.commands.extend(commands);
         rollback
     }
 }
 
-impl Entry {
-    /// Returns the name of the owner that the role was found with, and the resources that have to
-    /// be online and offline.
-    fn goal(&self) -> (&str, &[String], &[String]) {
-        match &self.operation {
-            RemoteOperation::Role(
-                _,
-                RoleCommand::Restore {
-                    owner,
-                    online,
-                    offline,
-                },
-            ) => (&owner.name, online, offline),
-            _ => ("", &[], &[]),
-        }
-    }
-
-    fn is_back(&self, role: &Held, look: &Look) -> bool {
-        let (owner, online, offline) = self.goal();
-        let is_online = |name: &String| {
-            look.resources
-                .iter()
-                .any(|it| (&it.name, &it.by) == (name, &role.name) && it.state == State::Online)
-        };
-        role.by.eq_ignore_ascii_case(owner)
-            && online.iter().all(is_online)
-            && !offline.iter().any(is_online)
-    }
-
-    /// Describes a change since the last step. A failure is nobody's decision.
-    fn change(&self, role: &Held) -> Option<String> {
-        let left = self
-            .left
-            .as_ref()
-            .filter(|it| **it != Placement::of(role) && role.state != State::Failed)?;
-        Some(format!(
-            "{} is {} on {}, and the test had left it {} on {}",
-            role.name, role.state, role.by, left.state, left.owner
-        ))
-    }
-
-    fn status_in(&self, look: &Look) -> Status {
-        match look.group(&self.name) {
-            None => Status::LeftAlone(format!("{} no longer exists", self.name)),
-            Some(role) if role.state.is_pending() => Status::Open,
-            Some(role) if self.is_back(role, look) => Status::Restored,
-            Some(role) => self.change(role).map_or(Status::Open, Status::LeftAlone),
-        }
-    }
-
-    /// Restores the role if it is at rest. One that is starting, such as a database in recovery, is
-    /// not interrupted.
-    fn advance(&mut self, look: &Look, guarded: &mut Guarded) {
-        self.status = match self.status_in(look) {
-            // Pacemaker does not show a move that it is about to make; its command waits for that.
-            Status::Restored if guarded.cluster.file.kind == ClusterKind::Pacemaker => Status::Open,
-            other => other,
-        };
-        let is_due =
-            self.status == Status::Open && guarded.cluster.clock.now() >= self.next_attempt;
-        if let Some(role) = look
-            .group(&self.name)
-            .filter(|it| is_due && !it.state.is_pending())
-        {
-            let (owner, state) = (self.goal().0.to_owned(), look.state_of(self.goal().0));
-            if state != NodeStatus::Up && role.state == State::Online {
-                self.status = Status::GivenUp(format!(
-                    "{} stays on {}, because {owner} is {state}",
-                    role.name, role.by
-                ));
-                self.left = Some(Placement::of(role));
-            } else if let Some(why) = self.attempt(guarded) {
-                self.refusals += 1;
-                if self.refusals >= ATTEMPTS_MAX {
-                    self.status = Status::GivenUp(format!("{} is not restored: {why}", self.name));
-                }
-            }
-        }
-        // Without this note a later `gc` would only do more than it has to.
-        let _unnoted = match (&self.status, &self.left) {
-            (Status::Restored | Status::LeftAlone(_), _) => {
-                guarded.owe(&[RemoteOperation::Done(Box::new(self.operation.clone()))])
-            }
-            (Status::GivenUp(_), Some(left)) => guarded.owe(&[RemoteOperation::Left(left.clone())]),
-            _ => Ok(()),
-        };
-    }
-
-    /// Counts any further change of the role as the rollback's own.
-    fn claim(&mut self, guarded: &mut Guarded) {
-        if self.left.take().is_some() {
-            let _unnoted = guarded.owe(std::slice::from_ref(&self.operation));
-        }
-    }
-
-    /// Sends the command, and returns the cluster's refusal. If its answer is lost, the next poll
-    /// shows what has become of it.
-    fn attempt(&mut self, guarded: &mut Guarded) -> Option<String> {
-        self.claim(guarded);
-        let cluster = &mut guarded.cluster;
-        cluster.deadline = Some(cluster.clock.now() + MOVE_MAX);
-        let answer = cluster.run(&self.operation, None);
-        (cluster.deadline, self.next_attempt) = (None, cluster.clock.now() + PAUSE);
-        let refusal = answer.ok()?.done().err();
-        if refusal.is_none() {
-            self.status = Status::Restored;
-        }
-        refusal
-    }
+fn is_pacemaker(supervisor: &mut dyn Supervisor) -> bool {
+    supervisor.guarded().cluster.file.kind == ClusterKind::Pacemaker
 }

@@ -4,7 +4,7 @@ use file::RealCluster;
 use sessions::Agent;
 use sessions::powershell::text;
 
-use crate::dialect::{Dialect, Locking};
+use crate::dialect::{Dialect, Locking, Remedy};
 use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
 use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
@@ -77,6 +77,19 @@ impl Dialect for Windows {
 
     fn run_line(&self, line: &str) -> String {
         format!("Invoke-Line {}", text(line))
+    }
+
+    fn remedy(&self, remedy: Remedy<'_>) -> String {
+        match remedy {
+            Remedy::StartNode => "Start-ClusterNode".to_owned(),
+            Remedy::List => "Get-ClusterResource".to_owned(),
+            Remedy::Start(role) | Remedy::Clear(role) => {
+                format!("Start-ClusterGroup {}", text(role))
+            }
+            Remedy::Restart(role) => {
+                format!("Stop-ClusterGroup {} | Start-ClusterGroup", text(role))
+            }
+        }
     }
 
     fn ask_programs(&self) -> &'static str {
@@ -173,12 +186,14 @@ impl Dialect for Windows {
                     text(rule)
                 ))
             ),
-            RemoteOperation::Role(role, command) => of_role(role, command),
+            RemoteOperation::Role(role, command) => of_role(role, command)?,
             RemoteOperation::Spare(_, it) => of_spare(it),
             RemoteOperation::Unpin
             | RemoteOperation::Manual(_)
             | RemoteOperation::Undone(_)
             | RemoteOperation::Done(_)
+            | RemoteOperation::Failed(_)
+            | RemoteOperation::Found(_)
             | RemoteOperation::Left(_) => {
                 return None;
             }
@@ -206,7 +221,7 @@ fn cut(rule: &Own, from: &[String]) -> String {
     )
 }
 
-fn of_role(role: &Role, command: &RoleCommand) -> String {
+fn of_role(role: &Role, command: &RoleCommand) -> Option<String> {
     let (name, verb) = (
         text(&role.name),
         |on: bool| if on { "Start" } else { "Stop" },
@@ -229,7 +244,8 @@ fn of_role(role: &Role, command: &RoleCommand) -> String {
             ),
         }
     };
-    match command {
+    Some(match command {
+        RoleCommand::Revive(_) => return None,
         RoleCommand::Move(to) => moving(to.as_ref()),
         RoleCommand::Switch(None, on) => format!("Get-Role {name} | {}-ClusterGroup", verb(*on)),
         RoleCommand::Switch(Some(it), on) => {
@@ -247,7 +263,7 @@ fn of_role(role: &Role, command: &RoleCommand) -> String {
             list(online),
             list(offline)
         ),
-    }
+    })
 }
 
 fn of_spare(command: &SpareCommand) -> String {

@@ -53,7 +53,7 @@ function Get-StorageState {
     $copies = @(if ($Known.IsReplicated) { Get-SRGroup })
     $inSync = 'ContinuouslyReplicating', 'ContinuouslyReplicating_InRPO'
     @{ degraded = @(
-        foreach ($it in $disks) { if ("$($it.HealthStatus)" -in 'Warning', 'Unhealthy') { "$($it.FriendlyName)" } }
+        foreach ($it in $disks) { if ("$($it.HealthStatus) $($it.OperationalStatus)" -ne 'Healthy OK') { "$($it.FriendlyName)" } }
         foreach ($it in $copies) { if ("$($it.ReplicationStatus)" -notin $inSync) { "$($it.Name) (Storage Replica)" } }
     ) }
 }

@@ -57,9 +57,9 @@ pub(crate) fn run(
     (format, page, folder): (Format, Option<&Path>, Option<&Path>),
 ) -> anyhow::Result<Exit> {
     let earlier = flags.compare.as_deref().map(read_times).transpose()?;
-    let mut running = None;
+    let (mut running, mut ended) = (None, None);
     output::secrets::keep_of(lab);
-    Contact::during("run", folder, |contact| {
+    let exit = Contact::during("run", folder, |contact| {
         contact.begin()?;
         let Some(mut cluster) = name.find()? else {
             return Ok(Exit::Usage);
@@ -70,15 +70,7 @@ pub(crate) fn run(
         let (test, broken) =
             prepare(lab, &cluster, flags, contact).context("nothing was changed")?;
         if flags.dry_run {
-            match format {
-                Format::Json => output::print(&output::json(&test.preview)?)?,
-                Format::Text => output::print_text(&format!(
-                    "{}\nCommands\n  {}\n",
-                    test.preview,
-                    test.preview.commands.join("\n  ")
-                ))?,
-            }
-            return Ok(Exit::Good);
+            return print_preview(&test.preview, format).map(|()| Exit::Good);
         }
         let plan = file::secrets::without_arguments(&lab.text);
         output::secrets::keep(plan.masks);
@@ -106,12 +98,36 @@ pub(crate) fn run(
         };
         record.circumstances.plan = Secrets::of(&cluster).hide(&plan.text);
         earlier.iter().for_each(|it| record.compare(it));
-        write(&record, format, page, folder)?;
+        let record = ended.insert(record);
+        write(record, page, folder)?;
         Ok(match IS_INTERRUPTED.load(Ordering::Relaxed) {
             true => Exit::Interrupted,
             false => crate::run::exit(record.verdict),
         })
-    })
+    });
+    ended.map_or(Ok(()), |it| print(&it, format))?;
+    exit
+}
+
+/// Prints a record after all other messages, so that the state of the services is the last line.
+fn print(record: &Record, format: Format) -> anyhow::Result<()> {
+    match format {
+        Format::Text => output::print_text(&record.to_string())?,
+        Format::Json => {
+            output::print(&output::json(record)?)?;
+            output::error_text(&format!("{}\n", record.last_line));
+        }
+    }
+    Ok(())
+}
+
+fn print_preview(preview: &Preview, format: Format) -> anyhow::Result<()> {
+    let commands = preview.commands.join("\n  ");
+    match format {
+        Format::Json => output::print(&output::json(preview)?)?,
+        Format::Text => output::print_text(&format!("{preview}\nCommands\n  {commands}\n"))?,
+    }
+    Ok(())
 }
 
 /// Plays the plan, and adds what `why` finds to a step that has failed.
@@ -277,18 +293,8 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
         .collect()
 }
 
-fn write(
-    record: &Record,
-    format: Format,
-    page: Option<&Path>,
-    folder: Option<&Path>,
-) -> anyhow::Result<()> {
+fn write(record: &Record, page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
     let (json, html) = (output::json(record)?, record.html());
-    // The files are written even if the terminal has been closed.
-    let printed = match format {
-        Format::Json => output::print(&json),
-        Format::Text => output::print_text(&record.to_string()),
-    };
     let of_step = |it: &RecordedStep| Case {
         detail: Some(it.lines().join("\n")).filter(|it| !it.is_empty()),
         ..case::of_step(&it.step)
@@ -310,5 +316,5 @@ fn write(
     let named = FILES.into_iter().zip([&json, &html, &xml]);
     folder.map_or(Ok(()), |it| Folder(it).write(named))?;
     page.map_or(Ok(()), |it| files::write(it, Kind::Page, &html))?;
-    Ok(printed?)
+    Ok(())
 }

@@ -3,9 +3,9 @@
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 
-use anyhow::Error;
+use anyhow::{Error, bail};
 use file::RealCluster;
-use remote::{Leftovers, Rollback};
+use remote::{Leftovers, Rollback, Services};
 use serde_json::json;
 
 use super::subject::print;
@@ -31,6 +31,7 @@ pub(super) fn run(
                 "age_s": age.map(|it| it.as_secs()),
                 "would_take_back": preview.commands,
                 "left_alone": preview.left_alone,
+                "services": preview.services,
             });
             print(format, document, &text)?;
             return Ok(Exit::Good);
@@ -41,14 +42,32 @@ pub(super) fn run(
         }
     }
     let done = leftovers.take_back().map_err(Error::msg)?;
-    let text = describe(age, "rolled back, each where it was needed", &done);
+    let heading = match done.incomplete {
+        None => "rolled back, each where it was needed",
+        Some(_) => "tried, each where it was needed",
+    };
+    let text = describe(age, heading, &done);
     let document = json!({
         "age_s": age.map(|it| it.as_secs()),
         "taken_back": done.commands,
         "left_alone": done.left_alone,
+        "not_restored": done.not_restored,
+        "warnings": done.warnings,
+        "incomplete": done.incomplete,
+        "services": done.services,
     });
+    if let (Some(why), None) = (&done.incomplete, &done.services) {
+        bail!("{why}");
+    }
+    done.incomplete.iter().for_each(|it| output::error(it));
     print(format, document, &text)?;
-    Ok(Exit::Good)
+    Ok(match done.services {
+        _ if done.incomplete.is_some() => Exit::NotBuilt,
+        // Whoever has stopped a role since the test knows that it is down.
+        Some(Services::Down { .. }) if done.left_alone.is_empty() => Exit::Failed,
+        Some(Services::Unknown { .. }) => Exit::Inconclusive,
+        _ => Exit::Good,
+    })
 }
 
 fn agrees(preview: &str) -> io::Result<bool> {
@@ -64,8 +83,10 @@ fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String
     let Rollback {
         commands,
         left_alone,
+        services,
+        ..
     } = rollback;
-    let Some(age) = age.filter(|_| !commands.is_empty() || !left_alone.is_empty()) else {
+    let Some(age) = age.filter(|_| !commands.is_empty() || services.is_some()) else {
         return "nothing was left behind by this account on this machine\n\
                 only another operator's own `gc` rolls their test back; `looksalive doctor` shows \
                 whether one holds the cluster's lock\n"
@@ -80,10 +101,13 @@ fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String
     for (heading, lines) in [
         (heading, commands),
         ("changed since, and so left alone", left_alone),
+        ("not restored", &rollback.not_restored),
+        ("warnings", &rollback.warnings),
     ] {
         if !lines.is_empty() {
             text += &format!("{heading}:\n    {}\n", lines.join("\n    "));
         }
     }
+    text.extend(services.iter().map(|it| format!("{it}\n")));
     text
 }

@@ -44,9 +44,11 @@ pub trait Target: ClusterView {
     fn has_stopped(&self) -> bool {
         false
     }
-    /// Learns that a client on the workstation has had no answer from its roles since a time, or
-    /// with `None` that it has one again.
-    fn note_client(&mut self, _name: &str, _roles: BTreeSet<GroupId>, _since: Option<Timestamp>) {}
+    /// Learns of an attempt of a client on the workstation to reach its roles.
+    fn note_client(&mut self, _name: &str, _roles: &BTreeSet<GroupId>, _look: Look) {}
+    /// Undoes the steps of a target with a workstation, and calls `clients` often meanwhile. Its
+    /// mark is of the latest command.
+    fn roll_back(&mut self, _has_passed: bool, _clients: &mut dyn FnMut(&mut dyn Target)) {}
     /// Marks the state, and begins a fault or action; `id` identifies it from now on.
     fn start(&mut self, _id: usize, _step: &Step) {}
     /// Returns whether a fault or action has had its effect, once it has ended.

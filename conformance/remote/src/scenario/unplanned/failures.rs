@@ -9,6 +9,8 @@ use play::claims::Mismatch;
 
 use super::RealTarget;
 use crate::look::{Held, Logged};
+use crate::operation::RemoteOperation;
+use crate::roles::FailedOn;
 use crate::states::State;
 
 /// The event that a node logs for each failure of a resource.
@@ -29,9 +31,12 @@ impl RealTarget<'_> {
             .insert(node, report.began)
             .unwrap_or_default();
         for event in events.iter().filter(|it| it.id == RESOURCE_FAILED) {
-            if let Some(resource) = named_in(&event.text, &binding.found.resources) {
-                self.check_failure(resource, Some(node), since, &event.text);
-            }
+            let named = named_in(&event.text, &binding.found.resources);
+            let (resource, group) = (
+                named.map_or("a resource", |it| &it.name),
+                named.map(|it| &it.by),
+            );
+            self.check_failure(resource, group, Some(node), since, &event.text);
         }
     }
 
@@ -40,18 +45,22 @@ impl RealTarget<'_> {
         let (binding, known) = (self.binding, &self.planned.known_failures);
         let listed = self.polls.cluster().into_iter().flat_map(|it| &it.failures);
         for it in Vec::from_iter(listed.filter(|it| !known.contains_key(it)).cloned()) {
-            if let Some(resource) = binding
-                .found
-                .resources
-                .iter()
+            let mut resources = binding.found.resources.iter();
+            let group = resources
                 .find(|own| own.name == it.resource)
-            {
-                self.check_failure(resource, binding.node(&it.node), self.seen.at, &it.text);
-            }
+                .map(|it| &it.by);
+            self.check_failure(
+                &it.resource,
+                group,
+                binding.node(&it.node),
+                self.seen.at,
+                &it.text,
+            );
             self.planned.known_failures.insert(it, Some(self.now));
         }
         let is_stopped = |role: &GroupId| {
-            self.seen.at > self.seen.changed_at + TRANSIT_MAX
+            self.undoing.is_none()
+                && self.seen.at > self.seen.changed_at + TRANSIT_MAX
                 && binding
                     .group(&self.seen.last, *role)
                     .is_some_and(|it| it.state == State::Offline)
@@ -61,74 +70,97 @@ impl RealTarget<'_> {
         }
     }
 
-    /// Fails the test for a failure of a resource after `since`, unless a fault explains it.
+    /// Notes that a role has not worked on its present node.
+    pub(in crate::scenario) fn note_failure_at_owner(&mut self, role: GroupId) {
+        if let Some(node) = self.seen.roles.get(&role).and_then(|it| it.owner) {
+            self.progress.failed_on.push((role, node));
+            self.enter_failure(&self.binding.role_name(role), node);
+        }
+    }
+
+    /// Enters into the ledger that a role has not worked on a node.
+    pub(in crate::scenario) fn enter_failure(&mut self, role: &str, node: NodeId) {
+        let has_ended = self.undoing.as_ref().is_some_and(|it| it.result.is_some());
+        let Some(node) = self.binding.members.get(&node).filter(|_| !has_ended) else {
+            return;
+        };
+        let (role, node) = (role.to_owned(), node.name.clone());
+        let entry = RemoteOperation::Failed(FailedOn { role, node });
+        if let Err(why) = self.guarded.owe(&[entry]) {
+            self.raise(Mismatch::Unknown(why.into()), true);
+        }
+    }
+
+    /// Fails the test for a failure of a resource after `since`, unless a fault explains it. The
+    /// lab need not have the resource, which need not be in a `group`.
     pub(super) fn check_failure(
         &mut self,
-        resource: &Held,
+        resource: &str,
+        group: Option<&String>,
         node: Option<NodeId>,
         since: Timestamp,
         reason: &str,
     ) {
-        let binding = self.binding;
-        let Some(role) = binding.role_named(&resource.by) else {
-            return;
-        };
-        let is_it = |it: &&Held| (&it.name, &it.by) == (&resource.name, &resource.by);
-        let was_online = binding
-            .found
-            .resources
-            .iter()
-            .find(is_it)
-            .is_some_and(|it| it.state == State::Online);
-        let is_out = |node| {
-            self.planned.gone.contains(node)
-                || (self.planned.leaving.contains(node)
-                    && !binding.view(&self.seen.last).contains(node))
-        };
-        if !was_online
-            || !binding.was_serving(role)
-            || self
-                .planned
+        let (binding, planned) = (self.binding, &self.planned);
+        let role = group.and_then(|it| binding.role_named(it));
+        let service = role.filter(|it| binding.was_serving(*it));
+        let is_asked_for = |it| {
+            planned
                 .failures
-                .get(&role)
+                .get(&it)
                 .is_some_and(|until| *until >= since)
-            || node.is_some_and(is_out)
-            || (self.is_spare_address(role, &resource.name) && self.is_explained(role, since))
-        {
+        };
+        let is_spare = |it| self.is_spare_address(it, resource) && self.is_explained(it, since);
+        if service.is_some_and(is_asked_for) || role.is_some_and(is_spare) {
             return;
         }
-        let place = node.map(|it| format!(" on {}", binding.plan.names.of_node(it)));
+        let is_it = |it: &&Held| it.name == resource && Some(&it.by) == group;
+        let found = binding.found.resources.iter().find(is_it);
+        let is_out = |node| {
+            planned.gone.contains(node)
+                || (planned.leaving.contains(node) && !binding.view(&self.seen.last).contains(node))
+        };
+        let part = |before: &str, it: Option<&String>| it.map(|it| format!("{before}{it}"));
         let what = format!(
-            "{} of {} has failed{}",
-            resource.name,
-            resource.by,
-            place.unwrap_or_default()
+            "{resource}{} has failed{}",
+            part(" of ", group.filter(|it| *it != resource)).unwrap_or_default(),
+            part(
+                " on ",
+                node.map(|it| binding.plan.names.of_node(it)).as_ref()
+            )
+            .unwrap_or_default()
         );
-        let reason = Some(reason)
-            .filter(|it| !it.is_empty())
-            .map(|it| format!(": {it}"));
-        let reason = reason.unwrap_or_default();
-        match self.planned.commanded.filter(|it| it.1 >= since) {
-            Some((nodes, _)) if node.is_some_and(|it| nodes.contains(it)) => {
-                let warning = format!("{what}, which counts as the effect of `exec` on that node");
-                if !self.warnings.contains(&warning) {
-                    self.warnings.push(warning);
-                }
-            }
-            Some(_) => {
-                let why = format!(
-                    "{what} after an `exec` step{reason}; if the command is meant to do that, \
-                     make it the `by` of a fault"
-                );
-                self.raise(Mismatch::Unknown(why), false);
-            }
-            None => {
-                self.planned.foreign.remove(&role);
-                self.progress.failed_on.extend(node.map(|it| (role, it)));
-                let why = format!("{what}, which no step has asked for{reason}");
-                self.raise(Mismatch::False(why), false);
-            }
-        }
+        let reason = if reason.is_empty() {
+            String::new()
+        } else {
+            format!(": {reason}")
+        };
+        let commanded = planned.commanded.filter(|it| it.1 >= since);
+        let excuse = if node.is_some_and(is_out)
+            || (service.is_none() && planned.faults_until >= since)
+        {
+            "which counts as the effect of a fault"
+        } else if found.is_some_and(|it| it.state != State::Online) {
+            "and was not online before the test either"
+        } else if commanded.is_some_and(|it| node.is_some_and(|node| it.0.contains(node))) {
+            "which counts as the effect of `exec` on that node"
+        } else if commanded.is_some() {
+            let why = format!(
+                "{what} after an `exec` step{reason}; if the command is meant to do that, make it \
+                 the `by` of a fault"
+            );
+            return self.raise(Mismatch::Unknown(why), false);
+        } else {
+            self.planned.foreign.retain(|it| Some(*it) != role);
+            self.progress.failed_on.extend(service.zip(node));
+            group
+                .zip(node)
+                .into_iter()
+                .for_each(|it| self.enter_failure(it.0, it.1));
+            let why = format!("{what}, which no step has asked for{reason}");
+            return self.raise(Mismatch::False(why), false);
+        };
+        self.note(self.now, format!("{what}, {excuse}"));
     }
 
     /// Returns whether a resource is one of several addresses of a role. It may fail in a move to

@@ -10,7 +10,7 @@ use crate::settling::Rest;
 use crate::workload::Record;
 
 /// The interval at which the end condition is polled while nothing changes.
-const CLOSING_POLL: Duration = Duration::from_millis(250);
+pub(super) const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 impl Player<'_> {
     /// Ends the scenario, and passes the `always` expectations that have held throughout. Waits for
@@ -19,6 +19,7 @@ impl Player<'_> {
         self.end_part();
         self.await_reaction();
         self.await_clients();
+        self.roll_back();
         let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
         self.each_client(Record::finish);

@@ -5,10 +5,12 @@ use file::model::{Action, Claim, Step, StepKind};
 
 use super::Player;
 use super::action::{action_text, is_disruptive};
+use super::ending::CLOSING_POLL;
 use super::facts::Facts;
 use crate::claims::{Mismatch, Truth};
-use crate::report::{StepType, Verdict};
+use crate::report::{self, StepType, Verdict};
 use crate::session::groups_of;
+use crate::workload::Record;
 
 /// The value of a claim that came true between the polls before and after its deadline.
 pub(super) fn between_polls() -> Mismatch {
@@ -102,6 +104,32 @@ impl Player<'_> {
             Err(Mismatch::Unknown(format!("it was not begun: {why}"))),
         );
         Some((row, false))
+    }
+
+    /// Decides the `always` expectations of a real cluster, and runs its clients while it undoes
+    /// the steps. Their final reads come afterwards, so that they show what the rollback has lost.
+    pub(super) fn roll_back(&mut self) {
+        if self.target.workstation().is_none() {
+            return;
+        }
+        let mut checks = std::mem::take(&mut self.always);
+        checks.retain_mut(|check| !check.close(self));
+        while !checks.is_empty() && self.goes_on() {
+            self.run_to_change(self.now() + CLOSING_POLL);
+            self.run_clients();
+            checks.retain_mut(|check| !check.close(self));
+        }
+        let is_open =
+            |it: &report::Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
+        let (has_passed, clients) = (!self.rows.iter().any(is_open), &mut self.clients);
+        let mut marked_at = self.target.mark().at;
+        self.target.roll_back(has_passed, &mut |target| {
+            if std::mem::replace(&mut marked_at, target.mark().at) != marked_at {
+                let writers = clients.iter_mut().filter_map(Record::command_client_mut);
+                writers.for_each(|it| it.note_disruption(marked_at));
+            }
+            clients.iter_mut().for_each(|it| it.work_outside(target));
+        });
     }
 
     /// Returns whether a step that was handed over has ended.

@@ -63,6 +63,13 @@ impl Played {
         }
     }
 
+    /// Adds a step that the target has made by itself, and that may have lost writes.
+    pub fn add_disruption(&mut self, step: Step) {
+        let at = Timestamp::ZERO + step.at.duration();
+        self.disruptions.push((self.steps.len(), at));
+        self.steps.push(step);
+    }
+
     /// Returns the verdict of a run of [`play_on`](super::play_on), a reason if no single step
     /// explains it, and what its clients have seen. `starts` are the failovers and restarts that
     /// polls have shown.

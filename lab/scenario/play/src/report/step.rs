@@ -4,6 +4,8 @@ use serde::Serialize;
 
 use super::{Millis, Target, Verdict};
 
+const ROLLBACK: &str = "rollback";
+
 /// The kind of a scenario step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -91,6 +93,37 @@ impl Step {
         self.verdict == Verdict::NotApplicable && !self.for_other_backends
     }
 
+    /// Returns the row of a command with which a failover test undoes its steps.
+    #[must_use]
+    pub fn of_rollback(text: String, at: Millis, until: Millis, error: Option<String>) -> Self {
+        Self {
+            file: None,
+            line: 0,
+            column: 0,
+            name: Some(ROLLBACK.to_owned()),
+            round: None,
+            step: StepType::Do,
+            text,
+            verdict: error
+                .as_ref()
+                .map_or(Verdict::Passed, |_| Verdict::Inconclusive),
+            at,
+            until,
+            true_after: None,
+            detail: error,
+            warning: None,
+            targets: Vec::new(),
+            for_other_backends: false,
+            answer: None,
+        }
+    }
+
+    /// Returns whether it is a row of [`Self::of_rollback`].
+    #[must_use]
+    pub fn is_rollback(&self) -> bool {
+        self.line == 0 && self.name.as_deref() == Some(ROLLBACK)
+    }
+
     /// Returns its location for messages, such as `line 30`.
     #[must_use]
     pub fn place(&self) -> String {
@@ -100,6 +133,7 @@ impl Step {
             .map(|it| format!(", {it}"))
             .unwrap_or_default();
         match &self.file {
+            None if self.is_rollback() => ROLLBACK.to_owned(),
             Some(file) => format!("{file} line {}{round}", self.line),
             None => format!("line {}{round}", self.line),
         }

@@ -40,10 +40,9 @@ impl Record {
             Worker::Commands(client) => client.work(now, machine),
             _ => machine.probes(&self.workload.name),
         };
-        let silent_since = self.silent_since;
-        looks.into_iter().for_each(|it| self.see(it));
-        if self.silent_since != silent_since {
-            target.note_client(self.name(), self.roles(target.plan()), self.silent_since);
+        for look in looks {
+            self.see(look);
+            target.note_client(self.name(), &self.roles(target.plan()), look);
         }
         self.last = self.last.max(now);
     }

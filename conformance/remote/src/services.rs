@@ -1,0 +1,130 @@
+//! The line with which a failover test and its `gc` end: whether the services answer now.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use file::{ClusterKind, RealCluster};
+use serde::Serialize;
+
+use crate::dialect::{self, Remedy};
+use crate::error::Error;
+use crate::look::{Look, Task};
+use crate::states::State;
+
+/// The state of the user's services at the end of a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub enum Services {
+    /// All are online, and all clients get an answer.
+    Answer {
+        /// Those that no client has asked, so that only the cluster's health checks speak for them.
+        without_client: Vec<String>,
+    },
+    /// Some are not online, or give a client no answer.
+    Down {
+        /// Their names.
+        names: Vec<String>,
+        /// The command to try next, on a node.
+        next: String,
+    },
+    /// There is no contact with the cluster.
+    Unknown {
+        /// The services of which no client gets an answer either.
+        names: Vec<String>,
+        /// The error of the last poll.
+        why: String,
+    },
+}
+
+/// What the clients see.
+#[derive(Debug, Default)]
+pub(crate) struct Answers {
+    /// The roles whose clients get an answer.
+    pub(crate) answered: Vec<String>,
+    /// The roles whose clients get none, and such clients whose roles are not known.
+    pub(crate) silent: Vec<String>,
+}
+
+impl Services {
+    /// Judges services, each with the resources that it needs, by their clients and by a report.
+    /// That is `None` without quorum.
+    pub(crate) fn of(
+        services: &BTreeMap<String, Vec<String>>,
+        look: Result<Option<&Look>, &Error>,
+        clients: &Answers,
+        file: &RealCluster,
+    ) -> Self {
+        let is_answered = |it: &String| clients.answered.contains(it);
+        let without_client = Vec::from_iter(services.keys().filter(|it| !is_answered(it)).cloned());
+        let is_down = |(name, resources): &(&String, &Vec<String>)| match look {
+            Ok(Some(look)) => look.group(name).is_some_and(|it| {
+                let is_orphan = !it.by.is_empty() && !look.state_of(&it.by).is_member();
+                is_orphan || !it.state.runs() || !look.runs(name, resources)
+            }),
+            _ => !is_answered(name),
+        };
+        let down = services.iter().filter(is_down).map(|it| it.0);
+        let mut down = Vec::from_iter(down.chain(&clients.silent).cloned());
+        down.sort();
+        down.dedup();
+        match (down.first(), look) {
+            (None, _) => Self::Answer { without_client },
+            (_, Err(why)) => Self::Unknown {
+                names: down,
+                why: format!("there is no contact with the cluster: {why}"),
+            },
+            (Some(first), Ok(look)) => {
+                // A role may be down only because another has failed.
+                let roles = look.into_iter().flat_map(|it| &it.groups);
+                let mut failed = roles.filter(|it| it.state == State::Failed);
+                let is_cause = |name| file.kind == ClusterKind::Pacemaker || down.contains(name);
+                let role = failed.find(|it| is_cause(&it.name));
+                let mut failures = look.into_iter().flat_map(|it| &it.failures);
+                let has_failed_stop = failures.any(|it| it.task == Task::Stop);
+                let remedy = match look.map(|it| role.or(it.group(first))) {
+                    None => Remedy::StartNode,
+                    Some(None) => Remedy::List,
+                    Some(Some(it)) => match it.state {
+                        // What has failed to stop may still run.
+                        _ if has_failed_stop => Remedy::List,
+                        State::Online => Remedy::Restart(&it.name),
+                        State::Failed => Remedy::Clear(&it.name),
+                        State::Offline | State::PartialOnline => Remedy::Start(&it.name),
+                        _ => Remedy::List,
+                    },
+                };
+                Self::Down {
+                    next: dialect::of(file).remedy(remedy),
+                    names: down,
+                }
+            }
+        }
+    }
+}
+
+impl fmt::Display for Services {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let line = match self {
+            Self::Answer { without_client } if without_client.is_empty() => {
+                "all services answer".to_owned()
+            }
+            Self::Answer { without_client } => format!(
+                "all services answer; only the cluster has checked {}, which no client names",
+                match &without_client[..] {
+                    few if few.len() <= 3 => few.join(", "),
+                    many => format!("{} roles", many.len()),
+                }
+            ),
+            Self::Down { names, next } => {
+                format!(
+                    "DOWN now: {}; try next, on a node: {next}",
+                    names.join(", ")
+                )
+            }
+            Self::Unknown { names, why } => {
+                format!("UNKNOWN: the state of {}, because {why}", names.join(", "))
+            }
+        };
+        f.write_str(&line.replace(char::is_control, " "))
+    }
+}
