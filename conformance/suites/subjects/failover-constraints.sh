@@ -14,20 +14,15 @@ nodes="p1 p2" two_node=1 token=10000
 . "$here/../common/common.sh"
 . "$here/../common/with-pacemaker.sh"
 . "$here/../common/with-sshd.sh"
-form_subject 'read, disturb-roles, stop-service'
-cd "$folder"
+. "$here/../common/with-plans.sh"
+form_pair
 
-add() { on p1 cibadmin --create --scope "$1" --xml-text "$2" && on p1 crm_resource --wait; }
-primitive() { echo "<primitive id='$1' class='ocf' provider='pacemaker' type='${2:-Dummy}'/>"; }
-on p1 crm_attribute --type rsc_defaults --name resource-stickiness --update 100
 on p1 crm_attribute --node p2 --name standby --update on
-add resources "$(primitive web)"
-add resources "$(primitive reports)"
-add resources "<clone id='ping-clone'>$(primitive ping)</clone>"
-add resources "<clone id='db-clone'><meta_attributes id='db-meta'>
-    <nvpair id='db-promotable' name='promotable' value='true'/></meta_attributes>
-    $(primitive db Stateful)</clone>"
-add constraints "<rsc_colocation id='beside' rsc='reports' with-rsc='web' score='INFINITY'/>"
+add resources "$(primitive web pacemaker:Dummy)"
+add resources "$(primitive reports pacemaker:Dummy)"
+add resources "$(clone ping-clone "$(primitive ping pacemaker:Dummy)")"
+add resources "$(clone db-clone "$(primitive db pacemaker:Stateful)" promotable=true)"
+colocate reports web
 on p1 crm_attribute --node p2 --name standby --delete >/dev/null
 on p1 crm_resource --wait
 
@@ -37,18 +32,6 @@ state() {
     for node in $nodes; do on "$node" find /var/lib/pacemaker -name la-lock; done
     on p1 crm_mon -1 | grep Online
 }
-
-resource='{ type: generic-application, command: x }'
-# plan ROLES STEP...
-plan() {
-    sed '/^  roles:/q' "$here/roles/pacemaker.yaml" >plan.yaml
-    for role in $1; do
-        echo "    $role: { resources: { ${role%-clone}: $resource } }"
-    done >>plan.yaml
-    shift
-    { echo scenario: && printf '  - %s\n' "$@"; } >>plan.yaml
-}
-move() { echo "{ do: move, role: $1, to: p2, expect: { role: $1, is: online, node: p2 } }"; }
 
 # ends CODE PATTERN WORDS...
 ends() {
@@ -66,19 +49,18 @@ plays() {
         state | diff before -
 }
 as_another() (export LOOKSALIVE_STATE="$folder/another" && "$@")
-is_on() { on p1 crm_resource --locate --resource "$1" | grep "$2"; }
 
 state >before
-plan web "$(move web)"
+plan web "$(move web p2)"
 check "a colocated role must be in the file" plays 3 'interrupt reports, which the file lacks' web
-plan 'web reports' "$(move web)"
+plan 'web reports' "$(move web p2)"
 check "it needs consent" plays 64 'does not name: reports' web
 check "it is announced" grep 'line [0-9]*: .*stops reports on p1' printed
 check "it moves along, and back" plays 0 '^passed' web,reports
 
-plan db-clone "$(move db-clone)"
+plan db-clone "$(move db-clone p2)"
 check "a primary is switched, and back" plays 0 'demotes db on p1' db-clone
-plan ping-clone "$(move ping-clone)"
+plan ping-clone "$(move ping-clone p2)"
 check "another clone is not moved" plays 3 'runs on several nodes' ping-clone
 plan 'web reports db-clone' '{ do: drain, node: p1, expect: { role: all, is: online, node: p2 } }' \
     '{ do: resume, node: p1 }'
@@ -87,7 +69,7 @@ check "a drain takes all roles away" plays 0 'stops ping on p1' web,reports,db-c
 plan 'web reports db-clone' '{ fault: { node: p1, do: stop-service, for: 1m } }'
 check "the roles of a lost node are announced" plays 0 'loses db on p1' db-clone --dry-run
 
-plan 'web reports' "$(move web)" 'run: 10m'
+plan 'web reports' "$(move web p2)" 'run: 10m'
 "$program" run plan.yaml --subject cluster.yaml --yes --allow web,reports >first 2>&1 &
 running="$running $!" first=$!
 within 60 is_on web p2
@@ -115,14 +97,14 @@ race() (
 check "operators at the same moment agree on a holder" \
     test "$(race | sort | uniq -c | grep -c '4 [0-9]* [a-d]$')" = 40
 
-plan 'web reports' "$(move web)"
+plan 'web reports' "$(move web p2)"
 add constraints "<rsc_location id='never' rsc='web' node='p2' score='-INFINITY'/>"
 check "a ban is named" plays 1 'the constraint never bans web from p2' web,reports
 plan 'web reports db-clone' '{ do: drain, node: p1, expect: { role: all, is: online } }'
 check "a drain that would strand a role is refused" \
     plays 3 'web would not start on any node; the constraint never bans' web,reports,db-clone
 on p1 cibadmin --delete --xml-text "<rsc_location id='never'/>"
-plan 'web reports' "$(move web)"
+plan 'web reports' "$(move web p2)"
 add constraints "<rsc_location id='cli-prefer-web' rsc='web' node='p1' score='INFINITY'/>"
 check "so is an earlier move" plays 1 'cli-prefer-web holds web on p1' web,reports
 on p1 cibadmin --delete --xml-text "<rsc_location id='cli-prefer-web'/>"

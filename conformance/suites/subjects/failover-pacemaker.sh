@@ -17,9 +17,8 @@ needs python3 python3
 needs curl curl
 needs /usr/lib/ocf/resource.d/heartbeat/anything resource-agents
 . "$here/../common/with-sshd.sh"
-form_subject 'read, disturb-roles, stop-service'
-ip -n "$switch" addr add 10.95.0.50/24 dev bridge
-cd "$folder"
+. "$here/../common/with-plans.sh"
+form_pair
 
 # The server stores numbers in a file of each node's own while `private` exists.
 cat >server.sh <<EOF
@@ -29,16 +28,9 @@ exec python3 "$here/roles/numbers_server.py" \
     "$folder/numbers\$([ ! -e "$folder/private" ] || hostname)"
 EOF
 chmod +x server.sh
-primitive() {
-    echo "<primitive id='$1' class='ocf' provider='heartbeat' type='$2'>
-        <instance_attributes id='$1-all'><nvpair id='$1-$3' name='$3' value='$4'/>
-        </instance_attributes></primitive>"
-}
-on p1 cibadmin --create --scope resources --xml-text "<group id='web'>
-    $(primitive ip IPaddr2 ip 10.95.0.100) $(primitive server anything binfile "$folder/server.sh")
-    </group>"
+add resources "<group id='web'>$(primitive ip heartbeat:IPaddr2 '' ip=10.95.0.100)
+    $(primitive server heartbeat:anything '' binfile="$folder/server.sh")</group>"
 
-operator() { ip netns exec "$switch" env no_proxy=10.95.0.100 "$@"; }
 serves() { within 60 operator curl -fsm 1 10.95.0.100:8080; }
 state() {
     on p1 crm_resource --locate --resource web
@@ -56,13 +48,11 @@ plays() {
 
 serves
 state >before
-# shellcheck disable=SC2016 # The inner shell expands it.
-ip netns exec "$switch" sh -c 'while sleep 0.05; do
-    curl -fsm 0.3 --noproxy "*" -o /dev/null 10.95.0.100:8080 && date +%s.%N; done' >answers &
-running="$running $!"
+keep_asking curl -fsm 0.3 10.95.0.100:8080
 check "the plan passes" plays 0 '^passed'
 cat said
-check "each outage agrees with curl's" python3 "$here/roles/outages.py" record/report.json answers
+check "each outage agrees with curl's" \
+    python3 "$here/roles/outages.py" steps answers record/report.json
 cat out
 touch private
 check "a server that does not share its data loses writes" \
