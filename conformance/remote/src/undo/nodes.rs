@@ -10,6 +10,7 @@ use super::{AGAIN, Guarded, Supervisor, UNDO_MAX, is_last};
 use crate::cluster::{Cluster, Looks};
 use crate::look::Look;
 use crate::operation::{Member, RemoteOperation, Turn};
+use crate::states::NodeStatus;
 
 impl dyn Supervisor + '_ {
     /// Tries undo operations until all are complete; returns why some are not at the time limit.
@@ -90,6 +91,7 @@ impl dyn Supervisor + '_ {
             // offline.
             Some(_) if is_last(operation) => why.is_some() || !self.succeeds(operation, &mut why),
             Some(node) => !self.on_node(operation, node, looks, &mut why),
+            None if is_resumed(operation, looks) => false,
             None if why.is_some() && !late && !frees_survivor(operation, looks) => true,
             None => !self.succeeds(operation, &mut why),
         });
@@ -131,6 +133,15 @@ impl dyn Supervisor + '_ {
         let done = self.run(operation);
         done.map_err(|failure| *why = Some(failure.into())).is_ok()
     }
+}
+
+/// Returns whether an operation resumes a node that all nodes report as up.
+fn is_resumed(operation: &RemoteOperation, looks: &Looks) -> bool {
+    let RemoteOperation::Node(node, Turn::Unpause) = operation else {
+        return false;
+    };
+    let is_up = |it: &Look| it.member().is_some() && it.state_of(&node.name) == NodeStatus::Up;
+    looks.values().all(|it| it.as_ref().is_ok_and(is_up))
 }
 
 /// Returns whether an operation lets a member run roles again, which must not wait for other nodes.
