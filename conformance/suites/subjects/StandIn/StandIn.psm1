@@ -79,7 +79,7 @@ function Remove-NetFirewallRule([Parameter(Mandatory)] [string]$DisplayName) {
 }
 
 # A TcpClient sends nothing: the addresses of a lab are not on the host's network.
-function New-Object([string]$TypeName, [object[]]$ArgumentList) {
+function New-Object([string]$TypeName, [object[]]$ArgumentList, [hashtable]$Property) {
     if ($TypeName -notmatch 'Sockets') {
         return , (Microsoft.PowerShell.Utility\New-Object @PSBoundParameters)
     }
