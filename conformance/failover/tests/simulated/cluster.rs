@@ -19,7 +19,7 @@ use crate::surprise::{Scheduled, Surprise};
 use crate::truth::{Truth, services, states};
 
 /// The time for a request to reach its node, and for an answer to come back.
-const LATENCY: Duration = Duration::from_millis(300);
+pub(crate) const LATENCY: Duration = Duration::from_millis(300);
 /// After this time SSH gives a dead connection up.
 const KEEP_ALIVE: Duration = seconds(25);
 

@@ -10,6 +10,7 @@ use import::PlanClient;
 use play::report::Verdict;
 use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
+use crate::cluster::LATENCY;
 use crate::surprise::{self, Surprise};
 use crate::trial::{Outcome, Trial};
 use crate::truth::states;
@@ -25,7 +26,7 @@ const STEP: Duration = seconds(20);
 const FAULT: Duration = seconds(400);
 
 /// Seeds that have found a defect. They are added to a search that begins at 1.
-const KNOWN: &[u64] = &[819, 4322, 4433, 5829, 7604, 10601];
+const KNOWN: &[u64] = &[107, 819, 4322, 4433, 5829, 7604, 10601];
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
@@ -117,7 +118,7 @@ impl Outcome {
 
     /// Returns whether nothing else can have silenced a client at this time.
     fn is_undisturbed(&self, at: Timestamp) -> bool {
-        let is_recent = |time: Timestamp| time < at + POLL && at < time + STEP;
+        let is_recent = |time: Timestamp| time <= at + LATENCY && at < time + STEP;
         self.truth.surprises.len() == 1
             && at > self.began_at + POLL
             && !self.is_near_fault(at)
