@@ -165,7 +165,13 @@ impl Test {
         record.thresholds = self.preview.thresholds_after(binding, &measured);
         // The clients of a run that was stopped have had no time for their last answer.
         (record.verdict, record.problems) = match was_stopped {
-            true => (record.verdict_so_far(), Vec::new()),
+            true => {
+                let has_lost = record.steps.iter().any(|it| it.lost_writes > 0);
+                (
+                    record.verdict_so_far(),
+                    Vec::from_iter(why.filter(|_| has_lost)),
+                )
+            }
             false => (verdict, Vec::from_iter(why)),
         };
         record.conclude(binding, trace);

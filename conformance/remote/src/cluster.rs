@@ -35,7 +35,7 @@ const QUICK_MAX: Duration = Duration::from_secs(1);
 const SLOW_AFTER: Duration = Duration::from_secs(3);
 
 pub(crate) fn no_member() -> Error {
-    Error::LostContact("no node is a member with quorum".to_owned())
+    Error::LostContact("no node answers as a member with quorum".to_owned())
 }
 
 /// Each node's status report, or the error in getting it, by its alias in the subject file.

@@ -28,6 +28,8 @@ pub(crate) enum Remedy<'a> {
     /// Starts a role that has failed.
     Clear(&'a str),
     Restart(&'a str),
+    /// Moves a role to the node with this name.
+    Move(&'a str, &'a str),
 }
 
 pub(crate) trait Dialect: Sync {

@@ -24,6 +24,8 @@ pub enum Services {
     Down {
         /// Their names.
         names: Vec<String>,
+        /// Those of them whose clients still get answers.
+        answering: Vec<String>,
         /// The command to try next, on a node.
         next: String,
     },
@@ -43,6 +45,8 @@ pub(crate) struct Answers {
     pub(crate) answered: Vec<String>,
     /// The roles whose clients get none, and such clients whose roles are not known.
     pub(crate) silent: Vec<String>,
+    /// For those of them that have worked on another node, that node.
+    pub(crate) worked_on: BTreeMap<String, String>,
 }
 
 impl Services {
@@ -87,13 +91,20 @@ impl Services {
                     Some(Some(it)) => match it.state {
                         // What has failed to stop may still run.
                         _ if has_failed_stop => Remedy::List,
-                        State::Online => Remedy::Restart(&it.name),
+                        State::Online => match clients.worked_on.get(&it.name) {
+                            Some(node) => Remedy::Move(&it.name, node),
+                            None => Remedy::Restart(&it.name),
+                        },
                         State::Failed => Remedy::Clear(&it.name),
                         State::Offline | State::PartialOnline => Remedy::Start(&it.name),
                         _ => Remedy::List,
                     },
                 };
+                let answering = down
+                    .iter()
+                    .filter(|it| is_answered(it) && !clients.silent.contains(it));
                 Self::Down {
+                    answering: answering.cloned().collect(),
                     next: dialect::of(file).remedy(remedy),
                     names: down,
                 }
@@ -115,11 +126,17 @@ impl fmt::Display for Services {
                     many => format!("{} roles", many.len()),
                 }
             ),
-            Self::Down { names, next } => {
-                format!(
-                    "DOWN now: {}; try next, on a node: {next}",
-                    names.join(", ")
-                )
+            Self::Down {
+                names,
+                answering,
+                next,
+            } => {
+                let name = |it: &String| match answering.contains(it) {
+                    true => format!("{it} (says the cluster; its clients still get answers)"),
+                    false => it.clone(),
+                };
+                let names = Vec::from_iter(names.iter().map(name)).join(", ");
+                format!("DOWN now: {names}; try next, on a node: {next}")
             }
             Self::Unknown { names, why } => {
                 format!("UNKNOWN: the state of {}, because {why}", names.join(", "))

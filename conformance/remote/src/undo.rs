@@ -114,7 +114,7 @@ impl Guarded {
     /// Returns what a rollback would do now, and changes nothing.
     pub(crate) fn preview(&mut self) -> Result<Rollback, String> {
         let owed = in_order(self.owed()?);
-        let mut roles = Restoration::of(&owed, &[]);
+        let mut roles = Restoration::of(&owed, &[], self.cluster.clock.now());
         roles.preview(&mut self.cluster);
         Ok(roles.describe(&owed, &self.cluster.file))
     }
@@ -180,7 +180,7 @@ pub(crate) fn roll_back(supervisor: &mut dyn Supervisor) -> Rollback {
             _ => others.push(it.clone()),
         }
     }
-    let mut roles = Restoration::of(&owed, &written);
+    let mut roles = Restoration::of(&owed, &written, supervisor.now());
     problems.extend(supervisor.repeat_until_done(others, &mut roles));
     problems.extend(roles.finish(supervisor));
     let guarded = supervisor.guarded();

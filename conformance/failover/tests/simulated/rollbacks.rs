@@ -102,7 +102,7 @@ fn a_service_that_hangs_after_its_one_move_back_is_named_with_a_command() {
     assert_ends(&outcome, Failed, "the longest outage that was agreed to");
     assert_last_line(
         &outcome,
-        "DOWN now: web; try next, on a node: Stop-ClusterGroup 'web' |",
+        "DOWN now: web; try next, on a node: Move-ClusterGroup 'web' -Node 'n2'",
     );
     assert_eq!(moves(&outcome), 2);
 }
@@ -111,6 +111,8 @@ fn a_service_that_hangs_after_its_one_move_back_is_named_with_a_command() {
 fn without_contact_the_last_line_is_unknown() {
     let outcome = web(&[MOVE_WEB], &[lost_contact(9_999).after(1, 20)]).run();
     assert_ends(&outcome, Inconclusive, "the rollback is incomplete");
+    let took = outcome.ended_at.since(outcome.plan_ended_at);
+    assert!(took < seconds(720), "{}", outcome.story());
     assert_last_line(
         &outcome,
         "UNKNOWN: the state of web, because there is no contact",

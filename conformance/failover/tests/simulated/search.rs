@@ -26,7 +26,7 @@ const STEP: Duration = seconds(20);
 const FAULT: Duration = seconds(400);
 
 /// Seeds that have found a defect. They are added to a search that begins at 1.
-const KNOWN: &[u64] = &[107, 819, 4322, 4433, 5829, 7604, 10601];
+const KNOWN: &[u64] = &[107, 330, 819, 4322, 4433, 5829, 7604, 10601];
 
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);

@@ -65,9 +65,10 @@ impl Dialect for Pacemaker {
         let (option, role) = match remedy {
             Remedy::StartNode => return "systemctl start corosync pacemaker".to_owned(),
             Remedy::List => return "crm_mon --one-shot --inactive --failcounts".to_owned(),
-            Remedy::Start(role) => ("why", role),
-            Remedy::Clear(role) => ("cleanup", role),
-            Remedy::Restart(role) => ("restart", role),
+            Remedy::Start(role) => ("why".to_owned(), role),
+            Remedy::Clear(role) => ("cleanup".to_owned(), role),
+            Remedy::Restart(role) => ("restart".to_owned(), role),
+            Remedy::Move(role, node) => (format!("move --node {}", word(node)), role),
         };
         format!("crm_resource --{option} --resource {}", word(role))
     }

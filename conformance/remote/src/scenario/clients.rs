@@ -11,6 +11,7 @@ use play::claims::Mismatch;
 use play::workload::Look;
 
 use super::RealTarget;
+use crate::roles::RoleKind;
 use crate::services::Answers;
 
 /// How long polls have to show what has silenced a client, and a client to get over a loss of
@@ -129,6 +130,21 @@ impl RealTarget<'_> {
         }
     }
 
+    /// Returns the name of a plain role, and of another node on which it has worked in this run.
+    fn other_host(&self, id: GroupId) -> Option<(String, String)> {
+        let (binding, owner) = (self.binding, self.seen.roles.get(&id)?.owner);
+        let role = binding.roles.get(&id).filter(|it| {
+            it.kind == RoleKind::Plain && !binding.found.promotable.contains(&it.name)
+        })?;
+        let states = self.seen.states.iter().rev();
+        let mut nodes = states
+            .filter(|it| it.role == id && it.is_up && it.owner != owner)
+            .filter_map(|it| it.owner);
+        let node =
+            nodes.find(|it| !self.progress.failed_on.contains(&(id, *it)) && self.answers(*it))?;
+        Some((role.name.clone(), binding.members.get(&node)?.name.clone()))
+    }
+
     /// Returns what the clients see now. One without an answer `since` a time counts as silent.
     pub(super) fn answers_since(&self, since: Timestamp) -> Answers {
         let mut all = Answers::default();
@@ -140,6 +156,11 @@ impl RealTarget<'_> {
                 false => all.answered.extend(roles),
             }
         }
+        all.worked_on = self
+            .clients
+            .unanswered()
+            .filter_map(|it| self.other_host(it))
+            .collect();
         all
     }
 }

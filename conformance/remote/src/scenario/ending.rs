@@ -107,6 +107,14 @@ impl RealTarget<'_> {
             .all()
             .iter()
             .for_each(|it| self.note_lost_contact(it));
+        let hindrances = self
+            .polls
+            .cluster()
+            .into_iter()
+            .flat_map(|it| &it.hindrances);
+        let new = hindrances.filter(|it| it.is_defect && !binding.found.hindrances.contains(it));
+        let defects = Vec::from_iter(new.map(|it| format!("at the end, {}", it.text)));
+        self.route_commands();
         let (errors, has_failed) = (self.errors(), self.has_found_failure());
         let undoing = self.undoing.unwrap_or_default();
         let rollback = undoing.result.unwrap_or_default();
@@ -126,7 +134,7 @@ impl RealTarget<'_> {
             after,
             took: cluster.clock.since(Timestamp::ZERO),
             notes: self.notes,
-            warnings: [self.jobs.warnings, rollback.warnings].concat(),
+            warnings: [self.jobs.warnings, rollback.warnings, defects].concat(),
             states: self.seen.states,
             failed_on: self.progress.failed_on,
             later_failures: self.alarm.iter().flat_map(|it| it.later.clone()).collect(),

@@ -144,9 +144,14 @@ impl Supervisor for Supervised<'_, '_> {
         let Some(steps) = target.undoing.as_mut().map(|it| &mut it.steps) else {
             return;
         };
-        // A command for a node is repeated until the node is back.
-        if steps.iter().all(|it| it.text != text) {
+        // A command for a node is repeated until the node is back, and only its last error is kept.
+        let is_new = steps.iter().all(|it| it.text != text);
+        if is_new {
             (target.guarded.progress)(&format!("rollback: {text}"));
+        }
+        let is_move = matches!(operation, RemoteOperation::Role(..));
+        steps.retain(|it| it.text != text || it.error.is_none() || is_move);
+        if is_move || steps.iter().all(|it| it.text != text) {
             steps.push(RollbackStep {
                 text,
                 at: now,

@@ -278,8 +278,7 @@ impl Target for RealTarget<'_> {
     fn has_stopped(&self) -> bool {
         // After the rollback, clients read their data back if they can.
         if self.undoing.is_some() {
-            return self.is_interrupted.load(Ordering::Relaxed)
-                || !matches!(self.services(), Services::Answer { .. });
+            return !matches!(self.services(), Services::Answer { .. });
         }
         self.alarm.as_ref().is_some_and(|it| {
             let is_explained =

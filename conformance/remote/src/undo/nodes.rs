@@ -46,7 +46,11 @@ impl dyn Supervisor + '_ {
             }
             if clock.since(began) > tell_at {
                 tell_at *= 2;
-                progress(&format!("still taking changes back: {why}"));
+                let minutes = limit.saturating_sub(clock.since(began)).as_secs() / 60 + 1;
+                progress(&format!(
+                    "still taking changes back, for at most {minutes} min more; after a kill, \
+                     `looksalive gc` continues: {why}"
+                ));
             }
             self.pause(AGAIN);
         };
@@ -91,6 +95,7 @@ impl dyn Supervisor + '_ {
             // offline.
             Some(_) if is_last(operation) => why.is_some() || !self.succeeds(operation, &mut why),
             Some(node) => !self.on_node(operation, node, looks, &mut why),
+            None if looks.values().all(Result::is_err) => true,
             None if is_resumed(operation, looks) => false,
             None if why.is_some() && !late && !frees_survivor(operation, looks) => true,
             None => !self.succeeds(operation, &mut why),

@@ -10,6 +10,7 @@ mod pacemaker;
 
 use std::collections::BTreeSet;
 
+use base::Timestamp;
 use file::{ClusterKind, RealCluster};
 
 use super::{AGAIN, Rollback, Supervisor, UNDO_MAX};
@@ -24,6 +25,8 @@ use entry::{Entry, Status};
 #[derive(Debug, Default)]
 pub(super) struct Restoration {
     entries: Vec<Entry>,
+    /// When a member last answered, or the rollback began.
+    heard_at: Timestamp,
     /// The roles whose failures Pacemaker was told to forget.
     revived: BTreeSet<String>,
     /// Whether Pacemaker may still act on what the rollback has done, and so meet a failure.
@@ -34,10 +37,15 @@ pub(super) struct Restoration {
 
 impl Restoration {
     /// `written` are all entries of the ledger, and `owed` those that still apply.
-    pub(super) fn of(owed: &[RemoteOperation], written: &[RemoteOperation]) -> Self {
+    pub(super) fn of(
+        owed: &[RemoteOperation],
+        written: &[RemoteOperation],
+        now: Timestamp,
+    ) -> Self {
         let entries = owed.iter().filter_map(|it| Entry::of(it, owed, written));
         Self {
             entries: entries.collect(),
+            heard_at: now,
             is_busy: owed.contains(&RemoteOperation::Unpin),
             ..Self::default()
         }
@@ -90,6 +98,7 @@ impl Restoration {
                 Ok(false) if self.is_done() => {}
                 waits => {
                     why = waits.err();
+                    end = end.min(self.heard_at + UNDO_MAX);
                     supervisor.pause(AGAIN);
                 }
             }
@@ -118,6 +127,7 @@ impl Restoration {
     ) -> Result<bool, Error> {
         let look = supervisor.look_at_cluster()?.ok_or_else(no_member)?;
         let (failures, is_pacemaker) = (supervisor.guarded().failures()?, is_pacemaker(supervisor));
+        self.heard_at = supervisor.now();
         self.claim(supervisor, &look);
         let calm = is_pacemaker.then(|| supervisor.forecast(&[])).transpose()?;
         if calm

@@ -86,6 +86,9 @@ impl Dialect for Windows {
             Remedy::Start(role) | Remedy::Clear(role) => {
                 format!("Start-ClusterGroup {}", text(role))
             }
+            Remedy::Move(role, node) => {
+                format!("Move-ClusterGroup {} -Node {}", text(role), text(node))
+            }
             Remedy::Restart(role) => {
                 format!("Stop-ClusterGroup {} | Start-ClusterGroup", text(role))
             }

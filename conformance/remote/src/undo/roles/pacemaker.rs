@@ -140,6 +140,8 @@ impl Restoration {
         let why = if owner(&after, name).as_deref() != Some(node) {
             let reasons = look.hindrances_of(name);
             format!("Pacemaker would not keep it on {node}{reasons}")
+        } else if !entry.runs(&after) {
+            format!("Pacemaker would not start it{}", look.hindrances_of(name))
         } else if let Some(other) = self.entries.iter().find(is_dragged) {
             format!("its move would take {} along again", other.role.name)
         } else if let Some(other) = forecast::stranded(look, &after).next() {
