@@ -248,13 +248,6 @@ fn violation_text(violation: &Violation) -> String {
     format!("invariant {checker} violated after {at}: {what}")
 }
 
-/// A deprecated alias of [`run_case`], kept because it was released.
-#[deprecated(note = "use `run_case`")]
-#[must_use]
-pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
-    run_case(case, generation, factory)
-}
-
 /// Checks that a case fits the timeout, by measuring its virtual duration in the simulator.
 fn check_time(case: &Case, generation: Generation, timeout: Duration) -> Result<(), Stop> {
     let mut subject = Simulator.make()?;

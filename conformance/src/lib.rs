@@ -71,8 +71,6 @@ pub use timed::{Bound, Timed};
 pub use timeline::Timeline;
 pub use trial::{Stopwatch, Trial};
 pub use words::Worded;
-#[expect(deprecated, reason = "released names")]
-pub use {attempt::judge, subject::Staged};
 
 /// The text of `clauses.toml`, the list of required behaviours.
 pub const CLAUSES: &str = include_str!("../clauses.toml");

@@ -107,11 +107,7 @@ fn is_safe(id: &str) -> bool {
 }
 
 fn has_id(case: &Case, filter: &str) -> bool {
-    case.id.contains(filter)
-        || cases::former_ids(&case.id)
-            .iter()
-            .any(|id| id.contains(filter))
-        || case.clauses.contains(&filter)
+    case.id.contains(filter) || case.clauses.contains(&filter)
 }
 
 fn mentions(case: &Case, filter: &str) -> bool {

@@ -1,5 +1,5 @@
 //! The former ids of cases that were renamed, or merged because they differed only in their labs.
-//! Filters and stored results from earlier releases keep working with these ids.
+//! Stored results from earlier releases keep working with these ids.
 
 /// Returns the former ids of a case: its old name if it was renamed, or else an id for each cluster
 /// size and witness that it may have been merged from.
@@ -30,10 +30,10 @@ pub(crate) fn former_ids(id: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Kept, Report, Selection, list};
+    use crate::{Kept, Report};
 
     #[test]
-    fn a_released_id_selects_the_case_that_it_was_merged_into() {
+    fn a_stored_result_belongs_to_the_case_that_it_was_merged_into() {
         for (released, merged) in [
             (
                 "quorum-arithmetic/node-and-disk-4-falls",
@@ -48,12 +48,6 @@ mod tests {
                 "quorum/votes-follow-from-the-configuration",
             ),
         ] {
-            let selection = Selection {
-                filter: Some(released.to_owned()),
-                ..Selection::default()
-            };
-            let ids: Vec<String> = list(&selection).into_iter().map(|it| it.id).collect();
-            assert_eq!(ids, [merged]);
             let stored =
                 serde_json::json!({ "case": released, "generation": "2022", "verdict": "failed" });
             let stored: Kept = serde_json::from_value(stored).unwrap();

@@ -101,12 +101,6 @@ pub trait Subject {
         None
     }
 
-    /// Has no effect: every subject is held to the bounds of Windows.
-    #[deprecated(note = "bounds have no allowance for the emulator")]
-    fn hidden_wait(&self) -> Duration {
-        Duration::ZERO
-    }
-
     /// Begins one fault, written as the value of `fault:`, for example
     /// `{ node: n1, do: power-off, for: 3m }`.
     ///
@@ -314,10 +308,6 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
-/// A deprecated alias of [`BackendSubject`], kept because it was released.
-#[deprecated(note = "use `BackendSubject`")]
-pub type Staged<W> = BackendSubject<W>;
-
 /// Makes a fresh subject for every case, on the thread that runs the case.
 pub trait Factory: Send + Sync {
     /// Returns the name by which users choose this subject, for example `sim`.
@@ -325,14 +315,7 @@ pub trait Factory: Send + Sync {
 
     /// Returns the longest time that a case may take on this subject, or `None` for no limit. A
     /// case that takes longer in the simulator is not applicable.
-    #[expect(deprecated, reason = "factories may implement the released name")]
     fn timeout(&self) -> Option<Duration> {
-        self.patience()
-    }
-
-    /// A deprecated alias of [`Self::timeout`], kept because it was released.
-    #[deprecated(note = "use `timeout`")]
-    fn patience(&self) -> Option<Duration> {
         None
     }
 

@@ -14,7 +14,7 @@ release = os.environ.get("RELEASE", "2022")
 
 def verdicts(cases, *how):
     """Each case that applies with its verdict; why one failed is printed."""
-    words = [program, "conformance", "run", cases, "--generation", release, "--format", "text", *how]
+    words = [program, "conformance", "run", cases, "--release", release, "--format", "text", *how]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as run:
         for line in run.stdout:
             ended = re.match(rf"test (\S+) {release} +\.\.\. (.*)", line)

@@ -60,7 +60,7 @@ pub(crate) struct Audit {
     exhaustive: bool,
 
     /// The release of the cluster, if the listings do not show it; default: 2022
-    #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
+    #[arg(long = "release", value_name = "RELEASE")]
     generation: Option<Generation>,
 
     /// Write a report to hand in: the cluster, what it survives, findings, fixes and replays

@@ -43,7 +43,7 @@ pub(crate) struct Import {
     plan: plan::PlanFlags,
 
     /// The release of the cluster, if the listings do not show it; default: 2022
-    #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
+    #[arg(long = "release", value_name = "RELEASE")]
     generation: Option<Generation>,
 
     #[command(flatten)]

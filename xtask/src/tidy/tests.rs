@@ -67,7 +67,7 @@ fn an_identifier_with_a_banned_word_is_named() {
     };
     assert!(is_named("all_seats") && is_named("FullJury::new()") && is_named("GHOST_MAX"));
     assert!(!is_named("injury") && !is_named("\"jury\""));
-    assert!(!is_named("#[deprecated] fn judge() {}") && is_named("#[deprecated] fn f() {} judge"));
+    assert!(is_named("#[deprecated] fn judge() {}"));
 }
 
 #[test]

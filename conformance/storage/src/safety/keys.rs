@@ -24,18 +24,8 @@ pub(crate) const fn own_key(number: u16) -> u64 {
 }
 
 /// Returns the distinct keys that were not left by a run of looksalive.
-///
-/// Earlier releases of looksalive also used small keys, which people choose too. Such keys count as
-/// ours only in the combinations that those releases left: 0xe together with the holder role's key,
-/// and a long sequence of consecutive keys from 0x100.
 pub(super) fn foreign(keys: &[u64]) -> Vec<u64> {
-    let run = (0x100..0x146).take_while(|key| keys.contains(key)).count() as u64;
-    let is_ours = |key: u64| {
-        key & !0xffff == PREFIX
-            || SPC_KEYS.contains(&key)
-            || key == 0x0e && keys.contains(&SPC_KEYS[0])
-            || run >= 16 && (0x100..0x100 + run).contains(&key)
-    };
+    let is_ours = |key: u64| key & !0xffff == PREFIX || SPC_KEYS.contains(&key);
     let mut keys = distinct(keys);
     keys.retain(|key| !is_ours(*key));
     keys
@@ -167,10 +157,9 @@ mod tests {
     use crate::bench::{NOBODY, ROLES};
 
     #[test]
-    fn keys_of_this_and_of_released_programs_are_not_foreign() {
+    fn our_keys_are_not_foreign() {
         let mut keys: Vec<u64> = ROLES.iter().map(|role| role.key()).collect();
-        keys.extend([NOBODY, crate::action::CHANGED, 0x0e, own_key(7)]);
-        keys.extend(0x100..0x146);
+        keys.extend([NOBODY, crate::action::CHANGED, own_key(7)]);
         assert_eq!(foreign(&keys), [0_u64; 0]);
     }
 

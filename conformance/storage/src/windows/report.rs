@@ -27,11 +27,6 @@ pub enum Fitness {
 }
 
 impl Fitness {
-    /// A deprecated alias of [`Self::Undetermined`], kept because it was released.
-    #[deprecated(note = "use `Undetermined`")]
-    #[expect(non_upper_case_globals, reason = "it was a variant")]
-    pub const NotJudged: Self = Self::Undetermined;
-
     /// Returns the process exit code: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(self) -> u8 {

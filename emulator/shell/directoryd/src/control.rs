@@ -124,7 +124,6 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
         "heal",
         "account",
         "count",
-        "by",
         "offset",
     ];
     if let Some(key) = fields.keys().find(|key| !known.contains(&key.as_str())) {
@@ -140,14 +139,8 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
             true => one(key).and_then(duration).map(Some).ok_or_else(wrong),
         }
     };
-    // `accounts` is an alias of `ad` that takes full account names, with the `$`. `by` is an alias
-    // of `offset`.
-    let service = one("directory").map(|it| if it == "ad" { "accounts" } else { it });
-    let account = one("account").map(|name| match one("directory") {
-        Some("ad") if !name.ends_with('$') => format!("{name}$"),
-        _ => name.to_owned(),
-    });
-    let wrong = match (one("heal"), service, one("do")) {
+    let account = one("account").map(|it| format!("{}$", it.trim_end_matches('$')));
+    let wrong = match (one("heal"), one("directory"), one("do")) {
         (Some("all"), None, None) => Wrong::Nothing,
         (None, Some("dns"), Some("heal")) => Wrong::DnsNothing,
         (None, Some("dns"), Some("down")) => Wrong::Dns(Fault::Down),
@@ -162,12 +155,11 @@ fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
         }
         (None, Some("netbios"), Some("down")) => Wrong::Netbios { is_down: true },
         (None, Some("netbios"), Some("heal")) => Wrong::Netbios { is_down: false },
-        (None, Some("accounts"), Some("heal")) => Wrong::AccountsNothing,
-        (None, Some("accounts"), Some("skew")) => {
-            let ahead = time("offset")?.or(time("by")?);
-            Wrong::Skew(ahead.ok_or("`skew` needs a time: offset")?)
+        (None, Some("ad"), Some("heal")) => Wrong::AccountsNothing,
+        (None, Some("ad"), Some("skew")) => {
+            Wrong::Skew(time("offset")?.ok_or("`skew` needs a time: offset")?)
         }
-        (None, Some("accounts"), Some(what)) => account_fault(what, account, one("count"))?,
+        (None, Some("ad"), Some(what)) => account_fault(what, account, one("count"))?,
         _ => return Err(unknown()),
     };
     Ok((wrong, time("for")?))
@@ -230,23 +222,16 @@ mod tests {
             read(&fields(&refuse)),
             Ok((Wrong::Dns(Fault::RefuseUpdates), None))
         );
-        let disable = [
-            ("directory", "accounts"),
-            ("do", "disable"),
-            ("account", "VS1$"),
-        ];
+        let disable = [("directory", "ad"), ("do", "disable"), ("account", "VS1$")];
         let wanted = Wrong::Accounts(AccountFault::Disabled("VS1$".into()));
         assert_eq!(read(&fields(&disable)), Ok((wanted, None)));
         let of_lab = [("directory", "ad"), ("do", "disable"), ("account", "VS1")];
         assert_eq!(read(&fields(&of_lab)), read(&fields(&disable)));
-        let skew = |service, key| {
-            read(&fields(&[
-                ("directory", service),
-                ("do", "skew"),
-                (key, "10m"),
-            ]))
-        };
-        assert_eq!(skew("ad", "offset"), skew("accounts", "by"));
+        let skew = [("directory", "ad"), ("do", "skew"), ("offset", "10m")];
+        assert_eq!(
+            read(&fields(&skew)),
+            Ok((Wrong::Skew(Duration::from_secs(600)), None))
+        );
         assert_eq!(
             read(&fields(&[("heal", "all")])),
             Ok((Wrong::Nothing, None))
@@ -254,9 +239,9 @@ mod tests {
         for wrong in [
             &[("directory", "dns"), ("do", "slow")][..],
             &[("directory", "ldap"), ("do", "down")],
-            &[("directory", "accounts"), ("do", "disable")],
-            &[("directory", "accounts"), ("do", "quota"), ("count", "few")],
-            &[("directory", "accounts"), ("do", "skew")],
+            &[("directory", "ad"), ("do", "disable")],
+            &[("directory", "ad"), ("do", "quota"), ("count", "few")],
+            &[("directory", "ad"), ("do", "skew")],
             &[("directory", "dns"), ("do", "down"), ("for", "9h")],
             &[("lun", "0")],
         ] {

@@ -192,11 +192,7 @@ fn is_still_kept(folder: &LabFolder) -> bool {
     let until = Instant::now() + ENDING_MAX;
     while is_kept(folder) {
         let daemon = fs::read_to_string(folder.lock()).unwrap_or_default();
-        let is_running = match daemon.parse() {
-            Ok(daemon) => !family::is_ending(daemon),
-            // Earlier versions of this program do not write a process id into the lock file.
-            Err(_) => !family::members(family::LAB, folder.uid().as_str()).is_empty(),
-        };
+        let is_running = !daemon.parse().is_ok_and(family::is_ending);
         if is_running || Instant::now() >= until {
             return true;
         }

@@ -38,7 +38,7 @@ pub(crate) struct Up {
     #[arg(long)]
     pub(crate) wait: bool,
     /// Take the lab down and fail if it is not ready after this time
-    #[arg(long, alias = "wait-timeout", value_name = "TIME", requires = "wait")]
+    #[arg(long, value_name = "TIME", requires = "wait")]
     #[arg(default_value = "2m", value_parser = units::duration)]
     pub(crate) timeout: Duration,
     /// Also play the step `as-listed` of an imported lab, which leads to the listed state

@@ -122,7 +122,7 @@ impl Suite {
         argv.extend(self.choice.filter.clone());
         let mut flag = |name: &str, value: String| argv.extend([name.to_owned(), value]);
         if let Some(generation) = self.choice.generation {
-            flag("--generation", generation.to_string());
+            flag("--release", generation.to_string());
         }
         if self.choice.is_safe() {
             flag("--profile", "safe".to_owned());
@@ -197,7 +197,7 @@ pub(crate) struct Choice {
     #[arg(long, value_enum)]
     pub(crate) profile: Option<Profile>,
     /// Only this release of Windows Server
-    #[arg(long = "release", alias = "generation", value_name = "RELEASE")]
+    #[arg(long = "release", value_name = "RELEASE")]
     pub(crate) generation: Option<Generation>,
 }
 

@@ -378,7 +378,7 @@ fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_w
         "run",
         "--subject",
         "docker",
-        "--generation",
+        "--release",
         "2022",
     ];
     let output = nowhere(&[&line[..], &["node-majority-3", "--format", "json"]].concat());
