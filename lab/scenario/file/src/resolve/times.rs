@@ -9,7 +9,7 @@ use base::Generation;
 use super::cluster::since;
 use crate::model::{AssumedTimes, DiskArbitration, Lab, Regroup};
 use crate::rule::Rule;
-use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, LabFile, RegroupSpec};
+use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, LabFile, RegroupSpec, Wait};
 
 /// Resolves the regroup and disk arbitration timers.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
@@ -33,9 +33,15 @@ pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes
         return default;
     };
     // A cluster counts as settled after 30 minutes in any case.
-    let bounds = || Duration::ZERO..=Duration::from_secs(20 * 60);
-    let mut time = |given, default| {
-        within("this must be at most 20m", given, bounds(), decoder).unwrap_or(default)
+    let mut time = |given: &Option<At<Wait>>, default| {
+        let Some(given) = given else {
+            return default;
+        };
+        if given.value.0 > Duration::from_secs(20 * 60) {
+            let message = "this must be at most 20m";
+            decoder.sink.error(Rule::BadNumber, given.span, message);
+        }
+        given.value.0
     };
     AssumedTimes {
         boot: time(&spec.boot, default.boot),

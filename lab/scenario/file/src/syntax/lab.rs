@@ -10,7 +10,7 @@ use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{keywords, record};
 use super::number::{Natural, Seed, VariableType};
 use super::plain::{AnyScalar, Name, Text};
-use super::quantity::ByteSize;
+use super::quantity::{ByteSize, Wait};
 use super::scenario::StepSpec;
 use super::words::InvariantSet;
 use super::{
@@ -110,26 +110,26 @@ keywords! {
 }
 
 record! {
-    /// Start times on backend `sim`. The defaults are assumptions, and those of `lab: 6`.
+    /// Start times on backend `sim`. The defaults are assumptions.
     TimesSpec {
         /// From power-on to the start of the cluster service; default 90 s.
-        optional boot: At<Duration>,
+        optional boot: At<Wait>,
         /// The start of a clustered Windows service; default 2 s.
-        optional service_start: At<Duration>,
+        optional service_start: At<Wait>,
         /// The start of a SQL Server failover cluster instance; default 15 s.
-        optional sql_server_start: At<Duration>,
+        optional sql_server_start: At<Wait>,
         /// From then, or from a change of the primary replica, until databases answer; default 5 s.
-        optional database_recovery: At<Duration>,
+        optional database_recovery: At<Wait>,
         /// From the start of a virtual machine until its guest answers; default 30 s.
-        optional guest_boot: At<Duration>,
+        optional guest_boot: At<Wait>,
         /// Saving a guest, as in a quick migration, for each GiB of its memory; default 1 s.
-        optional guest_save: At<Duration>,
+        optional guest_save: At<Wait>,
         /// Restoring a saved guest, for each GiB of its memory; default 1 s.
-        optional guest_restore: At<Duration>,
+        optional guest_restore: At<Wait>,
         /// The start of an IP address; default 400 ms.
-        optional address_start: At<Duration>,
+        optional address_start: At<Wait>,
         /// The start of a network name; default 300 ms.
-        optional name_start: At<Duration>,
+        optional name_start: At<Wait>,
     }
     later {}
 }
