@@ -301,7 +301,7 @@ impl Lab {
             false => "",
         };
         let mut text =
-            format!("lab: 4\nname: case\nbackend: {{ default: sim, seed: 1{adapters} }}\n");
+            format!("lab: 6\nname: case\nbackend: {{ default: sim, seed: 1{adapters} }}\n");
         self.write(&mut text, generation).unwrap_or_default();
         text
     }

@@ -76,7 +76,7 @@ struct Scripted {
 
 impl Subject for Scripted {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
-        assert!(lab.starts_with("lab: 4\n"));
+        assert!(lab.starts_with("lab: 6\n"));
         self.seen = healthy();
         Ok(())
     }
@@ -473,5 +473,5 @@ fn the_reader_of_the_cases_refuses_words_that_lab_files_do_not_have() {
     assert!(reader.fault("{ node: n1, do: power-off }").is_ok());
     assert!(reader.fault("{ node: n1, do: explode }").is_err());
     assert!(reader.act("{ do: move, group: nowhere, to: n1 }").is_err());
-    assert!(reader.form("lab: 1\nname: half\n").is_err());
+    assert!(reader.form("lab: 6\nname: half\n").is_err());
 }

@@ -363,9 +363,11 @@ fn a_node_that_was_away_while_another_was_added_joins_again() -> Case {
             trial.needs(EVENTUALLY, "n5 is a member again, without n4", |seen| {
                 seen.all_up(["n1", "n2", "n3", "n5"]) && !seen.up("n4")
             })?;
-            trial.within(EVENTUALLY, "n4 is a member with a vote", |seen| {
-                seen.all_up(["n1", "n2", "n3", "n4", "n5"]) && counted(seen, 5, 5)
-            })
+            trial.within(
+                secs(240) + EVENTUALLY,
+                "n4 is a member with a vote",
+                |seen| seen.all_up(["n1", "n2", "n3", "n4", "n5"]) && counted(seen, 5, 5),
+            )
         }),
     }
 }

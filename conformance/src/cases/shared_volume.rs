@@ -119,8 +119,9 @@ fn a_node_without_a_way_to_the_disk_goes_through_the_coordinator() -> Case {
         run: Box::new(|trial| {
             formed(trial)?;
             let mark = trial.mark();
-            trial.fault("{ path: { array: san, from: n3 }, do: drop, for: 120s }")?;
-            trial.run(secs(30));
+            trial.fault("{ path: { array: san, from: n3 }, do: drop, for: 180s }")?;
+            // Its I/O is held for a minute first.
+            trial.run(secs(90));
             let states = entered(trial, mark, "n3");
             let told = states.iter().any(|it| it.event_id() == Some(5121));
             trial.check("n3 is redirected and logs 5121", told)?;
@@ -220,6 +221,8 @@ fn a_coordinator_without_paths_queues_its_writes() -> Case {
             formed(trial)?;
             let mark = trial.mark();
             trial.fault("{ path: { array: san, from: n1 }, do: drop }")?;
+            // Without MPIO, I/O is held for a minute, which a write from now would not outlast.
+            trial.run(secs(45));
             write(trial, "n1", "queued")?;
             read(trial, "n3", "queued")?;
             let paused = trial.logged(mark, 5120).contains(&"n1".to_owned());

@@ -124,7 +124,7 @@ public class NewClusterCommand : ReportingCommand
         {
             // JSON is YAML.
             File.WriteAllText(file, Description(nodes).ToJsonString());
-            var status = JsonNode.Parse(Program.Run("up", file, "--format", "json"));
+            var status = JsonNode.Parse(Program.Run("up", file, "--twin", "--format", "json"));
             Lab.MarkDisposable((string)status["folder"]);
         }
         finally { File.Delete(file); }
@@ -163,7 +163,7 @@ public class NewClusterCommand : ReportingCommand
             var own = names[first..Math.Max(next, first + 1)];
             machines[nodes[at]] = new JsonObject { ["networks"] = List(own) };
         }
-        var lab = new JsonObject { ["lab"] = 1, ["networks"] = networks, ["nodes"] = machines };
+        var lab = new JsonObject { ["lab"] = 6, ["networks"] = networks, ["nodes"] = machines };
         if (names.Length > 1)
         {
             var router = new JsonObject { ["joins"] = List(names) };

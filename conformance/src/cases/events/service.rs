@@ -54,6 +54,8 @@ fn witness_full(trial: &mut Trial<'_>) -> Result<(), Stop> {
 fn witness_fails(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: offline }")?;
+    // I/O to the disk is held for a minute.
+    trial.run(secs(60));
     act(trial, "{ do: offline, group: app }")?;
     trial.run(secs(60));
     Ok(())

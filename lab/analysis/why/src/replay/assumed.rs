@@ -274,7 +274,7 @@ impl Shape {
             ),
         };
         format!(
-            "lab: 4\nname: incident\nnetworks:\n  lan: {{ subnet: 10.0.0.0/24 }}\nnodes:\n{}\
+            "lab: 6\nname: incident\nnetworks:\n  lan: {{ subnet: 10.0.0.0/24 }}\nnodes:\n{}\
              storage:\n  san: {{ kind: iscsi, luns: {{ quorum: 1GiB, data: 10GiB }} }}\n{endpoints}\
              cluster:\n  name: CLUSTER\n  address: 10.0.0.100\n  release: {}\n  witness: \
              {witness}\n\

@@ -279,7 +279,7 @@ impl Builder<'_> {
             Some(node) if !node.is_null() => Ok(node),
             _ => Err(
                 Diagnostic::error(Rule::EmptyFile, Span::default(), "the file holds no lab").hint(
-                    "a lab file starts with `lab: 4` and `name: ...`; see the topologies folder",
+                    "a lab file starts with `lab: 6` and `name: ...`; see the topologies folder",
                 ),
             ),
         }
