@@ -202,7 +202,7 @@ mod tests {
 
     #[test]
     fn what_a_scenario_sets_is_set_again_of_the_same_thing() {
-        let text = "lab: 1\nname: small\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
+        let text = "lab: 6\nname: small\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
                     nodes: { n1: { networks: [lan] } }\n\
                     cluster:\n  name: C\n  address: 10.1.0.100\n  groups:\n    \"SQL: A\":\n\
                     \x20     resources: { p: { type: generic-application, command: p } }\n\

@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn what_must_always_hold_is_not_held_against_who_breaks_it() {
-        let lab = "lab: 1\nname: small\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
+        let lab = "lab: 6\nname: small\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
                    nodes: { n1: { networks: [lan] } }\ncluster: { name: C, address: 10.1.0.100 }\n\
                    scenario:\n  - expect: { cluster: quorate, within: 60s }\n\
                    \x20 - expect: { cluster: quorate, always: true }\n  - run: 5m\n";

@@ -81,7 +81,7 @@ pub(crate) fn draw(rng: &mut Rng) -> String {
 
 fn with_witness(nodes: u64, witness: &str, roles: &[&str]) -> String {
     format!(
-        "lab: 5
+        "lab: 6
 name: design
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-{nodes}]': {{ networks: [lan], memory: 16GiB }} }}

@@ -7,7 +7,7 @@ use play::report::{RunReport, StepType, Verdict};
 use super::*;
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: small
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }

@@ -279,7 +279,7 @@ fn an_audit_exits_by_what_takes_a_role_down() {
         code(&TABLES.replace("ORI-3     Online", "ORI-9     Online"), &[]),
         Some(2)
     );
-    assert_eq!(code("lab: 2\nname: empty\n", &[]), Some(64));
+    assert_eq!(code("lab: 6\nname: empty\n", &[]), Some(64));
     assert_eq!(code(&text(&import(LISTS, &[]).stdout), &[]), Some(1));
 }
 

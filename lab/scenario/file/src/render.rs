@@ -186,7 +186,7 @@ impl SourceCode for Excerpt<'_> {
 #[test]
 fn an_excerpt_fits_the_terminal_and_keeps_its_mark() {
     let text = format!(
-        "lab: 5\nname: a\nnodes: {{{0} n1: {{ netwroks: [] }}{0}}}",
+        "lab: 6\nname: a\nnodes: {{{0} n1: {{ netwroks: [] }}{0}}}",
         " ".repeat(90)
     );
     let checked = crate::check("a", text.as_bytes());

@@ -256,7 +256,7 @@ mod tests {
         );
     }
 
-    const LAB: &str = "lab: 1
+    const LAB: &str = "lab: 6
 name: small
 vars: { slow: { default: 2s, type: duration } }
 networks: { lan: { subnet: 10.1.0.0/24 } }

@@ -21,7 +21,7 @@ fn plan(text: &str) -> Plan {
 }
 
 const FULL: &str = "
-lab: 1
+lab: 6
 name: full
 networks:
   lan: { subnet: 10.1.0.0/24, role: cluster-and-client }

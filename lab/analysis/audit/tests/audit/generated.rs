@@ -46,7 +46,7 @@ impl Generator {
             .map(|number| it.group(number))
             .collect();
         format!(
-            "lab: 2\nname: made\n{}{}  groups:\n    vol: {{ resources: \
+            "lab: 6\nname: made\n{}{}  groups:\n    vol: {{ resources: \
              {{ csv: {{ type: cluster-shared-volume, lun: san/csv }} }} }}\n{groups}{}",
             it.machines(),
             it.cluster(),
@@ -321,7 +321,7 @@ fn failures_of_nodes_that_are_alike_are_played_once_and_end_as_if_each_was() {
     };
     let groups: String = (1..=4).map(group).collect();
     let text = format!(
-        "lab: 2\nname: alike\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
+        "lab: 6\nname: alike\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
          nodes: {{ \"n[1-4]\": {{ networks: [lan] }} }}\ncluster:\n  name: CLU1\n  \
          address: 10.1.0.100\n  generation: 2012\n  groups:\n{groups}"
     );

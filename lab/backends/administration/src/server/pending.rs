@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     const LAB: &str = "
-lab: 3
+lab: 6
 name: pair
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { 'n[1-2]': { networks: [lan] } }

@@ -75,7 +75,7 @@ mod tests {
     fn an_operation_that_does_not_end_is_found_once_nothing_is_broken() {
         for (timeout, is_found) in [("10h", true), ("1m", false)] {
             let lab = format!(
-                "lab: 3\nname: one\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
+                "lab: 6\nname: one\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
                  nodes: {{ n1: {{ networks: [lan] }} }}\n\
                  cluster:\n  name: C\n  address: 10.1.0.100\n  groups:\n    app:\n      \
                  resources:\n        prog: {{ type: generic-application, command: x, \

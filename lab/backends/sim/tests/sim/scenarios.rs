@@ -282,7 +282,7 @@ fn the_groups_of_an_evicted_node_start_soon_on_another() {
 #[test]
 fn a_view_that_agreed_to_other_votes_needs_a_majority_by_both() {
     let lab = "\
-lab: 1
+lab: 6
 name: votes-in-between
 networks: { lan: { subnet: 10.50.1.0/24 } }
 nodes: { \"n[1-5]\": { networks: [lan] } }

@@ -7,7 +7,7 @@ use super::{looksalive, text};
 /// Checks a lab with the type `Own` and one resource, beside a file `text.dll` that is no DLL.
 fn check(own: &str, resource: &str, backend: &str) -> (Option<i32>, String) {
     let lab = format!(
-        "lab: 3
+        "lab: 6
 name: own
 networks: {{ lan: {{ subnet: 10.1.1.0/24, role: cluster-and-client }} }}
 nodes: {{ n1: {{ networks: [lan] }} }}

@@ -381,7 +381,7 @@ fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_w
         "--release",
         "2022",
     ];
-    let output = nowhere(&[&line[..], &["node-majority-3", "--format", "json"]].concat());
+    let output = nowhere(&[&line[..], &["node-majority-", "--format", "json"]].concat());
     let report: Json = serde_json::from_slice(&output.stdout).expect("it is JSON");
     let rows = report["cases"].as_array().expect("there are cases");
     assert!(

@@ -5,7 +5,7 @@ use std::fs;
 use super::{looksalive, text};
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: sized
 vars:
   n: { type: int, default: 3, max: 5 }

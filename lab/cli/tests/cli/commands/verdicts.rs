@@ -5,7 +5,7 @@ use std::fs;
 use super::{looksalive, text};
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: partly-checked
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -63,7 +63,7 @@ fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
 fn a_swarm_checks_the_limit_of_its_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("lab.yaml");
-    let lab = "lab: 4
+    let lab = "lab: 6
 name: limited
 networks: { lan: { subnet: 10.0.0.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }

@@ -93,7 +93,7 @@ impl Lab {
 #[test]
 fn a_gap_is_named_for_the_verdict_that_it_can_cause() {
     let cluster = "
-lab: 5
+lab: 6
 name: gaps
 networks: { lan: { subnet: 10.0.0.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }

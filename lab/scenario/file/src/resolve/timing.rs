@@ -428,7 +428,7 @@ mod tests {
 
     #[test]
     fn slow_heartbeats_between_sites_lengthen_the_detection() {
-        let text = "lab: 4
+        let text = "lab: 6
 name: two-sites
 sites: { east: {}, west: {} }
 networks: { lan: { subnet: 10.0.0.0/24 } }

@@ -78,7 +78,7 @@ fn parts_of_labs_need_no_more_than_they_have() {
     assert_eq!(problems(&validator, "part", &text), [""; 0]);
     let mistake = text.replace("subnet:", "subnett:");
     assert!(!problems(&validator, "part", &mistake).is_empty());
-    let whole = format!("lab: 1\n{text}");
+    let whole = format!("lab: 6\n{text}");
     assert!(!problems(&validator, "a lab without a name", &whole).is_empty());
 }
 

@@ -64,7 +64,7 @@ fn name_ranges_cannot_multiply() {
     let inner = "\"l[1-64]\": { size: 1GiB }";
     let ranges = (0..64).map(|i| format!("s{i}x[1-64]: {{ kind: iscsi, luns: {{ {inner} }} }}"));
     let storage = ranges.collect::<Vec<_>>().join("\n  ");
-    let text = format!("lab: 1\nstorage:\n  {storage}\n");
+    let text = format!("lab: 6\nstorage:\n  {storage}\n");
     let checked = check("hostile", text.as_bytes());
     assert!(
         checked
@@ -76,11 +76,11 @@ fn name_ranges_cannot_multiply() {
 
 #[test]
 fn files_that_are_no_text_are_refused_with_their_place() {
-    assert_eq!(broken(b"lab: 1\nname: \xff\xfe\n"), Rule::Encoding);
-    assert_eq!(broken(b"lab: 1\nname: a\0b\n"), Rule::ControlCharacter);
+    assert_eq!(broken(b"lab: 6\nname: \xff\xfe\n"), Rule::Encoding);
+    assert_eq!(broken(b"lab: 6\nname: a\0b\n"), Rule::ControlCharacter);
     assert_eq!(broken(b"\x7fELF\x02\x01\x01\0\0\0"), Rule::ControlCharacter);
     assert_eq!(broken(b"l\0\0\0a\0\0\0"), Rule::ControlCharacter);
-    let checked = check("x", b"lab: 1\nname: a\0b\n");
+    let checked = check("x", b"lab: 6\nname: a\0b\n");
     let place = checked.source.position(checked.diagnostics[0].span.start);
     assert_eq!(place.to_string(), "2:8");
 }
@@ -153,10 +153,10 @@ fn what_windows_editors_save_is_read_or_refused_with_its_place() {
     let mut half = utf16("lab: 1", u16::to_le_bytes);
     half.pop();
     assert_eq!(broken(&half), Rule::Encoding);
-    let mut surrogate = utf16("lab: 1\nname: ", u16::to_le_bytes);
+    let mut surrogate = utf16("lab: 6\nname: ", u16::to_le_bytes);
     surrogate.extend([0x00, 0xd8, 0x61, 0x00]);
     assert_eq!(broken(&surrogate), Rule::Encoding);
-    let ansi = b"lab: 1\nname: x\nabout: Schl\xfcssel\n";
+    let ansi = b"lab: 6\nname: x\nabout: Schl\xfcssel\n";
     let checked = check("x", ansi);
     let place = checked.source.position(checked.diagnostics[0].span.start);
     assert_eq!(
@@ -251,7 +251,7 @@ proptest! {
 }
 
 const WORDS: &[&str] = &[
-    "lab: 1\n",
+    "lab: 6\n",
     "name: x\n",
     "nodes:\n",
     "  n[1-3]: ",

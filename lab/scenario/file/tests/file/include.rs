@@ -72,10 +72,10 @@ fn a_lab_of_several_files_is_kept_as_one_text_that_says_the_same() {
 #[test]
 fn what_cannot_be_included_is_refused_where_it_is_named() {
     let files = Files::new(&[
-        ("folder.lab.yaml", "lab: 1\ninclude: parts\n"),
-        ("list.lab.yaml", "lab: 1\ninclude: [parts/list.yaml]\n"),
-        ("newer.lab.yaml", "lab: 1\ninclude: parts/newer.yaml\n"),
-        ("ansi.lab.yaml", "lab: 1\ninclude: parts/two.yaml\n"),
+        ("folder.lab.yaml", "lab: 6\ninclude: parts\n"),
+        ("list.lab.yaml", "lab: 6\ninclude: [parts/list.yaml]\n"),
+        ("newer.lab.yaml", "lab: 6\ninclude: parts/newer.yaml\n"),
+        ("ansi.lab.yaml", "lab: 6\ninclude: parts/two.yaml\n"),
         ("map.lab.yaml", "include: { a: b }\n"),
         (
             "twice.lab.yaml",

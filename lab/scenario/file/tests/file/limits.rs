@@ -3,7 +3,7 @@
 
 use file::{check, check_among};
 
-const HEAD: &str = "lab: 2\nname: x\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\n\
+const HEAD: &str = "lab: 6\nname: x\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\n\
                     nodes: { \"n[1-3]\": { networks: [lan] } }\n\
                     cluster:\n  name: C1\n  address: 10.1.1.100\n";
 

@@ -218,7 +218,7 @@ fn actions_endpoints_and_invariants_are_typed() {
             Action::Operation(Operation::OnlineGroup {
                 group: "app".to_owned()
             }),
-            Ending::Accepted
+            Ending::Succeeds
         )
     );
     assert_eq!(
@@ -283,7 +283,7 @@ fn selectors_pick_from_the_file_what_the_file_can_tell() {
 
 #[test]
 fn a_machine_merges_the_software_of_its_layers_and_backends_name_what_they_ignore() {
-    let text = "lab: 2
+    let text = "lab: 6
 name: own
 networks: { lan: { subnet: 10.0.0.0/24 } }
 defaults: { networks: [lan], image: a, binds: [a:/a, b:/b], env: { A: 1, B: 1 }, cap-add: BPF }
@@ -316,7 +316,7 @@ fn a_role_that_any_nested_step_creates_is_known() {
     ] {
         let step = outer.replace("STEPS", steps);
         lab(&format!(
-            "lab: 4
+            "lab: 6
 name: own
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}

@@ -16,7 +16,7 @@ fn run(text: &str) -> RunReport {
 /// The verdict of the last step of a cluster with a program, with what was found.
 fn last(scenario: &str) -> (Verdict, String) {
     let report = run(&format!(
-        "lab: 1
+        "lab: 6
 name: small
 networks: {{ lan: {{ subnet: 10.10.1.0/24 }} }}
 nodes: {{ \"n[1-3]\": {{ networks: [lan] }} }}
@@ -69,7 +69,7 @@ fn a_regroup_that_ends_with_quorum_is_no_loss_of_it() {
 
 #[test]
 fn a_high_heartbeat_threshold_does_not_turn_a_lost_adapter_into_a_lost_node() {
-    let report = run("lab: 2
+    let report = run("lab: 6
 name: relaxed
 networks: { lan: { subnet: 10.10.1.0/24 }, heart: { subnet: 10.10.2.0/24, role: cluster } }
 nodes: { \"n[1-3]\": { networks: [lan, heart] } }

@@ -5,7 +5,7 @@ use sim::{Options, play};
 
 fn verdict(step: &str) -> Result<Verdict, String> {
     let text = format!(
-        "lab: 4\nname: attempts\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+        "lab: 6\nname: attempts\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 cluster: {{ name: C1, address: 10.1.1.100 }}
 scenario:

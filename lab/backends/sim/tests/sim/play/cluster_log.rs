@@ -5,7 +5,7 @@ use sim::Options;
 /// The logs of all nodes after these steps.
 fn log(generation: &str, steps: &str) -> String {
     let text = format!(
-        "lab: 2\nname: log\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+        "lab: 6\nname: log\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 storage: {{ san: {{ kind: iscsi, luns: {{ q: 1GiB }} }} }}
 cluster: {{ name: C1, address: 10.1.1.100, generation: {generation}, witness: {{ disk: san/q }} }}

@@ -3,7 +3,7 @@
 use play::report::Verdict;
 
 /// The update removes n5 long before heartbeats are missed. Its own outcome is unknown.
-const LAB: &str = "lab: 3
+const LAB: &str = "lab: 6
 name: joiner
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-5]': { networks: [lan] } }

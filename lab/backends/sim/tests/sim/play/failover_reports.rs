@@ -5,7 +5,7 @@ use play::report::RunReport;
 fn run(role: &str, rest: &str) -> RunReport {
     let text = format!(
         "
-lab: 5
+lab: 6
 name: small
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }}, pc: {{ kind: client, networks: [lan] }} }}

@@ -6,7 +6,7 @@ use sim::{Options, play};
 /// commit, and meets n3, which is still active and never got the update.
 fn assert_survives(mode: u8, change: &str, end: &str) {
     let text = format!(
-        "lab: 2\nname: majority\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+        "lab: 6\nname: majority\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 storage: {{ san: {{ kind: iscsi, luns: {{ q: 1GiB }} }} }}
 cluster: {{ name: C1, address: 10.1.1.100, witness: {{ disk: san/q }}, groups: {{ app: {{

@@ -7,7 +7,7 @@ use sim::{Options, play};
 /// step before that.
 fn lab(restart: u32, first: &str) -> String {
     format!(
-        "lab: 2
+        "lab: 6
 name: flapping
 networks: {{ lan: {{ subnet: 10.10.1.0/24 }} }}
 nodes: {{ \"n[1-5]\": {{ networks: [lan] }} }}

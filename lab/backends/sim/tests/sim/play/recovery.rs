@@ -13,7 +13,7 @@ const KILL: &str = "{ fault: { node: n1, do: kill-service }, run: 5m }";
 #[track_caller]
 fn summary(nodes: u8, roles: &str, steps: &str) -> String {
     let text = format!(
-        "lab: 5
+        "lab: 6
 name: recovery
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-{nodes}]': {{ networks: [lan] }} }}

@@ -7,7 +7,7 @@ use sim::{Options, Session};
 use surroundings::net::Station;
 
 const LAB: &str = "
-lab: 1
+lab: 6
 name: five
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

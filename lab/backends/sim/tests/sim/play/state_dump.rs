@@ -6,7 +6,7 @@ use play::state_dump::StateDump;
 use sim::Options;
 
 const LAB: &str = "
-lab: 1
+lab: 6
 name: two
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

@@ -7,7 +7,7 @@ const HANG: &str = "node: n3, do: hang";
 
 fn timeline(generation: &str, fault: &str) -> String {
     let text = format!(
-        "lab: 2\nname: watchdog\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+        "lab: 6\nname: watchdog\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 cluster: {{ name: C1, address: 10.1.1.100, generation: {generation} }}
 scenario:
@@ -40,7 +40,7 @@ fn a_host_that_cannot_be_ended_causes_the_bug_check_from_2008() {
 
 #[test]
 fn the_disk_driver_defends_the_witness_while_the_service_hangs() {
-    let text = "lab: 4
+    let text = "lab: 6
 name: hung-holder-defends-the-witness
 networks:
   lan: { subnet: 10.0.0.0/24 }

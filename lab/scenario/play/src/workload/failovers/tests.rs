@@ -10,7 +10,7 @@ use crate::report::writes::StepRef;
 use crate::workload::Disruption;
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: small
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
