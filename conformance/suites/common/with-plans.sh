@@ -1,12 +1,13 @@
 # Read with `.` after with-pacemaker.sh and with-sshd.sh: resources for Pacemaker, plans for the
 # failover test, and a client that is not ours. Its files are in the current folder.
 # shellcheck shell=sh
+: "${checkout:?}" "${folder:?}" "${switch:?}"
 
 form_pair() {
     form_subject 'read, disturb-roles, stop-service'
     # The switch gets an address, from which `operator COMMAND...` reaches the services.
     ip -n "$switch" addr add 10.95.0.50/24 dev bridge
-    cd "$folder"
+    cd "$folder" || exit
     on p1 crm_attribute --type rsc_defaults --name resource-stickiness --update 100
 }
 

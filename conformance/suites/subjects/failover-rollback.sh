@@ -26,6 +26,7 @@ add_db() {
     put db-clone p1 --promoted
 }
 play() { "$program" run plan.yaml --subject cluster.yaml --yes "$@" >printed 2>&1 </dev/null; }
+gc() { "$program" gc --subject cluster.yaml >printed 2>&1 </dev/null; }
 # ends CODE LINE COMMAND...: LINE is how its last line begins.
 ends() {
     code=$1 line=$2 ended=0
@@ -121,7 +122,6 @@ maintenance() {
     check "maintenance mode ends the test without a verdict" ends 2 "$well" wait $!
     check "the record names it" grep '^inconclusive: the cluster is in maintenance mode' printed
     on p1 crm_attribute --name maintenance-mode --delete >/dev/null
-    gc() { "$program" gc --subject cluster.yaml >printed 2>&1 </dev/null; }
     check "gc goes on afterwards" ends 0 "$well" gc
     check "and returns the role" is_on web p1
 }

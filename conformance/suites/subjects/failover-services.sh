@@ -144,15 +144,16 @@ postgres) postgres ;;
 esac
 
 prepare
-plays "there and back" 0 "$(move $role p2)" "$(move $role p1)"
+plays "there and back" 0 "$(move "$role" p2)" "$(move "$role" p1)"
 prepare
-plays "drains in turn" 0 "$(drain p1 $role p2)" "$(resume p1)" "$(drain p2 $role p1)" "$(resume p2)"
+plays "drains in turn" 0 "$(drain p1 "$role" p2)" "$(resume p1)" \
+    "$(drain p2 "$role" p1)" "$(resume p2)"
 prepare
-plays "back by the rollback" 0 "$(move $role p2)"
+plays "back by the rollback" 0 "$(move "$role" p2)"
 prepare
 # Neither server starts with this line, and neither agent notices it earlier.
 on p2 sh -c "echo 'shared_preload_libraries = missing' >>$configuration"
-plays "a bad configuration" 1 "$(drain p2 $role p1)" "$(resume p2)" \
-    "$(drain p1 $role p2)" "$(resume p1)"
+plays "a bad configuration" 1 "$(drain p2 "$role" p1)" "$(resume p2)" \
+    "$(drain p1 "$role" p2)" "$(resume p1)"
 [ "$failed" = 0 ] || on p1 crm_mon -1rfA
 [ "$failed" = 0 ]

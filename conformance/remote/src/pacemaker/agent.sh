@@ -259,19 +259,19 @@ restore() {
 # revive ROLE NODE...: clears its failures, and bans it from those nodes while it starts. A ban
 # stays if the role would start there without it, as an instance of a clone does.
 revive() {
-    failed=$1
+    revived=$1
     shift
     for node; do
         cibadmin --modify --allow-create --scope constraints --xml-text "<rsc_location
-            id='la-ban-$failed-$node' rsc='$failed' node='$node' score='-INFINITY'/>" || return
+            id='la-ban-$revived-$node' rsc='$revived' node='$node' score='-INFINITY'/>" || return
     done
-    crm_resource --cleanup --resource "$failed" >/dev/null && settle 30m || return
+    crm_resource --cleanup --resource "$revived" >/dev/null && settle 30m || return
     for node; do
-        lift="cibadmin --delete --xpath \"//rsc_location[@id='la-ban-$failed-$node']\""
+        lift="cibadmin --delete --xpath \"//rsc_location[@id='la-ban-$revived-$node']\""
         if plan=$(forecast "$lift") && ! echo "$plan" | grep -q "^#action .* start $node\$"; then
             eval "$lift" || return
         else
-            echo "warning: $failed stays banned from $node; once that is repaired, run: $lift"
+            echo "warning: $revived stays banned from $node; once that is repaired, run: $lift"
         fi
     done
 }

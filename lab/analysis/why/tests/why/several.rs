@@ -75,7 +75,7 @@ fn lab(seed: u64) -> (String, Vec<Planted>) {
         }
     }));
     let text = format!(
-        "lab: 6
+        "lab: 4
 name: several
 networks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-{NODES}]': {{ networks: [lan] }} }}

@@ -50,7 +50,7 @@ pub(crate) const PLANTS: &[Plant] = &[
 ];
 
 const LAB: &str = "
-lab: 6
+lab: 2
 name: replicas
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
