@@ -223,7 +223,7 @@ fn actions_endpoints_and_invariants_are_typed() {
     );
     assert_eq!(
         steps.last().map(|step| &step.kind),
-        Some(&StepKind::Do(Action::Heal, Ending::Accepted))
+        Some(&StepKind::Do(Action::Heal, Ending::Succeeds))
     );
     let host = lab.endpoint("share").map(|endpoint| &endpoint.host);
     assert_eq!(host, Some(&EndpointHost::Node("box".to_owned())));
