@@ -295,7 +295,7 @@ impl Record {
         let lab = &binding.lab;
         Self {
             failover_record: VERSION,
-            last_line: binding.hide_secrets(&trace.services.to_string()),
+            last_line: trace.services.to_string(),
             services: trace.services.clone(),
             lab: lab.name.clone(),
             cluster: lab.cluster.name.clone(),

@@ -179,16 +179,18 @@ impl Polls {
 
     /// Returns whether a node has answered its last poll, and the next is not overdue.
     pub(crate) fn answers(&self, alias: &str, now: Timestamp) -> bool {
-        self.reports.get(alias).is_some_and(|last| {
-            let is_late = |at: &Timestamp| now > *at + OVERDUE + last.took() * 3;
-            last.look.is_ok() && !self.asked.get(alias).is_some_and(is_late)
-        })
+        self.answers_within(alias, now, |took| OVERDUE + took * 3)
     }
 
     /// Returns whether a node answers as quickly as it has before.
     pub(crate) fn is_prompt(&self, alias: &str, now: Timestamp) -> bool {
+        self.answers_within(alias, now, |took| REST * 5 + took * 2)
+    }
+
+    /// `limit` gives the time that a poll may take, from the time of the last one.
+    fn answers_within(&self, alias: &str, now: Timestamp, limit: fn(Duration) -> Duration) -> bool {
         self.reports.get(alias).is_some_and(|last| {
-            let is_late = |at: &Timestamp| now > *at + REST * 5 + last.took() * 2;
+            let is_late = |at: &Timestamp| now > *at + limit(last.took());
             last.look.is_ok() && !self.asked.get(alias).is_some_and(is_late)
         })
     }

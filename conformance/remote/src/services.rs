@@ -5,6 +5,7 @@ use std::fmt;
 
 use file::{ClusterKind, RealCluster};
 use serde::Serialize;
+use sessions::Secrets;
 
 use crate::dialect::{self, Remedy};
 use crate::error::Error;
@@ -47,6 +48,8 @@ pub(crate) struct Answers {
     pub(crate) silent: Vec<String>,
     /// For those of them that have worked on another node, that node.
     pub(crate) worked_on: BTreeMap<String, String>,
+    /// The availability groups among them, which only SQL Server may move or restart.
+    pub(crate) replicated: Vec<String>,
 }
 
 impl Services {
@@ -69,13 +72,17 @@ impl Services {
         };
         let down = services.iter().filter(is_down).map(|it| it.0);
         let mut down = Vec::from_iter(down.chain(&clients.silent).cloned());
+        if services.is_empty() && !matches!(look, Ok(Some(_))) {
+            down.push("all roles".to_owned());
+        }
         down.sort();
         down.dedup();
         match (down.first(), look) {
             (None, _) => Self::Answer { without_client },
             (_, Err(why)) => Self::Unknown {
                 names: down,
-                why: format!("there is no contact with the cluster: {why}"),
+                why: Secrets::of(file)
+                    .hide(&format!("there is no contact with the cluster: {why}")),
             },
             (Some(first), Ok(look)) => {
                 // A role may be down only because another has failed.
@@ -91,6 +98,7 @@ impl Services {
                     Some(Some(it)) => match it.state {
                         // What has failed to stop may still run.
                         _ if has_failed_stop => Remedy::List,
+                        State::Online if clients.replicated.contains(&it.name) => Remedy::List,
                         State::Online => match clients.worked_on.get(&it.name) {
                             Some(node) => Remedy::Move(&it.name, node),
                             None => Remedy::Restart(&it.name),

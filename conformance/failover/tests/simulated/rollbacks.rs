@@ -1,10 +1,11 @@
 //! Silent clients, and the rollback under its supervisor.
 
 use play::report::Verdict::{Failed, Inconclusive, Passed};
+use remote::Leftovers;
 use remote::environment::RemoteOperation;
 
 use crate::cases::{MOVE_WEB, assert_ends, lost_contact, trial, with_client};
-use crate::designs::WEB;
+use crate::designs::{ORDERS, WEB};
 use crate::seconds;
 use crate::surprise::{Scheduled, Surprise};
 use crate::trial::{Outcome, Trial};
@@ -127,4 +128,40 @@ fn gc_ends_with_the_state_of_the_services() {
         "all services answer; only the cluster has checked web,",
     );
     assert_eq!(outcome.after, outcome.before);
+}
+
+#[test]
+fn gc_asks_about_all_roles_if_its_ledger_does_not_list_them() {
+    let last_line = |surprises: &[Scheduled]| {
+        let (trial, folder) = (web(&[], &[]), tempfile::tempdir().unwrap());
+        let ledger = r#"[{"failed":{"role":"web","node":"n2"}}]"#;
+        std::fs::write(folder.path().join("ledger.ndjson"), ledger).unwrap();
+        trial.cluster.0.lock().schedule(surprises);
+        trial.cluster.0.lock().idle(seconds(5));
+        let leftovers = Leftovers::within(&trial.subject_file(), trial.cluster, folder.path());
+        let preview = leftovers.unwrap().preview().unwrap();
+        preview.services.unwrap().to_string()
+    };
+    assert_eq!(
+        last_line(&[]),
+        "all services answer; only the cluster has checked web, which no client names"
+    );
+    let blind = last_line(&[lost_contact(9_999).after(0, 1)]);
+    assert!(
+        blind.starts_with("UNKNOWN: the state of all roles"),
+        "{blind}"
+    );
+}
+
+#[test]
+fn no_command_of_the_cluster_is_advised_for_an_availability_group_without_service() {
+    let step = "{ do: failover, role: orders, to: n2, expect: { role: orders, is: online } }";
+    let denied = Surprise::MissingRight("orders".to_owned()).after(1, 20);
+    let mut trial = with_client(trial(&[ORDERS], &[step], &[denied]), "orders");
+    trial.closed_on = Some("n2");
+    let outcome = trial.run();
+    assert_last_line(
+        &outcome,
+        "DOWN now: orders; try next, on a node: Get-ClusterResource",
+    );
 }

@@ -100,7 +100,7 @@ impl Trial {
             .collect()
     }
 
-    fn subject_file(&self) -> RealCluster {
+    pub(crate) fn subject_file(&self) -> RealCluster {
         let nodes = self
             .nodes()
             .into_iter()

@@ -21,14 +21,19 @@ pub(super) struct Watch<'a> {
     records: BTreeMap<String, Records>,
     /// The roles that ran before the test, each with the resources that did.
     services: BTreeMap<String, Vec<String>>,
+    /// Whether the ledger lists them all. One of format 1 or 2 has only those that were moved.
+    knows_all: bool,
 }
 
 impl<'a> Watch<'a> {
     pub(super) fn new(guarded: &'a mut Guarded) -> Result<Self, Error> {
-        let mut services = BTreeMap::new();
+        let (mut services, mut knows_all) = (BTreeMap::new(), false);
         for entry in guarded.owed()? {
             match entry {
-                RemoteOperation::Found(all) => services.extend(all),
+                RemoteOperation::Found(all) => {
+                    knows_all = true;
+                    services.extend(all);
+                }
                 RemoteOperation::Role(role, RoleCommand::Restore { online, .. }) => {
                     services.extend((!online.is_empty()).then_some((role.name, online)));
                 }
@@ -40,6 +45,7 @@ impl<'a> Watch<'a> {
             records: aliases.map(|it| (it, NO_EVENTS)).collect(),
             polls: Polls::on(Channel::Watch),
             services,
+            knows_all,
             guarded,
         })
     }
@@ -50,6 +56,12 @@ impl<'a> Watch<'a> {
         loop {
             let look = <dyn Supervisor>::look_at_cluster(self);
             let (look, cluster) = (look.as_ref().map(Option::as_ref), &self.guarded.cluster);
+            if let (Ok(Some(look)), false) = (look, self.knows_all) {
+                let roles = look.groups.iter().filter(|it| it.name != look.core);
+                for role in roles.filter(|it| it.state != State::Offline) {
+                    self.services.entry(role.name.clone()).or_default();
+                }
+            }
             let services = Services::of(&self.services, look, &Answers::default(), &cluster.file);
             if matches!(services, Services::Answer { .. }) || cluster.clock.now() >= end {
                 return services;

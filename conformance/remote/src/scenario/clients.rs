@@ -161,6 +161,12 @@ impl RealTarget<'_> {
             .unanswered()
             .filter_map(|it| self.other_host(it))
             .collect();
+        let roles = self
+            .clients
+            .unanswered()
+            .filter_map(|it| self.binding.roles.get(&it));
+        let replicated = roles.filter(|it| it.kind == RoleKind::Replicated);
+        all.replicated = replicated.map(|it| it.name.clone()).collect();
         all
     }
 }

@@ -58,7 +58,8 @@ impl RealTarget<'_> {
     /// Enters into the ledger that these roles have to be restored, whatever becomes of them.
     pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), Error> {
         let mut entries = self.binding.restoration(roles, &self.translator.started);
-        if !self.guarded.journal.path.exists() {
+        let is_list = |it: &RemoteOperation| matches!(it, RemoteOperation::Found(_));
+        if !self.guarded.owed()?.iter().any(is_list) {
             entries.push(RemoteOperation::Found(self.binding.services()));
         }
         self.guarded.owe(&entries)

@@ -11,7 +11,7 @@ use super::effects::Effect;
 use super::ready::Obstacle;
 use super::{Binding, Connection, Job, RealTarget};
 use crate::environment::Request;
-use crate::look::ResourceTimes;
+use crate::look::{Look, ResourceTimes};
 use crate::pacemaker::forecast::{self, Interruption};
 use crate::polls::POLL_MAX;
 use crate::states::{NodeStatus, State};
@@ -31,6 +31,13 @@ pub struct Consequences {
     /// The roles that start nowhere afterwards although no step has stopped one, each in a clause
     /// with what hinders it.
     pub stranded: Vec<String>,
+}
+
+fn describe_stranded(role: &str, look: &Look) -> String {
+    format!(
+        "{role} would not start on any node{}",
+        look.hindrances_of(role)
+    )
 }
 
 impl Connection {
@@ -71,11 +78,10 @@ impl Connection {
             let mut own =
                 binding.consequences(&Vec::from_iter(lost.chain(interruptions.iter().cloned())));
             if !matches!(job.effects[..], [Effect::Switched(_, _, false)]) {
-                let describe = |role: &String| {
-                    let reasons = binding.found.hindrances_of(role);
-                    format!("{role} would not start on any node{reasons}")
-                };
-                own.stranded = forecast::stranded(before, after).map(describe).collect();
+                let stranded = forecast::stranded(before, after);
+                own.stranded = stranded
+                    .map(|it| describe_stranded(it, &binding.found))
+                    .collect();
             }
             all.push(own);
             before = after;
@@ -116,10 +122,9 @@ impl RealTarget<'_> {
             Err(why) => Some(Obstacle::Forecast(why.into())),
             Ok(after) => match forecast::unready_primary(now, &after) {
                 Some((role, _)) => Some(Obstacle::Replica(role.clone())),
-                None => forecast::stranded(now, &after).next().map(|role| {
-                    let reasons = now.hindrances_of(role);
-                    Obstacle::Forecast(format!("{role} would not start on any node{reasons}"))
-                }),
+                None => forecast::stranded(now, &after)
+                    .next()
+                    .map(|it| Obstacle::Forecast(describe_stranded(it, now))),
             },
         };
         self.now = cluster.clock.now();
