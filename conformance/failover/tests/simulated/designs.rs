@@ -87,7 +87,7 @@ networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-{nodes}]': {{ networks: [lan], memory: 16GiB }} }}
 storage: {{ san: {{ kind: iscsi, luns: {{ vote: 1GiB, data: 1GiB, shared: 1GiB }} }} }}
 endpoints: {{ share: {{ kind: smb-share, network: lan, address: 10.0.0.8, path: votes }} }}
-cluster: {{ name: CLU1, address: 10.0.0.100, generation: 2022, witness: {witness},
+cluster: {{ name: CLU1, address: 10.0.0.100, release: 2022, witness: {witness},
     roles: {{ {} }} }}
 ",
         roles.join(",\n    ")

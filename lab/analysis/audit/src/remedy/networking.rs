@@ -60,7 +60,7 @@ impl<'a> Search<'a> {
             "the name does not depend on the address of another subnet",
             changes,
         )?;
-        let keys = format!("cluster:\n  groups:\n{keys}");
+        let keys = format!("cluster:\n  roles:\n{keys}");
         Some(Remedy { keys, ..remedy })
     }
 
@@ -100,7 +100,7 @@ impl<'a> Search<'a> {
             .fix
             .into_iter()
             .map(|it| Command { role: None, ..it });
-        let keys = format!("cluster:\n  groups:\n{keys}");
+        let keys = format!("cluster:\n  roles:\n{keys}");
         Some(Remedy {
             keys,
             fix: fix.collect(),

@@ -104,7 +104,7 @@ impl<'a> Search<'a> {
                 remedy = remedy.saying(format!("{change}: {names}."));
             }
             remedy.keys = format!(
-                "cluster:\n  groups:\n{}",
+                "cluster:\n  roles:\n{}",
                 partners.map(keys).collect::<String>()
             );
             Some(remedy)
@@ -230,7 +230,7 @@ impl<'a> Search<'a> {
         };
         let cause = "the primary requires all its synchronized secondaries to commit";
         let mut remedy = for_roles(cause, self.listed.resources.iter().filter_map(change))?;
-        remedy.keys = format!("cluster:\n  groups:\n{keys}");
+        remedy.keys = format!("cluster:\n  roles:\n{keys}");
         Some(remedy)
     }
 }

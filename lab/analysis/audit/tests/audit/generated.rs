@@ -46,7 +46,7 @@ impl Generator {
             .map(|number| it.group(number))
             .collect();
         format!(
-            "lab: 6\nname: made\n{}{}  groups:\n    vol: {{ resources: \
+            "lab: 6\nname: made\n{}{}  roles:\n    vol: {{ resources: \
              {{ csv: {{ type: cluster-shared-volume, lun: san/csv }} }} }}\n{groups}{}",
             it.machines(),
             it.cluster(),
@@ -95,7 +95,7 @@ impl Generator {
             "security: { intra-cluster: encrypt }",
         ]);
         format!(
-            "cluster:\n  name: CLU1\n  generation: {generation}\n  {address}\n  \
+            "cluster:\n  name: CLU1\n  release: {generation}\n  {address}\n  \
              witness: {witness}\n  {setting}\n"
         )
     }
@@ -323,7 +323,7 @@ fn failures_of_nodes_that_are_alike_are_played_once_and_end_as_if_each_was() {
     let text = format!(
         "lab: 6\nname: alike\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
          nodes: {{ \"n[1-4]\": {{ networks: [lan] }} }}\ncluster:\n  name: CLU1\n  \
-         address: 10.1.0.100\n  generation: 2012\n  groups:\n{groups}"
+         address: 10.1.0.100\n  release: 2012\n  roles:\n{groups}"
     );
     let subject = audit::Subject::of_lab(&lab(&text)).unwrap();
     let [quick, all] = [false, true].map(|exhaustive| {

@@ -188,7 +188,7 @@ impl Model {
                 .filter(|it| *it != self.generation && it.fits(self.generation));
             sieve.common((&NODE, "nodes"), &node.name, &mut node.properties);
             node.private = release
-                .map(|it| ("version".to_owned(), Value::Text(it.to_string())))
+                .map(|it| ("release".to_owned(), Value::Text(it.to_string())))
                 .into_iter()
                 .collect();
         }

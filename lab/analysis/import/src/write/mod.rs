@@ -273,7 +273,7 @@ impl Model {
         };
         let roles = map(self.resources_by_group().into_iter().filter_map(role));
         let mut overlay = String::new();
-        map([("nodes", map(nodes)), ("cluster", map([("groups", roles)]))]).block(0, &mut overlay);
+        map([("nodes", map(nodes)), ("cluster", map([("roles", roles)]))]).block(0, &mut overlay);
         Some(overlay)
     }
 
@@ -363,7 +363,7 @@ impl Model {
         let snapshot = &self.snapshot;
         let mut keys = map([
             ("name", text(&snapshot.cluster.name)),
-            ("generation", raw(self.generation)),
+            ("release", raw(self.generation)),
         ]);
         let addresses = snapshot
             .resources
@@ -385,7 +385,7 @@ impl Model {
             &mut keys,
         );
         keys.put("resource-types", self.resource_types());
-        keys.put("groups", self.groups(setter));
+        keys.put("roles", self.groups(setter));
         keys
     }
 
