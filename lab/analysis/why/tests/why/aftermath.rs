@@ -6,7 +6,6 @@ use super::labs::files_of;
 use super::replays::replayed;
 
 const CLUSTER: &str = lab_of!(
-    6,
     "n[1-2]",
     r"  witness: { share: '\\files\witness' }
   roles:
@@ -98,7 +97,6 @@ fn a_role_that_was_stopped_in_order_comes_last_and_has_a_step_of_its_own() {
 #[test]
 fn a_virtual_machine_that_is_moved_on_request_gets_no_outage() {
     let lab = lab_of!(
-        6,
         "n[1-2]",
         "  roles: { guest: { resources: { vm: { type: Virtual Machine } } } }\n"
     );
@@ -155,7 +153,6 @@ fn the_copy_keeps_its_quorum_if_the_cluster_did() {
 #[test]
 fn a_quarantined_node_is_not_charged_with_the_loss_that_it_watches() {
     let lab = lab_of!(
-        6,
         "n[1-4]",
         "  roles: { app: { resources: { prog: { type: Generic Application, command: app } } } }\n"
     );

@@ -19,8 +19,11 @@ type Periods = Vec<(i64, i64)>;
 struct Truth {
     has_served: bool,
     whole: Periods,
-    /// The same without the time in which the cluster took the role for online on a running node.
-    /// A log need have no row of that time.
+    /// The same without the recovery of databases, which begins when their role is online. The
+    /// cluster log of Windows has no row for its end.
+    until_online: Periods,
+    /// Those periods without the time before the cluster noticed the fault. A log need have no row
+    /// of that time.
     noticed: Periods,
 }
 
@@ -39,11 +42,17 @@ impl Truth {
             })
         };
         let seems_online = world.live().iter().any(believes);
+        let (mut resources, products) = (world.plan.model.of_group(role), world.outside.products());
+        let is_back = serves || seems_online && resources.any(|it| products.is_warming_up(it.0));
         self.has_served |= serves;
-        for (periods, begins) in [(&mut self.whole, true), (&mut self.noticed, !seems_online)] {
+        for (periods, begins, is_up) in [
+            (&mut self.whole, true, serves),
+            (&mut self.until_online, true, is_back),
+            (&mut self.noticed, !seems_online, is_back),
+        ] {
             match periods.last_mut().filter(|it| it.1 == i64::MAX) {
-                Some(open) if serves => open.1 = clock(world),
-                None if !serves && begins && self.has_served => {
+                Some(open) if is_up => open.1 = clock(world),
+                None if !is_up && begins && self.has_served => {
                     periods.push((clock(world), i64::MAX));
                 }
                 _ => {}
@@ -95,23 +104,24 @@ fn the_downtime_of_a_role_is_that_of_the_simulator() {
         let (logs, truths, end) = play(&text, seed);
         let report = report(&logs, || true);
         for (role, truth) in ROLES.iter().zip(truths) {
-            let [read, noticed, whole] =
-                [reported(&report, role), truth.noticed, truth.whole].map(|it| seconds(it, end));
+            let read = seconds(reported(&report, role), end);
+            let [noticed, until_online, whole] =
+                [truth.noticed, truth.until_online, truth.whole].map(|it| seconds(it, end));
             if read == 0.0 && whole == 0.0 {
                 continue;
             }
             all += 1;
-            let is_right = (noticed - TOLERANCE..=whole + TOLERANCE).contains(&read);
+            let is_right = (noticed - TOLERANCE..=until_online + TOLERANCE).contains(&read);
             right += u32::from(is_right);
             right_for_clients += u32::from((read - whole).abs() <= TOLERANCE);
             if !is_right {
                 eprintln!(
-                    "{:.50}: seed {seed}, {role}: {read} s, not {noticed} s",
+                    "{:.50}: seed {seed}, {role}: {read} s, not {noticed} s to {until_online} s",
                     fault.0
                 );
             }
         }
     }
-    eprintln!("{right} of {all} outages are right; {right_for_clients} include the unnoticed time");
+    eprintln!("{right} of {all} outages are right; {right_for_clients} are those of clients too");
     assert!(right * 100 >= all * 95);
 }

@@ -74,7 +74,7 @@ pub(super) fn lab(seed: u64) -> (String, &'static Fault) {
     let (owner, wait) = (1 + rng.below(count), 90_000 + rng.below(60_000));
     let step = step.replace("PASSIVE", &format!("n{}", owner % count + 1));
     let text = format!(
-        "lab: 4
+        "lab: 6
 name: seed-{seed}
 networks: {{ lan: {{ subnet: 10.1.1.0/24 }}, heart: {{ subnet: 10.1.2.0/24, role: cluster }} }}
 nodes: {{ 'n[1-{count}]': {{ networks: {networks} }} }}

@@ -2,11 +2,9 @@
 
 /// Returns a lab file with these nodes on one network. `rest` continues the key `cluster`.
 macro_rules! lab_of {
-    ($version:literal, $nodes:literal, $rest:literal) => {
+    ($nodes:literal, $rest:literal) => {
         concat!(
-            "lab: ",
-            $version,
-            "\nname: lan\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\nnodes: { '",
+            "lab: 6\nname: lan\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\nnodes: { '",
             $nodes,
             "': { networks: [lan] } }\ncluster:\n  name: CLU1\n  address: 10.1.1.100\n",
             $rest

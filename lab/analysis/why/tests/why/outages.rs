@@ -50,7 +50,6 @@ fn a_resource_serves_between_two_failures_but_not_between_two_attempts() {
 }
 
 const LAB: &str = lab_of!(
-    5,
     "n[1-5]",
     "  roles:
     app:
@@ -164,10 +163,11 @@ fn each_of_two_events_has_only_its_own_downtime() {
 
 #[test]
 fn a_move_is_not_charged_with_a_long_disk_failure_that_follows_it() {
+    // The disk fails when its I/O has been held for 60 s, and is away for 70 s more.
     let found = periods_in_lab(
         &format!("{LAB}{DISK}"),
         "{ do: move, role: app, to: n2 }, { run: 40s }, \
-         { fault: { lun: san/data, do: offline, for: 70s }, run: 80s }, \
+         { fault: { lun: san/data, do: offline, for: 130s }, run: 140s }, \
          { do: online, role: app, run: 2m }",
     );
     assert!(

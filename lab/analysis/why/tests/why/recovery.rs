@@ -35,7 +35,7 @@ fn explain(checked: file::Checked) -> Report {
 }
 
 fn of_two_nodes_with_a_share(first: &str, second: &str) -> Report {
-    let lab = lab_of!(6, "n[1-2]", r"  witness: { share: '\\files\witness' }");
+    let lab = lab_of!("n[1-2]", r"  witness: { share: '\\files\witness' }");
     let lab = format!("{lab}\nscenario: [{{ run: 2m }}, {first}, {second}]");
     explain(file::check("lan.lab.yaml", lab.as_bytes()))
 }
@@ -100,7 +100,6 @@ fn each_ticket_gets_the_steps_that_bring_back_what_is_down() {
 #[test]
 fn a_forced_failover_comes_last_and_says_what_it_can_lose() {
     let lab = lab_of!(
-        6,
         "n[1-3]",
         "  roles:
     orders:
@@ -405,7 +404,6 @@ fn a_listing_that_was_gathered_with_the_logs_overrules_them() {
 fn forced_quorum_is_followed_by_a_forced_failover_of_each_availability_group() {
     for (lost, survivor) in [("[n1, n2]", "n3"), ("[n2, n3]", "n1")] {
         let lab = lab_of!(
-            6,
             "n[1-3]",
             "  roles:
     tool:

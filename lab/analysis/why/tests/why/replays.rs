@@ -7,7 +7,6 @@ use super::logs_of_files;
 use super::rows::{LOST, WARNING, log};
 
 const LAB: &str = lab_of!(
-    4,
     "sql[1-3]",
     "  roles:
     app:
@@ -260,7 +259,7 @@ fn a_replay_lacks_the_nodes_that_were_out_before_its_incident() {
 
 #[test]
 fn a_program_that_fails_on_each_node_is_replayed_as_broken() {
-    let replay = replay_of(LAB, "{ resource: app/prog, do: fail, for: 20m }", LAB);
+    let replay = replay_of(LAB, "{ resource: app/prog, do: fail, for: 5m }", LAB);
     assert_eq!(replay.fault, "lasting resource failure in prog");
     assert!(replay.differences.is_empty(), "{replay:#?}");
 }

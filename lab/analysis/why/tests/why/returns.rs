@@ -102,7 +102,6 @@ fn a_disk_of_the_core_group_is_the_witness() {
 #[test]
 fn a_loss_of_all_nodes_at_once_is_an_outage_although_no_node_logs_it() {
     let lab = lab_of!(
-        6,
         "n[1-3]",
         "  roles:
     app: { resources: { prog: { type: Generic Application, command: sleep 9999 } } }
@@ -250,7 +249,6 @@ fn a_listing_from_an_earlier_outage_does_not_choose_the_repair() {
 #[test]
 fn a_log_that_is_cut_off_does_not_show_that_its_node_fell_silent() {
     let lab = lab_of!(
-        6,
         "n[1-3]",
         "scenario: [{ run: 1m }, { fault: { node: n1, do: power-off }, run: 1m }]"
     );

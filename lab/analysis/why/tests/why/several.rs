@@ -75,7 +75,7 @@ fn lab(seed: u64) -> (String, Vec<Planted>) {
         }
     }));
     let text = format!(
-        "lab: 4
+        "lab: 6
 name: several
 networks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-{NODES}]': {{ networks: [lan] }} }}
@@ -112,7 +112,7 @@ fn noise(zero: Time, until: u64) -> String {
 
 impl Planted {
     fn is_named_by(&self, it: &Incident, zero: Time) -> bool {
-        let (_, classes, causes) = self.fault;
+        let (step, classes, causes) = self.fault;
         let words = Vec::from_iter(it.summary.split(|it: char| !it.is_alphanumeric()));
         let has = |stem: &str, number: usize| words.contains(&format!("{stem}{number}").as_str());
         let has_place = match it.class {
@@ -126,7 +126,9 @@ impl Planted {
         } else {
             65.0
         };
-        let late = it.start.unwrap().since(zero) - self.at as f64;
+        // A silent disk fails after DiskTimeoutValue, and no row shows that its I/O is held.
+        let held = if step.contains("do: offline") { 60 } else { 0 };
+        let late = it.start.unwrap().since(zero) - (self.at + held) as f64;
         (classes.contains(&it.class) || it.cause == causes[0] && it.cause != Cause::Unknown)
             && has_place
             && (-5.0..delay).contains(&late)
