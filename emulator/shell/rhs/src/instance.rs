@@ -55,6 +55,8 @@ pub(crate) enum Work {
     Recover,
     /// Blocked calls may be able to proceed: the fault script has changed, or a delay is over.
     GoOn,
+    /// The delay of this slow Online call is over.
+    SlowOnline(CallId),
     /// A fault: its share is removed externally.
     RemoveShare,
     /// A network name's computer object or its password has changed.
@@ -86,6 +88,8 @@ pub(crate) struct Instance {
     is_stuck: bool,
     /// Calls that hang or are slow, each with the end of its delay.
     held: HeldCalls<(CallId, EntryPoint, Instant)>,
+    /// The Online call that has returned pending because a fault delays it.
+    slow_online: Option<CallId>,
     /// Whether the node has closed the resource, possibly with calls still running.
     closing: Arc<AtomicBool>,
     /// Whether a script call was abandoned; the script is then not run again.
@@ -130,6 +134,7 @@ impl Instance {
             hung: false,
             is_stuck: false,
             held: HeldCalls::default(),
+            slow_online: None,
             closing,
             given_up: false,
             runs: 0,
@@ -166,6 +171,7 @@ impl Instance {
                 Work::Hang => self.hung = true,
                 Work::Recover => self.recover(),
                 Work::GoOn => self.resume_held_calls(),
+                Work::SlowOnline(call) => self.end_slow_online(call),
                 Work::RemoveShare => self.offered.remove(&self.spec.parameters),
                 Work::Account(account) => self.set_account(account),
                 Work::VirtualServer(server) => self.virtual_server(&server),
@@ -175,14 +181,8 @@ impl Instance {
 
     fn carry_out(&mut self, call: CallId, entry: EntryPoint) {
         self.held.pass(entry.name());
-        let script = self.shared.script(self.resource, entry.name());
-        if let Some(code) = script.refusal {
-            let result = EntryResult::Failure { code };
+        if let Some(result) = self.refusal(entry.name()) {
             return self.shared.returned(call, self.resource, result);
-        }
-        if script.crashing && entry.name() == EntryName::Online {
-            // Emulates a crash in a resource DLL, which takes its host down.
-            std::process::abort();
         }
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
             self.spec = spec.clone();
@@ -226,6 +226,16 @@ impl Instance {
             },
         };
         self.shared.returned(call, self.resource, result);
+    }
+
+    /// Returns the failure that a fault gives an entry point, or crashes if the fault says so.
+    fn refusal(&self, entry: EntryName) -> Option<EntryResult> {
+        let script = self.shared.script(self.resource, entry);
+        if script.refusal.is_none() && script.crashing && entry == EntryName::Online {
+            // Emulates a crash in a resource DLL, which takes its host down.
+            std::process::abort();
+        }
+        script.refusal.map(|code| EntryResult::Failure { code })
     }
 
     fn set_account(&mut self, account: NameAccount) {

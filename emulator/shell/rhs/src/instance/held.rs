@@ -11,7 +11,22 @@ use super::{Instance, Work};
 
 impl Instance {
     pub(super) fn call(&mut self, call: CallId, entry: EntryPoint) {
-        let delay = self.shared.script(self.resource, entry.name()).slow;
+        let script = self.shared.script(self.resource, entry.name());
+        let delay = script.slow;
+        match entry {
+            EntryPoint::Online(spec)
+                if !(delay.is_zero() || self.hung || script.hung)
+                    && !spec.parameters.is_plug_in() =>
+            {
+                self.spec = spec;
+                return self.begin_slow_online(call, delay);
+            }
+            // These end a pending Online at once, however slow they are themselves.
+            EntryPoint::Offline | EntryPoint::Terminate | EntryPoint::Close => {
+                self.slow_online = None;
+            }
+            _ => {}
+        }
         let is_last = entry == EntryPoint::Close;
         self.held
             .hold(entry.name(), (call, entry, Instant::now() + delay));
@@ -21,6 +36,27 @@ impl Instance {
             self.later(delay, Work::GoOn);
         }
         self.resume_held_calls();
+    }
+
+    /// Returns pending from an Online that a fault delays, as in the simulator. So it is subject
+    /// to PendingTimeout, whereas a call that hangs is subject to DeadlockTimeout.
+    fn begin_slow_online(&mut self, call: CallId, delay: Duration) {
+        self.slow_online = Some(call);
+        self.shared
+            .returned(call, self.resource, EntryResult::Pending);
+        self.later(delay, Work::SlowOnline(call));
+    }
+
+    /// Carries out a slow Online after its delay, unless the resource was stopped meanwhile.
+    pub(super) fn end_slow_online(&mut self, call: CallId) {
+        if self.slow_online.take_if(|it| *it == call).is_none() {
+            return;
+        }
+        let refusal = self.refusal(EntryName::Online);
+        let result = refusal.unwrap_or_else(|| self.online());
+        if result != EntryResult::Pending {
+            self.shared.finished(self.resource, result);
+        }
     }
 
     /// Gives this resource's thread some work after a delay.
