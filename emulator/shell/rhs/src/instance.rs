@@ -228,16 +228,6 @@ impl Instance {
         self.shared.returned(call, self.resource, result);
     }
 
-    /// Returns the failure that a fault gives an entry point, or crashes if the fault says so.
-    fn refusal(&self, entry: EntryName) -> Option<EntryResult> {
-        let script = self.shared.script(self.resource, entry);
-        if script.refusal.is_none() && script.crashing && entry == EntryName::Online {
-            // Emulates a crash in a resource DLL, which takes its host down.
-            std::process::abort();
-        }
-        script.refusal.map(|code| EntryResult::Failure { code })
-    }
-
     fn set_account(&mut self, account: NameAccount) {
         self.offered.set_account(&account);
         if let ResourceParameters::NetworkName { settings, .. } = &mut self.spec.parameters {

@@ -59,6 +59,16 @@ impl Instance {
         }
     }
 
+    /// Returns the failure that a fault gives an entry point, or crashes if the fault says so.
+    pub(super) fn refusal(&self, entry: EntryName) -> Option<EntryResult> {
+        let script = self.shared.script(self.resource, entry);
+        if script.refusal.is_none() && script.crashing && entry == EntryName::Online {
+            // Emulates a crash in a resource DLL, which takes its host down.
+            std::process::abort();
+        }
+        script.refusal.map(|code| EntryResult::Failure { code })
+    }
+
     /// Gives this resource's thread some work after a delay.
     pub(super) fn later(&self, delay: Duration, work: Work) {
         let instance = self.to_myself.clone();
