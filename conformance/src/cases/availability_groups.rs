@@ -161,6 +161,11 @@ fn planned_failover(pair: &'static Pair) -> Case {
                     Suspended
                 },
             )?;
+            // A loss is reported only once the cluster has recorded the new primary.
+            if !pair.planned {
+                reports(trial, mark, DataLost)?;
+            }
+            trial.run(secs(5));
             count_is(trial, mark, DataLost, usize::from(!pair.planned))
         },
     )

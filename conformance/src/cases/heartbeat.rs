@@ -19,26 +19,28 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Powers a node off, and returns how long each remaining node took to detect the loss.
-fn silence(trial: &mut Trial<'_>, gone: &str) -> Result<BTreeMap<String, Duration>, Stop> {
-    let (mark, start) = (trial.mark(), trial.seen().at);
+/// The least and the most time that each remaining node may have taken to detect a loss.
+type Detections = BTreeMap<String, (Duration, Duration)>;
+
+/// Powers a node off. On real processes that takes time, and the node falls silent within it.
+fn silence(trial: &mut Trial<'_>, gone: &str) -> Result<Detections, Stop> {
+    let (mark, before) = (trial.mark(), trial.seen().at);
     trial.power_off(&[gone.to_owned()])?;
+    let after = trial.seen().at;
     trial.run(secs(40));
     let lost = trial.events(mark, |it| matches!(it, Notice::PeerLost { .. }));
-    let took = lost
-        .into_iter()
-        .map(|it| (it.node, it.at.saturating_sub(start)));
+    let took = lost.into_iter().map(|it| {
+        let since = |start| it.at.saturating_sub(start);
+        (it.node, (since(after), since(before)))
+    });
     Ok(took.collect())
 }
 
-fn missed(
-    trial: &mut Trial<'_>,
-    took: &BTreeMap<String, Duration>,
-    node: &str,
-    after: u64,
-) -> Result<(), Stop> {
-    let took = took.get(node).copied().unwrap_or_default();
+fn missed(trial: &mut Trial<'_>, took: &Detections, node: &str, after: u64) -> Result<(), Stop> {
+    let (least, most) = took.get(node).copied().unwrap_or_default();
     let bounds = (secs(after.saturating_sub(1)), secs(after + 1));
+    // The latest possible time that is not beyond the bound, if there is one.
+    let took = most.min(bounds.1).max(least);
     trial.between(&format!("missing the silent node on {node}"), took, bounds)
 }
 

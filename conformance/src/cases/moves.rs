@@ -1,8 +1,9 @@
 //! Cases for the flags that administrators can set on a group move.
 
-use super::{EVENTUALLY, PROGRAM, SINCE_2012, secs};
+use super::{EVENTUALLY, PROGRAM, SINCE_2012, enters, secs};
 use crate::case::{Case, Mark, Source};
 use crate::lab::Lab;
+use base::ResourceState::Failed;
 use base::{GroupState, Notice, StateChangeCause};
 
 const FLAGS: &[Source] = &[("3.1", Mark::Stated)];
@@ -52,13 +53,20 @@ fn a_move_that_fails_goes_back() -> Case {
             for (how, moves) in [("", 1), (", return-on-error: true", 2)] {
                 trial.form(&Lab::of(2).program_in_group("owners: { preferred: n1 },", ""))?;
                 trial.refuse(PROGRAM, 5)?;
-                let mark = trial.mark();
+                let (mut failed, mark) = (enters(trial.id(PROGRAM)?, Failed), trial.mark());
                 trial.act(format!("{{ do: move, group: app, to: n2{how} }}"))?;
-                trial.run(secs(1));
                 let moved = |it: &Notice| {
                     let wanted = [StateChangeCause::Move, StateChangeCause::FailedMove];
                     matches!(it, Notice::GroupMoved { cause, .. } if wanted.contains(cause))
                 };
+                trial.within(EVENTUALLY, "it fails at its target", |seen| {
+                    seen.since(mark)
+                        .any(|it| it.node == "n2" && failed(&it.notice))
+                })?;
+                trial.run_until(EVENTUALLY, |seen| {
+                    seen.since(mark).filter(|it| moved(&it.notice)).count() >= moves
+                });
+                trial.run(secs(1));
                 let owners = trial.events(mark, moved);
                 let owners: Vec<&str> = owners.iter().map(|it| it.node.as_str()).collect();
                 let expected = &["n2", "n1"][..moves];

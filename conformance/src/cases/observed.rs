@@ -212,7 +212,7 @@ fn one_of_two_addresses_is_enough() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let program = |name, more| {
-                format!("{name}: {{ type: generic-application, command: {name}{more} }}")
+                format!("{name}: {{ type: generic-application, command: sleep 86400{more} }}")
             };
             let resources = [
                 program("one", ""),
