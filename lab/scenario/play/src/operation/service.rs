@@ -28,6 +28,8 @@ enum Awaited {
     /// Like `Start`, for a service that is started with forced quorum and so needs no other node to
     /// form a cluster.
     ForcedStart,
+    /// Like `Start`, for a machine that has booted this often. An evicted one only boots again.
+    Reboot(u32),
 }
 
 #[derive(Clone, Debug)]
@@ -36,7 +38,7 @@ pub(crate) struct ServiceWait {
     awaited: Awaited,
     /// The incarnation (run number) of the service that ran when the operation began.
     old: Option<u32>,
-    /// When its successor must have joined; set once that incarnation has ended.
+    /// When its successor must have joined, or the boot ends; set once that incarnation has ended.
     join_by: Option<Timestamp>,
     /// Since when the successor has been running without a cluster to join.
     alone_since: Option<Timestamp>,
@@ -52,7 +54,7 @@ impl ServiceWait {
     }
 
     /// Waits for the next start of the service.
-    pub(crate) fn start(world: &dyn Backend, node: NodeId) -> Self {
+    fn start(world: &dyn Backend, node: NodeId) -> Self {
         Self {
             old: running(world, node),
             ..Self::join(node)
@@ -67,6 +69,14 @@ impl ServiceWait {
         };
         Self {
             awaited,
+            ..Self::start(world, node)
+        }
+    }
+
+    /// Waits for a reboot: until the node has joined or, if it is evicted, until it has booted.
+    pub(crate) fn reboot(world: &dyn Backend, node: NodeId) -> Self {
+        Self {
+            awaited: Awaited::Reboot(world.machine(node).map_or(0, |it| it.boots)),
             ..Self::start(world, node)
         }
     }
@@ -93,6 +103,14 @@ impl ServiceWait {
         }
         match self.awaited {
             Awaited::End => self.is_out(world).then_some(Outcome::Succeeded),
+            Awaited::Reboot(boots) => match world.machine(self.node) {
+                Some(machine) if machine.evicted && machine.powered => {
+                    // Until it goes down, the machine still has the time of its previous boot.
+                    self.join_by = machine.booted_at.filter(|_| machine.boots != boots);
+                    (self.join_by? <= world.now()).then_some(Outcome::Succeeded)
+                }
+                _ => self.joined(world),
+            },
             Awaited::Start | Awaited::ForcedStart => self.joined(world),
         }
     }
@@ -133,7 +151,7 @@ impl ServiceWait {
         // that has tried for `FORM_MAX` while others are missing counts as started.
         let nodes = world.plan.all();
         let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
-        let may_wait = self.awaited == Awaited::Start && lacks_nodes;
+        let may_wait = self.awaited != Awaited::ForcedStart && lacks_nodes;
         if run_state == RunState::Running && may_wait && authority(world).is_none() {
             let has_tried = now >= *self.alone_since.get_or_insert(now) + FORM_MAX;
             return has_tried.then_some(Outcome::Succeeded);
@@ -152,7 +170,7 @@ impl ServiceWait {
         let name = names.of_node(self.node);
         match self.awaited {
             Awaited::End => format!("the cluster service of {name} to end"),
-            Awaited::Start | Awaited::ForcedStart => format!("{name} to join"),
+            Awaited::Start | Awaited::ForcedStart | Awaited::Reboot(_) => format!("{name} to join"),
         }
     }
 }

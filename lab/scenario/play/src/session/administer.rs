@@ -28,7 +28,7 @@ impl Session {
             if self.world.run_state(node) == RunState::Off {
                 return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
-            waits.push(ServiceWait::start(&self.world, node));
+            waits.push(ServiceWait::reboot(&self.world, node));
             machines::install(&mut self.world, node, release);
         }
         Ok(Underway::of_services(waits))
