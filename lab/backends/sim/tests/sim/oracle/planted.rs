@@ -3,7 +3,7 @@
 use crate::oracle::reference::Rule;
 use crate::oracle::trial;
 
-const LAB: &str = "lab: 4
+const LAB: &str = "lab: 6
 name: planted
 networks: { lan: { subnet: 10.0.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -36,10 +36,6 @@ fn steps(rule: Rule) -> [&'static str; 2] {
             "fault: { node: [n2, n3], do: power-off }",
             "expect: { cluster: quorate, within: 5s }",
         ],
-        Rule::LateInItsStep => [
-            "expect: { node: n2, is: up }",
-            "fault: { node: n2, do: freeze }, run: 1m, expect: { event: 1135, within: 5s }",
-        ],
         Rule::LostAfterTheScenario => [
             "expect: { cluster: quorate, always: true }",
             "fault: { node: [n2, n3], do: power-off }",
@@ -65,8 +61,12 @@ fn steps(rule: Rule) -> [&'static str; 2] {
 
 #[test]
 fn each_rule_objects_to_its_lab() {
-    for (rule, _) in Rule::ALL {
-        let [first, second] = steps(rule);
+    let late_in_its_step = [
+        "expect: { node: n2, is: up }",
+        "fault: { node: n2, do: freeze }, run: 1m, expect: { event: 1135, within: 5s }",
+    ];
+    let all = Rule::ALL.map(|(rule, _)| (rule, steps(rule))).into_iter();
+    for (rule, [first, second]) in all.chain([(Rule::NotSo, late_in_its_step)]) {
         let outcome = trial::compare(&format!("{LAB}  - {{ {first} }}\n  - {{ {second} }}\n"));
         let (found, findings) = (outcome.rules, outcome.findings);
         assert!(found.contains(&rule), "{rule:?}: {found:?} {findings:?}");

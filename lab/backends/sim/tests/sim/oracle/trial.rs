@@ -3,16 +3,13 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
-use base::Timestamp;
 use file::Severity;
-use file::model::{ExpectationRules, Lab};
+use file::model::Lab;
 use play::report::{RunReport, Step, StepType, Verdict};
 use play::{Backend, Stop};
 
 use crate::oracle::reference::{Objection, Reading, Record, Rule};
 
-/// The client begins here. Every drawn lab lets its cluster form for so long.
-const FORMED: Duration = Duration::from_secs(20);
 /// The cluster has settled when nothing has changed for this long. No timer of a drawn lab is
 /// longer, and no `within` with its `for`.
 const QUIET: Duration = Duration::from_secs(160);
@@ -129,9 +126,7 @@ fn watch(lab: &Lab) -> Watched {
             )
         },
         &mut |world| {
-            if world.now() >= Timestamp::ZERO + FORMED || lab.checks_when_settled {
-                record.borrow_mut().look(world);
-            }
+            record.borrow_mut().look(world);
             true
         },
     );
@@ -140,14 +135,11 @@ fn watch(lab: &Lab) -> Watched {
     record.end_run();
     let stays = match report.verdict {
         Verdict::Inconclusive => Duration::ZERO,
-        // An older file can fail by what happens after its run, and a newer one too early.
-        Verdict::Failed if lab.expectation_rules == ExpectationRules::Waiting => {
-            Duration::from_secs(1)
-        }
+        // A lab can also fail too early.
         _ => AFTER_RUN_MAX,
     };
     let end = session.world().now() + stays;
-    let mut goes_on = record.looks_ahead();
+    let mut goes_on = true;
     while goes_on {
         let limit = end.min(session.world().now() + QUIET);
         goes_on = session.run_to_change(limit) == Stop::Changed;
@@ -162,18 +154,15 @@ fn watch(lab: &Lab) -> Watched {
     }
 }
 
-/// From `lab: 4` a later fault or action must not hide that a `within` was about to be lost. Plays
-/// the lab again without what follows such a step, and returns the objections of that kind.
+/// A later fault or action must not hide that an expectation was about to be lost. Plays the lab
+/// again without what follows such a step, and returns the objections of that kind.
 fn cut_short(lab: &Lab, report: &RunReport) -> Vec<Objection> {
     let disturbs = |it: &&Step| matches!(it.step, StepType::Fault | StepType::Do);
-    let waits = |it: &&Step| {
-        it.step == StepType::Expect && (lab.checks_when_settled || it.text.contains("within:"))
-    };
-    let mut rest = report.steps.iter().skip_while(|it| !waits(it));
-    let Some(next) = rest
-        .find(disturbs)
-        .filter(|_| lab.expectation_rules >= ExpectationRules::Waiting)
-    else {
+    let mut rest = report
+        .steps
+        .iter()
+        .skip_while(|it| it.step != StepType::Expect);
+    let Some(next) = rest.find(disturbs) else {
         return Vec::new();
     };
     let mut short = lab.clone();

@@ -1,6 +1,5 @@
-//! Properties of the verdicts from `lab: 5` on: idle time changes none unless a timer of the
-//! cluster explains it, and a stricter expectation never turns a failure into a pass. From `lab: 6`
-//! neither does an added one.
+//! Properties of the verdicts: idle time changes none unless a timer of the cluster explains it,
+//! and neither a stricter expectation nor an added one turns a failure into a pass.
 
 use play::report::Verdict;
 
@@ -25,10 +24,7 @@ const STRICTER: [(&str, &str); 10] = [
 
 /// Plays the variants of a lab that has ended as `class`, and returns the first that disagrees.
 pub(super) fn inconsistency(text: &str, class: Class, seed: u64) -> Option<Outcome> {
-    let has_one_clock = text.starts_with("lab: 6");
-    if !(has_one_clock || text.starts_with("lab: 5"))
-        || !matches!(class, Class::Passed | Class::Failed)
-    {
+    if !matches!(class, Class::Passed | Class::Failed) {
         return None;
     }
     let found = |kind: &str, variant: &str| {
@@ -44,7 +40,7 @@ pub(super) fn inconsistency(text: &str, class: Class, seed: u64) -> Option<Outco
     {
         return Some(found("a stricter expectation passes", &variant));
     }
-    if class == Class::Failed && has_one_clock {
+    if class == Class::Failed {
         for (line, variant) in with_true_expectation(text, seed) {
             if verdict(&variant).expect("the variant is valid") == Verdict::Passed {
                 return Some(found(

@@ -26,19 +26,16 @@ const WORKLOADS: Table = &[
     (2, "kind: <ping|connect>, target: <address>"),
     (1, "kind: connect-by-name, target: app/name<name>"),
     (8, "kind: smb-io, target: //APP/data<share>"),
-    (4, "kind: smb-io, target: //APP/data, verify: no-lost-ack<share><lab5>"),
-    (6, "kind: sql-writes, target: app/main<|, verify: no-lost-ack><sql><lab5>"),
-    (8, "kind: <ping|connect>, target: app/main<vm><lab5>"),
+    (4, "kind: smb-io, target: //APP/data, verify: no-lost-ack<share>"),
+    (6, "kind: sql-writes, target: app/main<|, verify: no-lost-ack><sql>"),
+    (8, "kind: <ping|connect>, target: app/main<vm>"),
     (8, "kind: sql-writes, target: app/main<replicas>"),
     (1, "kind: management-calls"),
 ];
 
 /// Draws a lab file without its scenario.
 pub(super) fn draw(words: &mut Words) -> String {
-    let version = words.weighted(&[(18, 6), (8, 5), (9, 4), (3, 3), (1, 2), (1, 1)]);
-    words.mark("lab5", version >= 5);
-    words.mark("lab6", version >= 6);
-    let has_limit = version >= 3 && words.chance(10);
+    let has_limit = words.chance(10);
     words.mark("limit", has_limit);
     let machines = machines(words);
     let roles = roles(words);
@@ -54,7 +51,7 @@ pub(super) fn draw(words: &mut Words) -> String {
         false => "",
     };
     words.fill(&format!(
-        "lab: {version}\nname: drawn\n{machines}{directory}{storage}{workload}{limits}cluster:
+        "lab: 6\nname: drawn\n{machines}{directory}{storage}{workload}{limits}cluster:
   name: CLU
   address: 10.0.1.100
   release: <release>

@@ -25,13 +25,12 @@ const SCENARIOS: &[(u64, &[Table])] = &[
 
 #[rustfmt::skip]
 const TIMINGS: Table = &[
-    (4, ""),
+    (7, ""),
     (8, ", within: <1s|5s|30s|1m|2m|2m>"),
     (2, ", for: <2s|30s>"),
     (1, ", within: <5s|1m>, for: <2s|30s>"),
     (1, ", always: true"),
-    (3, "<lab5>"),
-    (2, ", once: true<|, within: 5s|, within: 1m><lab5>"),
+    (2, ", once: true<|, within: 5s|, within: 1m>"),
 ];
 
 /// Draws the lab file of a seed.
@@ -70,7 +69,6 @@ fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
     let run = run.then(|| words.fill("run: <200ms|3s|15s|45s|2m>"));
     let expectation = expects.then(|| draw_expectation(words));
     if let (None, Some(expectation), Some(step)) = (&run, &expectation, steps.last_mut())
-        && words.has("lab5")
         && !step.contains("run:")
         && words.chance(20)
     {
@@ -88,7 +86,7 @@ fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
             None => steps.push(key),
         }
     }
-    if expects && words.has("lab6") && words.chance(25) {
+    if expects && words.chance(25) {
         steps.push(draw_expectation(words));
     }
 }

@@ -27,9 +27,9 @@ pub(super) const FAULTS: Table = &[
     (12, "fault: { <way>, do: down<lasting> }"),
     (3, "fault: { <way>, do: down }, run: <2s|30s>; fault: { <way>, do: up }"),
     (4, "fault: { <way>, impair: { <loss: 100%|duplicate: 10%|delay: 300ms> }<lasting> }"),
-    (8, "fault: { <way>, impair: { loss: <1|30|90>% }, for: <15s|100s> }<lab5>"),
+    (8, "fault: { <way>, impair: { loss: <1|30|90>% }, for: <15s|100s> }"),
     (10, "random: { for: 3m, every: { between: [40s, 1m] }, lasts: { between: [10s, 40s] }, \
-          pick: { <crash|partition|resource-fail>: 1 } }<lab5>"),
+          pick: { <crash|partition|resource-fail>: 1 } }"),
     (5, "fault: { partition: { between: [n1, <peers>] }<lasting> }"),
     (1, "fault: { partition: { shape: <one|minority|bridge> }<lasting> }<n3>"),
     (3, "fault: { witness: <nodes>, do: unreachable<lasting> }<witness>"),

@@ -290,12 +290,7 @@ impl Client<'_> {
                 Answer::from(is_disputed).min(Answer::Unsure)
             }
             (NodeState::Up | NodeState::Paused, _) => {
-                // Before `lab: 5` a peer without quorum can dispute it too.
-                let mut peers = self.services().filter(|it| it.state != NodeState::Joining);
-                let is_disputed = !self.world.plan.has_whole_client_path && !peers.all(counts);
-                Answer::from(own == Some(is))
-                    .min(is_counted.max(Answer::Unsure))
-                    .min(Answer::unless(is_disputed, Answer::Unsure))
+                Answer::from(own == Some(is)).min(is_counted.max(Answer::Unsure))
             }
             _ => (own == Some(is)).into(),
         }

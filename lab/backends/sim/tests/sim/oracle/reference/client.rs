@@ -84,12 +84,10 @@ impl Client<'_> {
         let client = self.station(&workload.from);
         let target = plan.names.resource(role, target).expect("it was checked");
         let role = plan.names.group(role).expect("it was checked");
-        let is_whole = plan.has_whole_client_path;
-        let connects = is_whole
-            && matches!(
-                workload.kind,
-                WorkloadKind::Connect | WorkloadKind::ConnectByName
-            );
+        let connects = matches!(
+            workload.kind,
+            WorkloadKind::Connect | WorkloadKind::ConnectByName
+        );
         let named = |it| plan.names.resource(&plan.names.of_group(role), it);
         let service = ["server", "main", "prog"].into_iter().find_map(named);
         let service = service.filter(|it| {
@@ -133,8 +131,7 @@ impl Client<'_> {
             .damage
             .impaired_at
             .is_some_and(|at| self.world.now() < at + RESEND_MAX);
-        let may_fail =
-            self.damage.doubts_names || (is_whole && (self.damage.is_impaired() || is_resending));
+        let may_fail = self.damage.doubts_names || self.damage.is_impaired() || is_resending;
         Answer::any(self.nodes().map(on)).min(Answer::unless(may_fail, Answer::Unsure))
     }
 

@@ -10,7 +10,7 @@ use file::model::{
     Claim, ClusterState, Expectation, GuestState, ReplicaRole, ResourceClaim, WorkloadKind,
 };
 
-use super::answer::{Answer, Cause, NO};
+use super::answer::{Answer, Cause};
 use super::record::Record;
 use super::series::{Period, Reading, TICK, periods};
 use super::{Objection, Rule};
@@ -47,14 +47,10 @@ impl<'a> Expected<'a> {
                 .map(|it| it.answers[record.sources[item].1.unwrap()])
                 .collect(),
         };
-        if let Claim::Workload {
-            pause_min,
-            pause_max,
-            ..
-        } = expectation.claim
-            && (record.version() < 5 || expectation.text.contains("once:"))
+        if let Claim::Workload { pause_min, .. } = expectation.claim
+            && expectation.text.contains("once:")
         {
-            expected.answers = expected.pauses(pause_min, pause_max);
+            expected.answers = expected.pauses(pause_min);
         }
         if matches!(
             expectation.claim,
@@ -62,8 +58,7 @@ impl<'a> Expected<'a> {
                 is: ClusterState::Quorate,
                 ..
             }
-        ) && record.version() >= 5
-        {
+        ) {
             expected.bridge_regroups();
         }
         expected
@@ -71,34 +66,14 @@ impl<'a> Expected<'a> {
 
     /// Returns why the expectation must not pass.
     pub(super) fn objection(&self, ended: Duration) -> Option<Objection> {
-        if let Some(objection) = self.later_outage(ended) {
-            return Some(objection);
-        }
-        if self.record.version() >= 5 {
-            return self.by_one_rule(ended);
-        }
-        let (record, timing) = (self.record, self.expectation.timing);
-        let Some(within) = timing.within else {
-            return self.without_within();
-        };
-        let own = self.within(self.item, within);
-        if record.version() < 4 {
-            return own;
-        }
-        let found = self.within(record.items[self.item].0, within)?;
-        Some(own.unwrap_or(Objection {
-            rule: Rule::LateInItsStep,
-            cause: None,
-            ..found
-        }))
+        self.missing_outage(ended)
+            .or_else(|| self.by_one_rule(ended))
     }
 
-    /// Objects, in the strict reading, to a limit that an outage exceeds by the time of its
-    /// verdict. A limit without the mode of `lab: 5` waits for an outage that a fault has made
-    /// certain.
-    fn later_outage(&self, ended: Duration) -> Option<Objection> {
+    /// Objects, in the strict reading, to a pause with `once` that the client may not have had.
+    fn missing_outage(&self, ended: Duration) -> Option<Objection> {
         let is_limit = matches!(self.expectation.claim, Claim::Workload { .. })
-            && (self.record.version() < 5 || self.expectation.text.contains("once:"));
+            && self.expectation.text.contains("once:");
         if !is_limit || self.reading == Reading::Lenient {
             return None;
         }
@@ -134,63 +109,6 @@ impl<'a> Expected<'a> {
         })
     }
 
-    /// Holds the expectation to a time that counts from the start of an item.
-    fn within(&self, start: usize, within: Duration) -> Option<Objection> {
-        let record = self.record;
-        let (begin, deadline) = (record.begins[self.item], record.begins[start] + within);
-        let next = (self.item..record.begins.len()).find(|it| record.items[*it].1.disturbs());
-        // Before `lab: 4` the claim is watched beside the later steps.
-        let next = next.filter(|_| record.version() >= 4 || self.reading == Reading::Lenient);
-        let end = next.map_or(record.samples.len(), |it| record.first_sample(it));
-        let periods = self.periods(record.first_sample(start)..end);
-        let held_for = self.expectation.timing.held_for.unwrap_or_default();
-        let holds = |it: &Period| {
-            let from = match self.reading {
-                Reading::Lenient => it.from,
-                Reading::Strict => it.from.max(begin),
-            };
-            let is_in_time = it.from <= deadline + ROUNDING;
-            it.denial.is_none() && is_in_time && it.to + ROUNDING >= from + held_for
-        };
-        let Some(held) = periods.iter().position(holds) else {
-            let cause = periods.iter().filter_map(|it| it.denial).max();
-            return Some(self.object(Rule::NotSo, cause, deadline));
-        };
-        let is_lasting = !self.is_about_pending() && self.has_held_throughout(&periods[held]);
-        if (!self.is_about_service() || self.follows_found_hang()) && !is_lasting {
-            return None;
-        }
-        let is_lost = |it: &&Period| {
-            it.denies(deadline, Duration::MAX, self.reading) && !self.is_excused(it, self.item)
-        };
-        let lost = periods[held..].iter().find(is_lost)?;
-        Some(self.object(Rule::HeldBeforeTheReaction, None, lost.from))
-    }
-
-    /// Tells whether the claim is about a failover after a hanging health check. Older files count
-    /// that fault as detected, although it recurs on the new owner.
-    fn follows_found_hang(&self) -> bool {
-        matches!(&self.expectation.claim, Claim::Group(it) if it.node.is_some())
-            && self.reading == Reading::Lenient
-            && self.record.lab.text.contains("do: hang, entry: is-alive }")
-    }
-
-    /// Tells whether the claim has held from before the latest fault or action into a period.
-    fn has_held_throughout(&self, period: &Period) -> bool {
-        let record = self.record;
-        let latest = (0..self.item).rfind(|it| record.items[*it].1.disturbs());
-        // Faults and actions of one instant are one change.
-        let is_together = |latest: usize| {
-            (0..latest).find(|it| {
-                record.items[*it].1.disturbs() && record.begins[*it] == record.begins[latest]
-            })
-        };
-        let latest = latest.map(|it| is_together(it).unwrap_or(it));
-        let before = latest.map_or(period.first, |it| record.first_sample(it) - 1);
-        let mut answers = self.answers[before.min(period.first)..=period.first].iter();
-        self.reading == Reading::Strict || answers.all(|it| *it == Answer::Yes)
-    }
-
     /// Tells whether a loss may be the effect of a recovery that came after an item, and so after
     /// the cluster had settled. A service that never returns has no such excuse.
     fn is_excused(&self, loss: &Period, item: usize) -> bool {
@@ -200,19 +118,6 @@ impl<'a> Expected<'a> {
         self.reading == Reading::Lenient
             && samples[loss.first].recoveries > before
             && !(is_final && self.is_about_service())
-    }
-
-    /// Tells whether the claim is that something is on its way, which has to end.
-    fn is_about_pending(&self) -> bool {
-        match &self.expectation.claim {
-            Claim::Group(it) => it.is == Some(GroupState::Pending),
-            Claim::Resource {
-                is: Some(ResourceClaim::State(state)),
-                ..
-            } => state.is_pending(),
-            Claim::Resource { is, .. } => *is == Some(ResourceClaim::Pending),
-            _ => false,
-        }
     }
 
     /// Tells whether the claim is that something works, which no passing moment can show.
@@ -227,8 +132,8 @@ impl<'a> Expected<'a> {
         }
     }
 
-    /// Turns the answers to a workload's requests into those to a claim about its longest pause.
-    fn pauses(&self, least: Duration, most: Option<Duration>) -> Vec<Answer> {
+    /// Turns the answers to a workload's requests into those to the claim that it has paused.
+    fn pauses(&self, least: Duration) -> Vec<Answer> {
         let (samples, workload) = (&self.record.samples, &self.record.lab.workloads[0]);
         // The workload sees each end of an outage up to one request late, and a file server
         // answers from its memory for a second.
@@ -237,29 +142,15 @@ impl<'a> Expected<'a> {
             WorkloadKind::ConnectByName => CONNECT_TIMEOUT,
             _ => Duration::ZERO,
         };
-        let outages = |reading| {
-            let all = periods(samples, 0..samples.len(), reading, |it| self.answers[it]);
-            // The wait for the first answer is no outage.
-            all.into_iter().skip(1).filter(|it| it.denial.is_some())
-        };
         let mut answers = vec![Answer::from(least.is_zero()); samples.len()];
-        for outage in outages(Reading::Strict) {
-            let longest = outage.to - outage.from + error + waits;
-            if longest >= least && most.is_none_or(|it| longest > it) {
+        let all = periods(samples, 0..samples.len(), Reading::Strict, |it| {
+            self.answers[it]
+        });
+        // The wait for the first answer is no outage.
+        for outage in all.into_iter().skip(1).filter(|it| it.denial.is_some()) {
+            if outage.to - outage.from + error + waits >= least {
                 answers[outage.first..].fill(Answer::Unsure);
             }
-        }
-        let Some(most) = most else { return answers };
-        for outage in outages(Reading::Lenient).filter(|it| it.to - it.from > most + error) {
-            let is_immediate = samples[outage.first].begun > samples[outage.first - 1].begun;
-            let known = match (self.record.version() >= 3, is_immediate) {
-                // An outage that has begun counts to its end.
-                (true, true) => outage.from,
-                (true, false) => outage.from + error,
-                (false, _) => outage.from + most + error,
-            };
-            let first = samples.partition_point(|it| it.at < known);
-            answers[first.max(outage.first)..].fill(outage.denial.map_or(NO, Answer::No));
         }
         answers
     }

@@ -30,7 +30,6 @@ use series::{Period, TICK};
 pub(crate) enum Rule {
     NotSo,
     HeldBeforeTheReaction,
-    LateInItsStep,
     LostAfterTheScenario,
     SlowFailover,
     RoleStaysDown,
@@ -41,10 +40,9 @@ pub(crate) enum Rule {
 
 impl Rule {
     #[rustfmt::skip]
-    pub(crate) const ALL: [(Self, &str); 9] = [
+    pub(crate) const ALL: [(Self, &str); 8] = [
         (Self::NotSo, "passed"),
         (Self::HeldBeforeTheReaction, "`within` held only until the cluster reacted"),
-        (Self::LateInItsStep, "`within` left out the start of its step"),
         (Self::LostAfterTheScenario, "`always` was lost after the last step"),
         (Self::SlowFailover, "`failover-p99` passed with a longer outage"),
         (Self::RoleStaysDown, "`failover-p99` passed with a role that stays down"),
@@ -142,12 +140,5 @@ impl Record<'_> {
             })
         };
         periods.iter().skip(1).find_map(rule)
-    }
-
-    /// Returns the version that the lab file states.
-    fn version(&self) -> u32 {
-        let mut lines = self.lab.text.lines();
-        let version = lines.find_map(|it| it.strip_prefix("lab: "));
-        version.and_then(|it| it.parse().ok()).unwrap()
     }
 }

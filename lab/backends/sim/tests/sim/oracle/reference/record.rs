@@ -138,18 +138,6 @@ impl<'a> Record<'a> {
         self.has_uncalled_fault = !self.damage.uncalled.is_empty();
     }
 
-    /// Tells whether anything that has begun depends on what happens after the run.
-    pub(crate) fn looks_ahead(&self) -> bool {
-        let mut items = self.items[..self.begins.len()].iter();
-        let waits = items.any(|(_, item)| {
-            matches!(item, Item::Expect(it) if it.timing.within.is_some() || it.timing.always)
-        });
-        waits
-            || self.version() >= 5
-            || self.lab.invariants.failover_max.is_some()
-            || !self.lab.workloads.is_empty()
-    }
-
     /// Uses every role and answers every claim.
     pub(crate) fn look(&mut self, world: &dyn Backend) {
         self.damage.follow(world);

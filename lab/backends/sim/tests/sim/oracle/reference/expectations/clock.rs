@@ -8,15 +8,14 @@ impl Expected<'_> {
     pub(super) fn is_once(&self) -> bool {
         let has = |it| self.expectation.text.contains(it);
         let is_throughout = (has("for:") || has("always:")) && !has("within:");
-        has("once:")
-            || (self.record.version() >= 6 && !is_throughout && (has("pending") || has("isolated")))
+        has("once:") || (!is_throughout && (has("pending") || has("isolated")))
     }
 
     /// Returns the item with which the expectation begins to be watched.
     pub(super) fn watched_from(&self) -> usize {
         let keys = ["within:", "for:", "always:", "event:", "log:"];
         let is_timed = self.is_once() || keys.iter().any(|it| self.expectation.text.contains(it));
-        if self.record.version() < 6 || !is_timed || self.is_parallel() {
+        if !is_timed || self.is_parallel() {
             return self.item;
         }
         let before = &self.record.items[..self.item];
@@ -33,14 +32,14 @@ impl Expected<'_> {
         let acts = |it: &usize| record.items[*it].1.disturbs() && record.sources[*it].1.is_some();
         match () {
             () if self.is_parallel() => self.item,
-            () if record.version() < 6 || self.is_beside_action() => record.items[self.item].0,
+            () if self.is_beside_action() => record.items[self.item].0,
             () => first.checked_sub(1).filter(acts).unwrap_or(first),
         }
     }
 
     /// Returns the item from whose start `for` and `always` must hold.
     pub(super) fn covered_from(&self) -> usize {
-        match self.record.version() >= 6 && self.is_beside_action() {
+        match self.is_beside_action() {
             true => self.counted_from(),
             false => self.watched_from(),
         }

@@ -1,4 +1,4 @@
-//! The expectations from `lab: 5` on.
+//! Holds an expectation to the time at which the cluster has settled.
 //!
 //! The oracle does not compute when a cluster has settled. It watches on long after an expectation
 //! has ended, and requires that only a fault's end or a returning node changes the answer then.
