@@ -41,7 +41,8 @@ fn a_migration_that_boots_the_guest_has_failed_unless_that_was_asked_for() {
 
 #[test]
 fn a_fault_of_calls_has_hit_only_if_one_was_made_while_it_lasted() {
-    let to_n2 = "- { do: move, role: app, to: n2, wait: false, run: 1m }";
+    let check = "- expect: { cluster: quorate }";
+    let to_n2 = format!("- {{ do: move, role: app, to: n2, wait: false, run: 1m }}\n{check}");
     for (fault, is_hit_by_move) in [
         ("do: fail, entry: online", true),
         ("do: slow, latency: 1s, entry: offline", true),
@@ -50,7 +51,11 @@ fn a_fault_of_calls_has_hit_only_if_one_was_made_while_it_lasted() {
         ("do: fail, entry: offline, on: n3", false),
     ] {
         let fault = format!("- fault: {{ resource: app/prog, {fault} }}");
-        assert_ends(&format!("{fault}\n- run: 1h"), Verdict::Inconclusive, "");
+        assert_ends(
+            &format!("{fault}\n- run: 1h\n{check}"),
+            Verdict::Inconclusive,
+            "was not hit",
+        );
         let verdict = match is_hit_by_move {
             true => Verdict::Passed,
             false => Verdict::Inconclusive,

@@ -11,7 +11,7 @@ use play::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 /// Every role is online on n1, and the cluster has been quiet for a minute.
-const LAB: &str = "
+const LAB: &str = "lab: 6
 name: whole-run
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] }, cli: { kind: client, networks: [lan] } }
@@ -45,39 +45,40 @@ scenario:
 ";
 
 /// Plays these steps, each on a line of its own, and any further keys of the file after them.
-fn run(version: u32, steps: &str) -> RunReport {
-    play(&lab(version, steps), Options::new(1)).unwrap()
+fn run(steps: &str) -> RunReport {
+    play(&lab(steps), Options::new(1)).unwrap()
 }
 
-fn lab(version: u32, steps: &str) -> file::model::Lab {
+fn lab(steps: &str) -> file::model::Lab {
     let line = |it: &str| match it.trim_start() {
         step if step.starts_with('-') => format!("  {step}\n"),
         key => format!("{key}\n"),
     };
     let steps: String = steps.lines().map(line).collect();
-    let text = format!("lab: {version}{LAB}{steps}");
+    let text = format!("{LAB}{steps}");
     let checked = file::check("whole-run.lab.yaml", text.as_bytes());
     let found = file::render::render(&checked, false);
     checked.lab.expect(&found)
 }
 
-/// Asserts the verdict in an older file and in a new one, and a part of the reason for it.
+/// Asserts the verdict, and a part of the reason for it.
+#[track_caller]
 fn assert_ends(steps: &str, verdict: Verdict, reason: &str) {
-    for version in [3, 4] {
-        let report = run(version, steps);
-        let details = report.steps.iter().filter_map(|it| it.detail.as_deref());
-        let violations = report.violations.iter().map(|it| it.what.as_str());
-        let reasons = details.chain(violations).collect::<Vec<_>>().join("\n");
-        let context = format!("lab: {version}\n{steps}\n{reasons}");
-        assert_eq!(report.verdict, verdict, "{context}");
-        assert!(reasons.contains(reason), "{context}");
-    }
+    let report = run(steps);
+    let details = report.steps.iter().filter_map(|it| it.detail.as_deref());
+    let violations = report.violations.iter().map(|it| it.what.as_str());
+    let reasons = details.chain(violations).collect::<Vec<_>>().join("\n");
+    let context = format!("{steps}\n{reasons}");
+    assert_eq!(report.verdict, verdict, "{context}");
+    assert!(reasons.contains(reason), "{context}");
 }
 
+#[track_caller]
 fn assert_passes(steps: &str) {
     assert_ends(steps, Verdict::Passed, "");
 }
 
+#[track_caller]
 fn assert_fails(steps: &str, reason: &str) {
     assert_ends(steps, Verdict::Failed, reason);
 }

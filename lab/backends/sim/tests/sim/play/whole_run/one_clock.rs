@@ -1,4 +1,4 @@
-//! The clock, the packet loss and the client limits of `lab: 6`, and the warnings of `lab: 5`.
+//! The clock of expectations, packet loss, and the limits of clients.
 
 use play::report::Verdict::{self, Failed, Inconclusive, Passed};
 
@@ -11,16 +11,16 @@ const RUNNING: &str = "{ expect: { vm: web, is: running, within: 1m } }";
 
 /// Asserts the verdict and a part of the steps' remarks; an empty `remark` allows none.
 #[track_caller]
-fn ends(version: u32, right: Verdict, steps: &str, remark: &str) {
-    let report = super::run(version, steps);
+fn ends(right: Verdict, steps: &str, remark: &str) {
+    let report = super::run(steps);
     let remarks = report
         .steps
         .iter()
         .flat_map(|it| it.detail.iter().chain(&it.warning));
     let remarks = Vec::from_iter(remarks.cloned()).join("\n");
-    assert_eq!(report.verdict, right, "lab: {version}\n{steps}\n{remarks}");
+    assert_eq!(report.verdict, right, "{steps}\n{remarks}");
     let is_right = remarks.contains(remark) && remarks.is_empty() == remark.is_empty();
-    assert!(is_right, "lab: {version}\n{steps}\n{remarks}");
+    assert!(is_right, "{steps}\n{remarks}");
 }
 
 #[test]
@@ -33,17 +33,15 @@ fn a_deadline_counts_from_the_fault_however_the_steps_are_nested() {
         format!("- {LOSS}\n- {QUORATE}\n- {{ backends: [local], run: 1s }}\n- {RUNNING}"),
         format!("- repeat: {{ times: 1, steps: [{LOSS}, {QUORATE}] }}\n- {RUNNING}"),
     ] {
-        ends(6, Failed, &steps, "`within: 1m` counts from");
-        ends(5, Passed, &steps, "from `lab: 6`");
+        ends(Failed, &steps, "`within: 1m` counts from");
     }
 }
 
 #[test]
 fn a_step_that_outlasts_its_deadline_says_when_it_came_true() {
-    let report = super::run(
-        6,
-        &format!("- {LOSS}\n- expect: {{ role: app, node: n2, within: 1m }}"),
-    );
+    let report = super::run(&format!(
+        "- {LOSS}\n- expect: {{ role: app, node: n2, within: 1m }}"
+    ));
     let after = report.steps.last().unwrap().true_after.unwrap();
     assert!((20..25).contains(&after.duration().as_secs()), "{after:?}");
 }
@@ -53,14 +51,12 @@ fn an_expectation_below_nested_actions_has_one_deadline_for_all() {
     let moves = "steps: [{ do: migrate, role: web, to: n2 }, { do: migrate, role: web, to: n1 }]";
     let back = |time| format!("expect: {{ role: web, node: n1, within: {time} }}");
     ends(
-        6,
         Failed,
         &format!("- {{ {moves}, {} }}", back("15s")),
         "start of the step",
     );
-    ends(6, Passed, &format!("- {{ {moves}, {} }}", back("30s")), "");
-    ends(6, Passed, &format!("- {{ {}, {moves} }}", back("15s")), "");
-    ends(5, Passed, &format!("- {{ {moves}, {} }}", back("15s")), "");
+    ends(Passed, &format!("- {{ {moves}, {} }}", back("30s")), "");
+    ends(Passed, &format!("- {{ {}, {moves} }}", back("15s")), "");
 }
 
 #[test]
@@ -70,14 +66,7 @@ fn a_wait_restarts_the_clock() {
         "{ expect: { cluster: quorate }, then: { run: 0s } }",
         "{ when: { role: web, node: changed, within: 5m }, expect: { cluster: quorate } }",
     ] {
-        for version in [5, 6] {
-            ends(
-                version,
-                Passed,
-                &format!("- {LOSS}\n- {wait}\n- {RUNNING}"),
-                "",
-            );
-        }
+        ends(Passed, &format!("- {LOSS}\n- {wait}\n- {RUNNING}"), "");
     }
 }
 
@@ -85,7 +74,6 @@ fn a_wait_restarts_the_clock() {
 fn a_wait_in_another_branch_does_not() {
     let own = format!("{{ steps: [{LOSS}, {QUORATE}, {RUNNING}] }}");
     ends(
-        6,
         Failed,
         &format!("- parallel: [{own}, {{ run: 280s }}]"),
         "the `fault` in",
@@ -100,27 +88,25 @@ fn a_deadline_includes_the_action_before_its_step() {
          - expect: {{ role: web, node: n2, within: {time} }}"
         )
     };
-    ends(6, Failed, &steps("5s"), "the `do` in");
-    ends(6, Passed, &steps("15s"), "");
+    ends(Failed, &steps("5s"), "the `do` in");
+    ends(Passed, &steps("15s"), "");
 }
 
 #[test]
 fn expectations_in_a_row_are_watched_together() {
     let after = |claim| format!("- {LOSS}\n- {QUORATE}\n- expect: {{ {claim} }}{CLIENT}");
-    ends(6, Passed, &after("node: n1, is: isolated, within: 1m"), "");
+    ends(Passed, &after("node: n1, is: isolated, within: 1m"), "");
     ends(
-        6,
         Failed,
         &after("role: fs, is: online, for: 1m"),
         "begins together",
     );
     ends(
-        6,
         Failed,
         &after("workload: c, pause: { at-most: 5s }, always: true"),
         "without an answer",
     );
-    let twice = super::run(6, &"- expect: { cluster: quorate, for: 5m }\n".repeat(2));
+    let twice = super::run(&"- expect: { cluster: quorate, for: 5m }\n".repeat(2));
     assert!(twice.elapsed.duration().as_secs() < 500);
 }
 
@@ -129,14 +115,14 @@ fn an_expectation_without_a_time_follows_those_before_it() {
     let steps = "- fault: { node: n3, do: crash }
         - expect: { node: n3, is: up, within: 5m }
         - expect: { node: all, is: up }";
-    ends(6, Passed, steps, "");
+    ends(Passed, steps, "");
 }
 
 #[test]
 fn once_sees_what_the_action_before_it_does_but_not_the_state_before_that() {
     let after = |claim| format!("- {{ do: offline, role: fs }}\n- expect: {{ role: fs, {claim} }}");
-    ends(6, Passed, &after("is: pending"), "");
-    ends(6, Failed, &after("is: online, once: true"), "fs is Offline");
+    ends(Passed, &after("is: pending"), "");
+    ends(Failed, &after("is: online, once: true"), "fs is Offline");
 }
 
 #[test]
@@ -144,11 +130,9 @@ fn for_and_always_cover_the_action_beside_them() {
     for time in ["for: 1ms", "always: true"] {
         let online = |role| format!("expect: {{ role: {role}, is: online, {time} }}");
         let beside = |role| format!("- {{ do: move, role: fs, {} }}", online(role));
-        ends(6, Failed, &beside("fs"), "make it the next step");
-        ends(5, Passed, &beside("fs"), "from `lab: 6`");
-        ends(6, Passed, &beside("app"), "");
+        ends(Failed, &beside("fs"), "make it the next step");
+        ends(Passed, &beside("app"), "");
         ends(
-            6,
             Passed,
             &format!("- {{ do: move, role: fs }}\n- {}", online("fs")),
             "",
@@ -165,13 +149,12 @@ fn nothing_settles_under_heavy_loss() {
         )
     };
     let lan = |loss, time| steps("network: lan", loss, time);
-    ends(6, Inconclusive, &lan(40, ""), "`for: 1h`");
-    ends(6, Inconclusive, &lan(40, ", within: 1m"), "`for: 1h`");
-    ends(6, Inconclusive, &lan(40, ", always: true"), "`run: 1h`");
-    ends(5, Passed, &lan(40, ""), "`for: 1h`");
-    ends(6, Failed, &lan(60, ", for: 1h"), " is ");
-    ends(6, Passed, &lan(5, ""), "");
-    ends(6, Passed, &(steps("nic: cli/lan", 60, "") + CLIENT), "");
+    ends(Inconclusive, &lan(40, ""), "`for: 1h`");
+    ends(Inconclusive, &lan(40, ", within: 1m"), "`for: 1h`");
+    ends(Inconclusive, &lan(40, ", always: true"), "`run: 1h`");
+    ends(Failed, &lan(60, ", for: 1h"), " is ");
+    ends(Passed, &lan(5, ""), "");
+    ends(Passed, &(steps("nic: cli/lan", 60, "") + CLIENT), "");
 }
 
 #[test]
@@ -179,16 +162,14 @@ fn a_failed_limit_reports_the_whole_outage_and_its_cause() {
     let limit = "expect: { workload: c, pause: { at-most: 10s } }";
     let steps =
         |more| format!("- {{ fault: {{ nic: cli/lan, do: down{more} }}, {limit} }}{CLIENT}");
-    ends(6, Failed, &steps(", for: 5m"), "for 300.");
+    ends(Failed, &steps(", for: 5m"), "for 300.");
     let pause = "fault: { path: { array: san }, do: drop, for: 30s }";
     ends(
-        6,
         Failed,
         &format!("- {{ {pause}, {limit} }}{CLIENT}"),
         "held I/O",
     );
     ends(
-        6,
         Failed,
         &steps(""),
         "had not ended; it could not reach the server",
@@ -206,18 +187,17 @@ fn an_outage_that_no_limit_covers_gets_a_warning() {
         )
     };
     ends(
-        6,
         Passed,
         &steps("expect: { cluster: quorate }"),
         "no limit covers",
     );
-    ends(6, Passed, &steps(&limit("2m")), "");
+    ends(Passed, &steps(&limit("2m")), "");
 }
 
 #[test]
 fn a_role_that_waits_for_its_rebooted_node_gets_a_warning() {
     let reboot = "- { fault: { node: n1, do: reboot }, expect: { role: app, is: online } }";
     let pin = "- { do: own, resource: app/prog, node: [n2, n3], remove: true }";
-    ends(6, Passed, reboot, "");
-    ends(6, Passed, &format!("{pin}\n{reboot}"), "not by a failover");
+    ends(Passed, reboot, "");
+    ends(Passed, &format!("{pin}\n{reboot}"), "not by a failover");
 }

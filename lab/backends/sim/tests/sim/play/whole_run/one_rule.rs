@@ -1,4 +1,4 @@
-//! The expectations, clients and times of `lab: 5`.
+//! Expectations about the settled cluster, clients and times.
 
 use play::report::Verdict::{self, Failed, Inconclusive, Passed};
 
@@ -6,7 +6,7 @@ pub(super) const CLIENT: &str = "\nworkload: [{ name: c, kind: connect, from: cl
 
 #[track_caller]
 fn ends(right: Verdict, steps: &str) {
-    let report = super::run(5, steps);
+    let report = super::run(steps);
     let details: Vec<_> = report.steps.iter().flat_map(|it| &it.detail).collect();
     assert_eq!(report.verdict, right, "{steps}\n{details:?}");
 }
@@ -36,11 +36,11 @@ fn a_state_counts_once_settled_whatever_the_order() {
 }
 
 #[test]
-fn a_passing_state_needs_once() {
+fn a_passing_state_implies_once() {
     let step =
         |more| format!("- {{ do: move, role: fs, expect: {{ role: fs, is: pending{more} }} }}");
-    ends(Failed, &step(""));
-    ends(Passed, &step(", once: true"));
+    ends(Passed, &step(""));
+    ends(Failed, &step(", once: false"));
 }
 
 #[test]

@@ -82,7 +82,7 @@ impl Target for Polled<'_> {
 }
 
 fn verdict(steps: &str) -> Verdict {
-    let lab = super::lab(5, steps);
+    let lab = super::lab(steps);
     let mut session = sim::open(lab.clone(), sim::Options::new(1)).unwrap();
     play::play_on(&mut Polled(Emulated(&mut session), None), &mut |_| {})
         .conclude(&lab, &Plan::new(&lab).unwrap(), &[])
@@ -114,7 +114,7 @@ fn what_polls_show_gets_the_verdict_of_the_simulator() {
         ),
     ] {
         assert_eq!(
-            (verdict(steps), super::run(5, steps).verdict),
+            (verdict(steps), super::run(steps).verdict),
             (right, right),
             "{steps}"
         );
@@ -130,7 +130,7 @@ fn what_polls_do_not_show_is_inconclusive() {
         "- { fault: { node: n1, do: power-off }, expect: { role: fs, is: online } }
           invariants: { limits: { failover-p99: 10m } }",
     ] {
-        let both = (verdict(steps), super::run(5, steps).verdict);
+        let both = (verdict(steps), super::run(steps).verdict);
         assert_eq!(both, (Verdict::Inconclusive, Verdict::Passed), "{steps}");
     }
 }

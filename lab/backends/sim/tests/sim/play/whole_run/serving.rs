@@ -18,10 +18,20 @@ fn what_answers_no_client_is_not_online_although_the_cluster_has_not_noticed() {
         (
             "lun: san/data, do: offline".to_owned(),
             "resource: fs/data, is: online",
+            "waits for san/data",
+        ),
+        (
+            "lun: san/data, do: fail".to_owned(),
+            "resource: fs/data, is: online",
             "has lost san/data",
         ),
         (
             "lun: san/vms, do: offline".to_owned(),
+            "vm: web/vm, is: running",
+            "waits for san/vms",
+        ),
+        (
+            "lun: san/vms, do: fail".to_owned(),
             "vm: web/vm, is: running",
             "has lost san/vms",
         ),
@@ -48,7 +58,7 @@ fn what_answers_no_client_is_not_online_although_the_cluster_has_not_noticed() {
         ),
     ] {
         assert_passes(&format!("- expect: {{ {claim} }}"));
-        let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim} }}");
+        let steps = format!("- fault: {{ {fault} }}\n- expect: {{ {claim}, for: 1ms }}");
         assert_fails(&steps, reason);
     }
 }
@@ -58,7 +68,7 @@ fn a_guest_is_served_while_another_node_reaches_its_volume() {
     assert_passes(
         "- { do: migrate, role: web, to: n2 }
          - fault: { path: { array: san, from: n2 }, do: drop }
-         - expect: { vm: web/vm, is: running, for: 2m }",
+         - expect: { vm: web/vm, is: running, boots: 1, within: 61s, for: 2m }",
     );
 }
 
@@ -72,7 +82,7 @@ fn a_guest_is_served_while_its_volume_changes_hands_but_not_once_that_is_offline
     ));
     assert_fails(
         "- { do: offline, role: vol }
-         - expect: { vm: web/vm, is: running }",
+         - expect: { vm: web/vm, is: running, for: 1ms }",
         "has lost san/vms",
     );
 }
@@ -89,7 +99,7 @@ fn a_client_waits_while_the_disk_of_its_share_is_stuck() {
 #[test]
 fn a_guest_is_paused_while_its_volume_is_stuck_and_its_role_does_not_count_as_online() {
     let paused = "- { fault: { resource: vol/csv, do: stuck-io, on: n1, for: 2m }, run: 90s }
-                  - expect: { vm: web/vm, is: paused-critical }";
+                  - expect: { vm: web/vm, is: paused-critical, for: 1s }";
     assert_passes(&format!(
         "{paused}\n- expect: {{ vm: web/vm, is: running, boots: 1, within: 1m }}"
     ));

@@ -1,6 +1,6 @@
 //! What was true before a fault is no evidence about it.
 
-use play::report::{RunReport, StepType, Verdict};
+use play::report::{StepType, Verdict};
 
 use super::{assert_fails, assert_passes, run};
 
@@ -111,10 +111,10 @@ fn a_claim_that_comes_true_before_another_fault_is_detected_waits_for_that() {
 }
 
 #[test]
-fn a_failure_that_a_fault_causes_counts_at_once_and_one_that_a_repair_ends_does_not() {
+fn a_failure_that_a_fault_causes_counts_with_once_and_one_that_a_repair_ends_does_not() {
     assert_passes(
         "- fault: { resource: app/prog, do: fail }
-         - expect: { role: app, is: failed, within: 5s }
+         - expect: { role: app, is: failed, once: true, within: 5s }
          - expect: { role: app, is: online, within: 1m }",
     );
     assert_fails(
@@ -149,42 +149,33 @@ fn a_later_step_neither_saves_an_expectation_nor_fails_it() {
         "- fault: {{ node: n3, do: power-off }}
          {quorate}
          - fault: {{ node: [n1, n2], do: power-off }}
-         - run: 2m"
+         - expect: {{ cluster: not-quorate }}"
     ));
 }
 
 #[test]
-fn only_a_new_file_waits_with_its_next_step() {
+fn the_next_step_waits_until_the_cluster_has_settled() {
     let steps = "- fault: { node: n3, do: power-off }
                  - expect: { role: app, is: online, within: 5s }
                  - do: heal";
-    let healed_at = |version| {
-        let report: RunReport = run(version, steps);
-        assert_eq!(report.verdict, Verdict::Passed);
-        let step = report.steps.iter().find(|it| it.step == StepType::Do);
-        step.unwrap().at.0 / 1e3 - 90.0
-    };
-    assert!(healed_at(3).abs() < f64::EPSILON);
-    assert!((20.0..30.0).contains(&healed_at(4)), "{}", healed_at(4));
+    let report = run(steps);
+    assert_eq!(report.verdict, Verdict::Passed);
+    let at = |kind| report.steps.iter().find(|it| it.step == kind).unwrap().at.0;
+    let waited = (at(StepType::Do) - at(StepType::Fault)) / 1e3;
+    assert!((20.0..30.0).contains(&waited), "{waited}");
 }
 
 #[test]
-fn within_includes_the_action_of_its_step_and_an_older_file_is_warned() {
+fn within_includes_the_action_of_its_step() {
     let step = |claim| {
         format!("- {{ do: migrate, role: web, to: n2, expect: {{ {claim}, is: online }} }}")
     };
     let late = step("role: web, node: n2, within: 5s");
-    assert_eq!(run(4, &late).verdict, Verdict::Failed);
-    let old = run(3, &late);
-    assert_eq!(old.verdict, Verdict::Passed);
-    let warning = old.steps.last().unwrap().warning.as_deref();
-    assert!(warning.unwrap().contains("from `lab: 4`"));
+    assert_eq!(run(&late).verdict, Verdict::Failed);
     for in_time in ["role: web, node: n2, within: 15s", "role: app, within: 1s"] {
-        for version in [3, 4] {
-            let report = run(version, &step(in_time));
-            assert_eq!(report.verdict, Verdict::Passed);
-            assert_eq!(report.steps.last().unwrap().warning, None);
-        }
+        let report = run(&step(in_time));
+        assert_eq!(report.verdict, Verdict::Passed);
+        assert_eq!(report.steps.last().unwrap().warning, None);
     }
 }
 
