@@ -2,6 +2,7 @@
 //! replicated disks.
 
 use file::model::SqlFault;
+use play::checkers::Reason;
 use play::{Backend, faults, requests};
 use sim::{Options, World};
 use surroundings::products::ProductFault;
@@ -50,7 +51,7 @@ pub(crate) const PLANTS: &[Plant] = &[
 ];
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: replicas
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -100,6 +101,15 @@ fn primary_outlives_offline() -> Vec<&'static str> {
     crate::found(&world)
 }
 
+/// Returns the checkers that have reported an overlap as the finding of a lease, which is no
+/// violation.
+fn found_leases(world: &World) -> Vec<&'static str> {
+    assert_eq!(crate::found(world), [""; 0]);
+    let overlaps = world.checkers.overlaps();
+    let leases = overlaps.filter(|it| it.exempt.reason == Reason::Lease);
+    leases.map(|it| it.checker).collect()
+}
+
 /// Half of the lease is longer than the cluster takes to miss a node.
 fn lease_is_too_long() -> Vec<&'static str> {
     let found = |lease| {
@@ -109,7 +119,7 @@ fn lease_is_too_long() -> Vec<&'static str> {
             Fault::Machine(node(1), MachineFault::KillService),
             55,
         );
-        crate::found(&world)
+        found_leases(&world)
     };
     assert_eq!(found("20000"), [""; 0]);
     found("400000")
@@ -125,7 +135,7 @@ fn lease_counts_from_the_kill() -> Vec<&'static str> {
             inject(&mut world, Fault::Machine(node(1), *fault), 10);
         }
         runs(&mut world, 30);
-        crate::found(&world)
+        found_leases(&world)
     };
     assert_eq!(found(&[]), [""; 0]);
     found(&[MachineFault::KillService])

@@ -6,7 +6,7 @@ use sim::{Options, play};
 
 /// A file server in a domain whose controller is a machine of its own, and a client.
 const HEAD: &str = "
-lab: 1
+lab: 6
 name: words
 networks:
   lan: { subnet: 10.10.1.0/24 }
@@ -191,6 +191,7 @@ fn a_domain_may_take_clocks_that_are_far_off_and_members_may_follow_its_own() {
 #[test]
 fn an_object_that_is_there_before_the_cluster_needs_no_quota() {
     let quota = "
+start: cold
 scenario:
   - fault: { directory: ad, do: quota, count: 0 }
   - expect: { resource: fs1/name, is: online, for: 5s, within: 60s }
@@ -227,6 +228,7 @@ scenario:
 #[test]
 fn names_of_a_cluster_that_is_in_dns_alone_need_no_domain() {
     let down = "
+start: cold
 scenario:
   - fault: { directory: ad, do: down }
   - expect: { resource: fs1/name, is: online, for: 5s, within: 60s }
@@ -252,6 +254,7 @@ scenario:
 #[test]
 fn nobody_waits_for_a_machine_longer_than_its_health_says() {
     let waits = "
+start: cold
 scenario:
   - fault: { node: n1, do: power-off }
   - expect: { node: n2, is: up, within: 3m }

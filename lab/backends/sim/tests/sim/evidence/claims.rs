@@ -16,7 +16,8 @@ const MADE_FALSE: &[(&str, &str, &str)] = &[
     ("witness: online", "fault: { node: nas, do: pause }", "Failed"),
     ("witness: online", "fault: { nic: nas/lan, impair: { loss: 100% } }", "Failed"),
     ("dns: APP, resolves: 10.5.1.101", "fault: { node: dc, do: power-off }", "does not resolve"),
-    ("group: app, is: online", "fault: { network: iscsi, impair: { loss: 100% } }", "Failed"),
+    ("group: app, is: online",
+     "fault: { network: iscsi, impair: { loss: 100% } }", "waits for san/data"),
     // The outage that has just begun counts.
     (STEADY, "fault: { node: n1, do: power-off }", "without an answer"),
     // A frozen node has no opinion, and that of a thawed one is out of date.
@@ -43,7 +44,9 @@ const MADE_FALSE: &[(&str, &str, &str)] = &[
 #[test]
 fn each_expectation_holds_before_its_step_and_fails_after_it() {
     for (claim, step, found) in MADE_FALSE {
-        let expect = format!("expect: {{ {claim} }}");
+        // A client's limit waits for the end of an outage; the others are asked right away.
+        let time = if *claim == STEADY { "" } else { ", for: 1ms" };
+        let expect = format!("expect: {{ {claim}{time} }}");
         assert_ends(&run(&[&expect]), Verdict::Passed, "");
         let run = run(&[&format!("{{ {step} }}"), &expect]);
         assert_ends(&run, Verdict::Failed, found);
@@ -51,14 +54,16 @@ fn each_expectation_holds_before_its_step_and_fails_after_it() {
 }
 
 #[test]
-fn an_outage_that_is_open_at_the_check_is_followed_to_its_end_without_blocking() {
-    let (cut, check) = (
-        "fault: { nic: cli/lan, do: down }",
-        "expect: { workload: pings, pause: { at-most: 10m } }",
-    );
-    let healed = run(&[cut, check, "run: 1m", "do: heal"]);
-    assert_ends(&healed, Verdict::Passed, "");
-    assert_ends(&run(&[cut, check]), Verdict::Inconclusive, "had not ended");
+fn an_outage_that_is_open_at_the_check_is_followed_to_its_end() {
+    let cut = |time| {
+        let fault = format!("fault: {{ nic: cli/lan, do: down{time} }}");
+        run(&[
+            &fault,
+            "expect: { workload: pings, pause: { at-most: 10m } }",
+        ])
+    };
+    assert_ends(&cut(", for: 1m"), Verdict::Passed, "");
+    assert_ends(&cut(""), Verdict::Failed, "had not ended");
 }
 
 #[test]

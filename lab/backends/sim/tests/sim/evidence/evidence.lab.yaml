@@ -1,4 +1,4 @@
-lab: 2
+lab: 6
 name: evidence
 networks:
   lan:   { subnet: 10.5.1.0/24 }

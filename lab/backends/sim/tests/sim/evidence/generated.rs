@@ -127,7 +127,7 @@ impl Generated {
             .map(is_up)
             .collect();
         format!(
-            "lab: 2
+            "lab: 6
 name: generated
 sites: {{ east: {{}}, west: {{}} }}
 networks:

@@ -15,10 +15,7 @@ const LAB: &str = include_str!("evidence.lab.yaml");
 fn read(text: &str) -> Lab {
     let checked = file::check("evidence.lab.yaml", text.as_bytes());
     let problems = file::render::render(&checked, false);
-    Lab {
-        needs_measurements: true,
-        ..checked.lab.unwrap_or_else(|| panic!("{problems}\n{text}"))
-    }
+    checked.lab.unwrap_or_else(|| panic!("{problems}\n{text}"))
 }
 
 /// Plays [`LAB`] with more steps.

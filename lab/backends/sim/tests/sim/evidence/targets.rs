@@ -4,6 +4,9 @@ use play::report::{RunReport, Verdict};
 
 use crate::evidence::{LAB, assert_ends, run, run_in};
 
+/// Holds whatever a fault does. A run is inconclusive if no check sees its last fault.
+const WATCH: &str = "expect: { role: idle, failovers: { at-most: 99 }, always: true }";
+
 fn fault(words: &str) -> String {
     format!("{{ fault: {{ {words} }}, run: 10s }}")
 }
@@ -57,7 +60,7 @@ const HITS: &[(&str, &str)] = &[
 #[test]
 fn every_kind_of_fault_lists_what_it_has_hit() {
     for (words, hit) in HITS {
-        let run = run(&[&fault(words)]);
+        let run = run(&[WATCH, &fault(words)]);
         assert_ends(&run, Verdict::Passed, "");
         assert_eq!(targets(&run), *hit, "{words}");
     }
@@ -106,14 +109,14 @@ fn a_target_that_was_not_hit_makes_the_run_inconclusive() {
 
 #[test]
 fn a_target_that_is_in_the_state_already_counts_as_hit() {
-    let run = run(&[OFF, &fault("node: [n2, n3], do: power-off")]);
+    let run = run(&[WATCH, OFF, &fault("node: [n2, n3], do: power-off")]);
     assert_ends(&run, Verdict::Passed, "");
     assert_eq!(targets(&run), "n2, n3");
 }
 
 #[test]
 fn the_run_waits_for_a_graceful_stop_after_its_last_step() {
-    let run = run(&["fault: { node: n1, do: shut-down }"]);
+    let run = run(&[WATCH, "{ fault: { node: n1, do: shut-down }, wait: false }"]);
     assert_ends(&run, Verdict::Passed, "");
     assert!(run.elapsed > run.steps.last().unwrap().at);
 }
@@ -129,7 +132,7 @@ fn any_draws_a_node_that_still_runs() {
 fn a_random_step_has_to_hit_something() {
     let random = "random: { for: 1m, every: { between: [5s, 9s] }, lasts: { between: [1s, 2s] }, \
                   pick: { pause: 1 }, keep: { members: 2 } }";
-    assert_ends(&run(&[random]), Verdict::Passed, "");
+    assert_ends(&run(&[WATCH, random]), Verdict::Passed, "");
     for idle in [
         random.replace("members: 2", "members: 3"),
         random.replace("1m", "1s"),
@@ -150,7 +153,7 @@ fn a_machine_stays_off_until_every_fault_that_keeps_it_off_has_ended() {
 
 #[test]
 fn a_client_that_crashes_is_without_an_answer_for_as_long_as_it_boots() {
-    let pause = "expect: { workload: pings, pause: { at-least: 20s, at-most: 21s } }";
+    let pause = "expect: { workload: pings, pause: { at-least: 90s, at-most: 91s } }";
     let run = run(&["{ fault: { node: cli, do: crash }, run: 1m }", pause]);
     assert_ends(&run, Verdict::Passed, "");
 }

@@ -16,21 +16,12 @@ fn outage(text: &str, client: usize) -> (u64, u64) {
 fn a_quick_migration_takes_time_by_memory_even_beyond_the_pending_timeout() {
     let steps = "
   - { do: migrate, role: vm, to: n1, type: quick, expect: { vm: vm, is: running, boots: 1 } }";
-    for (version, memory, times, seconds) in [
-        (5, "16GiB", "", 0),
-        (
-            5,
-            "2GiB",
-            "times: { guest-save: 10s, guest-restore: 5s }",
-            30,
-        ),
-        (6, "16GiB", "", 32),
-        (6, "512GiB", "", 1_024),
+    for (memory, times, seconds) in [
+        ("2GiB", "times: { guest-save: 10s, guest-restore: 5s }", 30),
+        ("16GiB", "", 32),
+        ("512GiB", "", 1_024),
     ] {
-        let (took, assumed) = outage(
-            &(text(version, "", steps).replace("16GiB", memory) + times),
-            1,
-        );
+        let (took, assumed) = outage(&(text("", steps).replace("16GiB", memory) + times), 1);
         assert_eq!(took, seconds);
         assert!(seconds.abs_diff(assumed) <= 1, "{assumed}");
     }
@@ -41,14 +32,14 @@ fn a_guest_boots_if_its_host_fails_while_saving_it() {
     let steps = "
   - { do: migrate, role: vm, to: n1, type: quick, wait: false, run: 5s }
   - { fault: { node: n2, do: power-off }, expect: { vm: vm, is: running, boots: 2 } }";
-    passed(&text(6, "", steps));
+    passed(&text("", steps));
 }
 
 #[test]
 fn the_start_of_addresses_and_names_is_settable_and_counts_as_assumed() {
     let steps = "\n  - { do: move, role: fs, to: n2, expect: { role: fs, is: online } }";
     let times = "times: { address-start: 4s, name-start: 6s }";
-    assert_eq!(outage(&(text(6, "", steps) + times), 0), (10, 10));
+    assert_eq!(outage(&(text("", steps) + times), 0), (10, 10));
 }
 
 #[test]
@@ -56,7 +47,7 @@ fn a_guest_that_was_only_paused_is_not_restored() {
     let steps = "
   - fault: { network: all, do: down, for: 2m }
     expect: { vm: vm, is: running, boots: 1, within: 20m }";
-    assert_eq!(outage(&text(6, "", steps), 1).1, 0);
+    assert_eq!(outage(&text("", steps), 1).1, 0);
 }
 
 #[test]
@@ -66,5 +57,5 @@ fn the_cmdlets_of_hyper_v_save_start_and_move_a_guest() {
   - { do: Start-VM, VMName: vm }
   - { do: Move-VM, VM: vm, DestinationHost: n1 }
   - expect: [{ vm: vm, is: running, boots: 1 }, { role: vm, node: n1 }]";
-    passed(&text(6, "", steps));
+    passed(&text("", steps));
 }

@@ -3,7 +3,7 @@
 use play::report::Verdict;
 use sim::{Options, play};
 
-const LAB: &str = "lab: 2
+const LAB: &str = "lab: 6
 name: entry-points
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -56,8 +56,7 @@ fn a_group_passes_over_the_node_on_which_online_fails() {
 #[test]
 fn a_health_check_that_fails_on_one_node_moves_the_group_off_it() {
     let steps = "
-  - expect: { group: app, is: online, node: n2, within: 5m }
-  - expect: { group: app, is: online, node: n2, for: 5m }";
+  - expect: { group: app, is: online, node: n2, within: 5m, for: 5m }";
     for entry in ["", "entry: is-alive,", "entry: looks-alive,"] {
         // A failed LooksAlive only calls IsAlive, which finds the resource working.
         let moves = !entry.contains("looks-alive");

@@ -9,9 +9,9 @@ const TWO_PORTALS: &str = "portals: [{ network: lan, address: 10.0.0.200 }, \
 const ALL_PATHS: &str = "path: { array: san }, do: drop";
 
 /// n1 has the file server and coordinates the volume; the guest runs on n2.
-pub(super) fn text(version: u8, array: &str, steps: &str) -> String {
+pub(super) fn text(array: &str, steps: &str) -> String {
     format!(
-        "lab: {version}\nname: held\nnetworks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
+        "lab: 6\nname: held\nnetworks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-2]': {{ networks: [lan] }}, pc: {{ kind: client, networks: [lan] }} }}
 storage: {{ san: {{ kind: iscsi, {array} luns: {{ q: 1GiB, d: 1GiB, v: 1GiB }} }} }}
 cluster:
@@ -81,35 +81,33 @@ fn fails(fault: &str, seconds: u32) -> String {
 
 #[test]
 fn a_pause_fails_a_disk_only_if_it_outlasts_its_timer() {
-    for (version, array, fault, timer) in [
-        (6, "", ALL_PATHS, 60),
-        (6, TWO_PORTALS, ALL_PATHS, 20),
-        (6, "mpio: true,", "array: san, do: power-off", 20),
-        (6, "PDORemovePeriod: 30, LinkDownTime: 15s,", ALL_PATHS, 45),
-        (6, "DiskTimeoutValue: 25,", "lun: san/d, do: offline", 25),
+    for (array, fault, timer) in [
+        ("", ALL_PATHS, 60),
+        (TWO_PORTALS, ALL_PATHS, 20),
+        ("mpio: true,", "array: san, do: power-off", 20),
+        ("PDORemovePeriod: 30, LinkDownTime: 15s,", ALL_PATHS, 45),
+        ("DiskTimeoutValue: 25,", "lun: san/d, do: offline", 25),
         (
-            5,
             "MaxRequestHoldTime: 12,",
             "lun: san/d, do: unreachable, from: n1",
             12,
         ),
     ] {
-        survives(&text(version, array, ""), fault, timer - 1);
-        passed(&text(version, array, &fails(fault, timer + 2)));
+        survives(&text(array, ""), fault, timer - 1);
+        passed(&text(array, &fails(fault, timer + 2)));
     }
 }
 
 #[test]
-fn an_older_file_and_an_error_of_the_array_get_no_hold() {
-    assert!(passed(&text(5, "", &fails(ALL_PATHS, 10))).missed_hold);
-    assert!(!passed(&text(6, "hold-io: false,", &fails(ALL_PATHS, 10))).missed_hold);
-    passed(&text(6, "", &fails("lun: san/d, do: fail", 10)));
+fn an_array_without_a_hold_and_an_error_of_the_array_fail_a_disk_at_once() {
+    passed(&text("hold-io: false,", &fails(ALL_PATHS, 10)));
+    passed(&text("", &fails("lun: san/d, do: fail", 10)));
 }
 
 #[test]
 fn the_last_node_keeps_the_vote_of_a_witness_that_pauses() {
     let steps = "\n  - { fault: { node: n2, do: power-off }, run: 6m }";
-    survives(&text(6, "", steps), ALL_PATHS, 50);
+    survives(&text("", steps), ALL_PATHS, 50);
 }
 
 #[test]
@@ -121,7 +119,7 @@ fn a_guest_waits_for_the_paths_that_its_io_takes() {
     expect: [{ event: 5120 }, { workload: guest, pause: { at-least: 19s, at-most: 22s } }]
   - fault: { path: { array: san, from: n1 }, do: drop, for: 10s }
     expect: { workload: guest, pause: { at-least: 9s, at-most: 11s } }";
-    passed(&text(6, "mpio: true,", steps));
+    passed(&text("mpio: true,", steps));
 }
 
 #[test]
@@ -129,14 +127,14 @@ fn cached_writes_survive_a_move_during_a_pause() {
     let steps = "
   - fault: { path: { array: san }, do: drop, for: 10s }
   - { do: move, role: fs, to: n2, expect: { role: fs, is: online, node: n2 } }";
-    passed(&text(6, "", steps).replace("//FS/data", "//FS/data, verify: no-lost-ack"));
+    passed(&text("", steps).replace("//FS/data", "//FS/data, verify: no-lost-ack"));
 }
 
 #[test]
 fn a_held_write_does_not_land_after_another_node_has_taken_the_disk() {
     let disk_after = |steps: &str| {
         let steps = format!("{steps}\n  - expect: {{ cluster: quorate }}");
-        let lab = lab(&text(6, "PDORemovePeriod: 10m,", &steps));
+        let lab = lab(&text("PDORemovePeriod: 10m,", &steps));
         let mut session = sim::open(lab, Options::new(1)).unwrap();
         let report = play::play_in(&mut session, 1, &mut |_| {});
         assert_eq!(report.verdict, Verdict::Passed, "{:#?}", report.steps);
@@ -179,7 +177,7 @@ fn a_timer_that_cannot_apply_is_reported() {
         ),
         ("PDORemovePeriod: 4294967295,", "at most 12m"),
     ] {
-        let checked = file::check("held.lab.yaml", text(6, array, " [{ run: 1s }]").as_bytes());
+        let checked = file::check("held.lab.yaml", text(array, " [{ run: 1s }]").as_bytes());
         let problems = file::render::render(&checked, false);
         assert!(problems.contains(message), "{problems}");
     }

@@ -18,9 +18,9 @@ const KILLED: &str = "
   - run: 30s
   - fault: { node: n3, do: kill-service }";
 
-fn run(version: u8, cluster: &str, resource: &str, steps: &str) -> RunReport {
+fn run(cluster: &str, resource: &str, steps: &str) -> RunReport {
     let text = format!(
-        "lab: {version}\nname: lost\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
+        "lab: 6\nname: lost\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 cluster:
   name: C1
@@ -40,7 +40,7 @@ scenario:
 
 #[test]
 fn an_overlap_within_the_deadlines_of_a_lost_owner_is_a_finding() {
-    let report = run(4, "", PROGRAM, CUT_OFF);
+    let report = run("", PROGRAM, CUT_OFF);
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.violations);
     let finding = &report.findings[0];
     assert_eq!((finding.reason, &*finding.node), (Reason::LostOwner, "n3"));
@@ -52,26 +52,22 @@ fn an_overlap_within_the_deadlines_of_a_lost_owner_is_a_finding() {
 fn a_finding_fails_a_lab_that_expects_one_owner() {
     let one = "\n  - expect: { role: app, owners: { at-most: 1 }, always: true }";
     for (resource, steps) in [(PROGRAM, CUT_OFF), (REPLICAS, KILLED)] {
-        let report = run(4, "", resource, &format!("{one}{steps}"));
+        let report = run("", resource, &format!("{one}{steps}"));
         assert_eq!(report.verdict, Verdict::Failed, "{resource}");
     }
 }
 
 #[test]
 fn survivors_wait_by_the_settings_that_the_lost_owner_still_has() {
-    for (version, cluster) in [(3, ""), (4, WAIT)] {
-        let report = run(version, cluster, PROGRAM, CUT_OFF);
-        assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.violations);
-        assert!(report.findings.is_empty(), "{:?}", report.findings);
-    }
+    let report = run(WAIT, PROGRAM, CUT_OFF);
+    assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.violations);
+    assert!(report.findings.is_empty(), "{:?}", report.findings);
 }
 
 #[test]
-fn a_long_lease_is_a_finding_from_version_4_and_a_violation_before() {
-    let report = run(4, "", REPLICAS, KILLED);
+fn a_long_lease_is_a_finding() {
+    let report = run("", REPLICAS, KILLED);
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.violations);
     assert_eq!(report.findings[0].reason, Reason::Lease);
     assert_eq!(report.findings[0].settings["LeaseTimeout"], "1m");
-    let report = run(3, "", REPLICAS, KILLED);
-    assert_eq!(report.violations[0].invariant, "one-primary-replica");
 }

@@ -8,7 +8,7 @@ fn a_secondary_does_not_know_at_once_that_its_primary_has_lost_power() {
         "
   - fault: { node: n1, do: power-off }
   - run: 5s
-  - expect: { replica: orders/ag, node: n2, role: secondary }
+  - expect: { replica: orders/ag, node: n2, role: secondary, for: 1s }
   - expect: { replica: orders/ag, node: n2, role: primary, within: 1m }",
     );
 }

@@ -11,10 +11,10 @@ use super::spelling::{lab, text};
 
 const FORMED: &str = "scenario:\n  - expect: { role: web, is: online, within: 2m }\n";
 
-/// Writes the lab of a version with entries at its marks, and with steps after it has formed.
-fn written(version: u32, entries: &[(&str, &str)], steps: &[&str]) -> String {
+/// Writes the lab with entries at its marks, and with steps after it has formed.
+fn written(entries: &[(&str, &str)], steps: &[&str]) -> String {
     let steps: String = steps.iter().flat_map(|it| ["  - ", it, "\n"]).collect();
-    text(entries).replace("lab: 3", &format!("lab: {version}")) + FORMED + &steps
+    text(entries) + FORMED + &steps
 }
 
 fn found(text: &str) -> Vec<(Severity, Rule)> {
@@ -30,14 +30,15 @@ fn run(text: &str) -> RunReport {
     play(&lab(text), Options::new(1)).unwrap()
 }
 
-/// Compares a key and a step of `lab: 4` with what a running cluster says to the value.
+/// Compares a key and a step with what a running cluster says to the value.
 fn assert_agreement(release: &str, (mark, target): (&str, &str), name: &str, value: u32) {
     let (release, entry) = (format!("release: {release}"), format!("{name}: {value}"));
-    let step = format!("{{ do: set, property: {name}, value: {value}{target} }}");
-    let by_step = |version| written(version, &[("cluster", &release)], &[&step]);
-    let takes = run(&by_step(3)).verdict == Verdict::Passed;
-    assert_eq!(accepted(&by_step(4)).is_some(), takes, "{release}, {step}");
-    let by_key = accepted(&written(4, &[("cluster", &release), (mark, &entry)], &[]));
+    let set = format!("do: set, property: {name}, value: {value}{target}");
+    let by_step = |more| written(&[("cluster", &release)], &[&format!("{{ {set}{more} }}")]);
+    // A step that expects a refusal passes its value on to the cluster.
+    let takes = run(&by_step(", refused: true")).verdict == Verdict::Failed;
+    assert_eq!(accepted(&by_step("")).is_some(), takes, "{release}, {set}");
+    let by_key = accepted(&written(&[("cluster", &release), (mark, &entry)], &[]));
     let is_real = by_key.is_some_and(|it| it.setting_notes.short_timers.is_empty());
     assert_eq!(is_real, takes, "{release}, {entry}");
 }
@@ -69,50 +70,42 @@ fn keys_and_steps_take_what_the_cluster_takes() {
 }
 
 #[test]
-fn what_the_release_refuses_is_an_error_from_version_4_and_a_warning_before() {
+fn what_the_release_refuses_is_an_error() {
     let name = "ip: { type: ip-address, address: 10.0.0.101 }, \
                 name: { type: network-name, name: WEB, depends: ip, PublishPTRRecords: 7 }, prog:";
-    let both = |version| {
-        let key = |mark, entry| written(version, &[(mark, entry)], &[]);
-        let step = |keys| written(version, &[], &[&format!("{{ do: set, {keys} }}")]);
-        [
-            key("cluster", "release: 2008r2, SameSubnetThreshold: 40"),
-            key("cluster", "heartbeat: { cross-site: { every: 1m } }"),
-            key("cluster", "SameSubnetThreshold: 2"),
-            key("role", "failover: { within: 90m }"),
-            written(
-                version,
-                &[("cluster", "release: 2008"), ("role", "locked: true")],
-                &[],
-            ),
-            written(version, &[], &[]).replace("prog:", name),
-            step("property: SameSubnetThreshold, value: 4294967295"),
-            step("property: SameSubnetDelay, value: 100"),
-            step("property: SameSubnetTreshold, value: 10"),
-            step("property: ClusterName, value: C2"),
-            step("property: HostRecordTTL, value: 5, resource: web/prog"),
-        ]
-    };
-    for (version, severity) in [(3, Severity::Warning), (4, Severity::Error)] {
-        for text in both(version) {
-            assert!(
-                matches!(found(&text)[..], [it] if it.0 == severity),
-                "{text}"
-            );
-        }
+    let key = |mark, entry| written(&[(mark, entry)], &[]);
+    let step = |keys| written(&[], &[&format!("{{ do: set, {keys} }}")]);
+    let all = [
+        key("cluster", "release: 2008r2, SameSubnetThreshold: 40"),
+        key("cluster", "heartbeat: { cross-site: { every: 1m } }"),
+        key("cluster", "SameSubnetThreshold: 2"),
+        key("role", "failover: { within: 90m }"),
+        written(
+            &[("cluster", "release: 2008"), ("role", "locked: true")],
+            &[],
+        ),
+        written(&[], &[]).replace("prog:", name),
+        step("property: SameSubnetThreshold, value: 4294967295"),
+        step("property: SameSubnetDelay, value: 100"),
+        step("property: SameSubnetTreshold, value: 10"),
+        step("property: ClusterName, value: C2"),
+        step("property: HostRecordTTL, value: 5, resource: web/prog"),
+    ];
+    for text in all {
+        assert!(matches!(found(&text)[..], [(Severity::Error, _)]), "{text}");
     }
 }
 
 #[test]
 fn a_step_may_expect_the_refusal_or_raise_the_level_first() {
     let refused = "{ do: set, property: SameSubnetThreshold, value: 500, refused: 87 }";
-    assert_eq!(run(&written(4, &[], &[refused])).verdict, Verdict::Passed);
+    assert_eq!(run(&written(&[], &[refused])).verdict, Verdict::Passed);
     let (old, set) = (
         [("cluster", "release: 2012r2")],
         "{ do: set, property: CrossSiteDelay, value: 500 }",
     );
-    assert!(accepted(&written(4, &old, &[set])).is_none());
-    assert!(accepted(&written(4, &old, &["do: update-functional-level", set])).is_some());
+    assert!(accepted(&written(&old, &[set])).is_none());
+    assert!(accepted(&written(&old, &["do: update-functional-level", set])).is_some());
 }
 
 #[test]
@@ -120,7 +113,7 @@ fn a_step_takes_its_value_as_the_key_does() {
     let trace = |delay: &str, dynamic: &str| {
         let set = |name, value| format!("{{ do: set, property: {name}, value: {value} }}");
         let steps = [set("SameSubnetDelay", delay), set("DynamicQuorum", dynamic)];
-        let report = run(&written(4, &[], &[&steps[0], &steps[1]]));
+        let report = run(&written(&[], &[&steps[0], &steps[1]]));
         assert_eq!(report.verdict, Verdict::Passed);
         report.trace
     };
@@ -157,27 +150,18 @@ fn zero_and_the_largest_number_reach_the_cluster() {
         ("resource", &resource, "RestartPeriod", [0, NONE - 1]),
     ] {
         for value in values {
-            let text = written(4, &[(mark, &format!("{name}: {value}"))], &[]);
+            let text = written(&[(mark, &format!("{name}: {value}"))], &[]);
             let mut session = sim::open(lab(&text), Options::new(1)).unwrap();
             session.run_until(std::time::Duration::from_secs(5), |_| false);
             let told = session.property(None, of, name).unwrap();
             assert_eq!(told, Told::Value(value.to_string()), "{name}");
         }
     }
-    let old = written(3, &[("resource", "RestartThreshold: -1")], &[]);
-    assert_eq!(found(&old), [(Severity::Warning, Rule::NoEffect)]);
-    assert_eq!(
-        lab(&old).cluster.groups[0].resources[0]
-            .policy
-            .restart
-            .limit,
-        None
-    );
 }
 
 #[test]
 fn a_short_timer_passes_and_is_reported() {
-    let report = run(&written(4, &[("cluster", "SameSubnetDelay: 100")], &[]));
+    let report = run(&written(&[("cluster", "SameSubnetDelay: 100")], &[]));
     assert_eq!(report.verdict, Verdict::Passed);
     let line = "short timer: SameSubnetDelay is 100ms; release 2022 takes 250ms at least (line 5)";
     assert_eq!(report.settings.lines().collect::<Vec<_>>(), [line]);
@@ -186,7 +170,7 @@ fn a_short_timer_passes_and_is_reported() {
 }
 
 #[test]
-fn a_property_without_effect_makes_a_run_inconclusive_from_version_4() {
+fn a_property_without_effect_makes_a_run_inconclusive() {
     let create = "{ do: create, resource: web/p, \
                   as: { type: generic-application, command: p, UseNetworkName: 1 } }";
     let ways: [(&[(&str, &str)], &str); 5] = [
@@ -206,26 +190,24 @@ fn a_property_without_effect_makes_a_run_inconclusive_from_version_4() {
         (&[], create),
     ];
     for (entries, step) in ways {
-        for (version, verdict) in [(3, Verdict::Passed), (4, Verdict::Inconclusive)] {
-            let text = written(version, entries, &[step]);
-            assert_eq!(
-                found(&text),
-                [(Severity::Warning, Rule::NoEffect)],
-                "{text}"
-            );
-            let report = run(&text);
-            assert_eq!(report.verdict, verdict, "{text}");
-            assert_eq!(report.settings.properties_without_effect.len(), 1);
-            assert_eq!(report.why.is_some(), version == 4);
-        }
+        let text = written(entries, &[step]);
+        assert_eq!(
+            found(&text),
+            [(Severity::Warning, Rule::NoEffect)],
+            "{text}"
+        );
+        let report = run(&text);
+        assert_eq!(report.verdict, Verdict::Inconclusive, "{text}");
+        assert_eq!(report.settings.properties_without_effect.len(), 1);
+        assert!(report.why.is_some());
     }
     let elsewhere = "{ do: set, property: AutoBalancerMode, value: 0, backends: local }";
-    assert_eq!(run(&written(4, &[], &[elsewhere])).verdict, Verdict::Passed);
+    assert_eq!(run(&written(&[], &[elsewhere])).verdict, Verdict::Passed);
 }
 
 #[test]
 fn an_error_refuses_the_file_after_any_number_of_warnings() {
     let mut steps = vec!["{ do: set, property: AutoBalancerMode, value: 0 }"; 250];
     steps.push("{ do: set, property: AutoBalancerMode, value: 9 }");
-    assert!(accepted(&written(4, &[], &steps)).is_none());
+    assert!(accepted(&written(&[], &steps)).is_none());
 }

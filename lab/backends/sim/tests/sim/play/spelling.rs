@@ -6,7 +6,7 @@ use play::report::Verdict;
 use sim::{Options, play};
 
 const PATCHING: &str = include_str!("../../../../../../topologies/patching.lab.yaml");
-const LAB: &str = "lab: 3
+const LAB: &str = "lab: 6
 name: words
 networks: { lan: { subnet: 10.0.0.0/24 }, heart: { subnet: 10.0.1.0/24 #network } }
 nodes: { 'n[1-2]': { networks: [lan, heart] }, n3: { networks: [lan, heart] #node } }
@@ -223,7 +223,8 @@ fn the_agent_of_sql_server_needs_no_declaration_and_may_have_one() {
     let steps = "scenario:
   - expect: { resource: agent, is: online, within: 2m }
   - fault: { resource: agent, do: fail }
-  - expect: { resource: agent, is: failed, within: 2m }";
+  - expect: { resource: agent, is: failed, once: true, within: 2m }
+  - expect: { resource: agent, is: online }";
     for entries in [
         &[][..],
         &[("cluster", "resource-types: { SQL Server Agent: {} }")],
@@ -309,16 +310,9 @@ fn a_unc_path_declares_a_server_that_is_no_member() {
 }
 
 #[test]
-fn ranges_keep_their_zeros_from_version_3_and_warn_before() {
-    let new = text(&[("cluster", "members: 'n[08-10]'")]).replace("n[1-2]", "n[08-10]");
-    assert_eq!(lab(&new).cluster.members, ["n08", "n09", "n10"]);
-    let (old, found) = checked(&new.replace("lab: 3", "lab: 2"));
-    assert_eq!(old.unwrap().cluster.members, ["n8", "n9", "n10"]);
-    assert!(found.contains("`n[08-10]` is read as `n[8-10]`"), "{found}");
-    let by_name = new
-        .replace("lab: 3", "lab: 2")
-        .replace("members: 'n[08-10]'", "members: n08");
-    assert_eq!(lab(&by_name).cluster.members, ["n08"]);
+fn ranges_keep_their_zeros() {
+    let text = text(&[("cluster", "members: 'n[08-10]'")]).replace("n[1-2]", "n[08-10]");
+    assert_eq!(lab(&text).cluster.members, ["n08", "n09", "n10"]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use play::{Answered, Asking, Pupil, play_lesson};
 use sim::{Options, play};
 
 const HEAD: &str = "
-lab: 1
+lab: 6
 name: small
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }
@@ -90,8 +90,8 @@ fn within_fails_when_its_time_is_over() {
 ");
     assert_eq!(report.verdict, Verdict::Failed);
     assert_eq!(report.failure, Some(FailureKind::Expectation));
-    let step = &report.steps[2];
-    assert!((step.until.0 - step.at.0 - 30_000.0).abs() < 1.0);
+    let (fault, step) = (&report.steps[1], &report.steps[2]);
+    assert!((step.until.0 - fault.at.0 - 30_000.0).abs() < 1.0);
 }
 
 #[test]
@@ -126,13 +126,14 @@ fn a_fault_heals_by_itself_after_its_time() {
 fn a_silent_node_counts_as_up_until_the_others_have_noticed() {
     let (verdict, found) = last(
         "  - fault: { node: n1, do: power-off }
-  - expect: { node: n2, is: up }
-  - expect: { node: n1, is: up }
+  - expect: { node: n2, is: up, for: 1ms }
+  - expect: { node: n1, is: up, for: 1ms }
 ",
     );
-    assert_eq!(
-        (verdict, found.as_str()),
-        (Verdict::Failed, "n1 is off and still counted as a member")
+    assert_eq!(verdict, Verdict::Failed);
+    assert!(
+        found.starts_with("n1 is off and still counted as a member"),
+        "{found}"
     );
 }
 
@@ -140,7 +141,7 @@ fn a_silent_node_counts_as_up_until_the_others_have_noticed() {
 fn a_broken_resource_is_not_online_whatever_its_node_believes() {
     let (verdict, found) = last(
         "  - fault: { resource: fs1/srv, do: fail }
-  - expect: { resource: fs1/srv, is: online }
+  - expect: { resource: fs1/srv, is: online, for: 1ms }
 ",
     );
     assert_eq!(
@@ -344,6 +345,7 @@ fn a_refusal_names_what_it_is_about() {
         "  - do: move
     group: fs1
     to: n2
+    wait: false
   - do: move
     group: fs1
     to: n3
@@ -377,7 +379,7 @@ fn a_step_waits_for_its_condition_and_is_left_out_without_it() {
 #[test]
 fn resource_hosts_that_die_are_replaced_and_their_resources_restarted() {
     let report = run("  - fault: { node: owner-of(fs1), do: monitor-kill }
-  - expect: { resource: fs1/srv, is: failed, within: 5s }
+  - expect: { resource: fs1/srv, is: failed, once: true, within: 5s }
   - expect: { event: 1146, within: 5s }
   - expect: { group: fs1, is: online, node: unchanged, within: 60s }
 ");
@@ -462,7 +464,6 @@ fn an_evicted_machine_is_installed_anew_and_comes_back_with_its_release() {
         + "  - { do: evict, node: n1 }
   - run: 30s
   - { do: upgrade, node: n1, to: 2022 }
-  - run: 60s
   - expect: { node: n1, is: down }
   - { do: add, node: n1 }
   - expect: { node: n1, is: up, within: 60s }

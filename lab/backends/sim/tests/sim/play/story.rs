@@ -3,14 +3,16 @@
 use play::report::{RunReport, Verdict};
 use sim::{Options, play};
 
+/// Plays the steps, and then a check that sees their last fault and holds whatever they do.
 fn run(roles: &str, steps: &str) -> RunReport {
     let text = format!(
-        "lab: 3
+        "lab: 6
 name: story
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan], memory: 8GiB }} }}
 cluster: {{ name: C1, address: 10.0.0.100, roles: {{ {roles} }} }}
-scenario: [expect: {{ role: '*', is: online, within: 1m }}, {steps}]"
+scenario: [expect: {{ role: '*', is: online, within: 1m }}, {steps},
+  expect: {{ role: '*', failovers: {{ at-most: 99 }} }}]"
     );
     let report = play(&super::spelling::lab(&text), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed);

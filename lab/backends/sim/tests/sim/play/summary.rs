@@ -14,7 +14,7 @@ const GROUP: &str = "roles: { ag: { resources: { ag: { type: sql-server-availabi
 
 fn run(cluster: &str, steps: &str) -> RunReport {
     let text = format!(
-        "lab: 3
+        "lab: 6
 name: summary
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
@@ -127,7 +127,7 @@ const WAITS: &[(&str, &str, &str, &str)] = &[
         "heartbeats of n1 (SameSubnetDelay × SameSubnetThreshold)"),
     (WEB, "", "fault: { node: n1, do: freeze, for: 9s }",
         "9.0 s for heartbeats of n1 (limit: SameSubnetDelay"),
-    (WEB, "", "fault: { node: n1, do: crash }", "20.0 s for n1 to boot"),
+    (WEB, "", "fault: { node: n1, do: crash }", "90.0 s for n1 to boot"),
     (WEB, "", "fault: { node: n1, do: hang }",
         "135.0 s for the hanging cluster service of n1 (ClusSvcHangTimeout)"),
     (WEB, "", "fault: { link: [n1, [n2, n3]], do: down }",
@@ -147,6 +147,8 @@ const WAITS: &[(&str, &str, &str, &str)] = &[
         "for the preferred owner of web (ClusterGroupWaitDelay)"),
     (WEB, "", "{ do: evict, node: n3 }, { do: add, node: n3 }", "(AddEvictDelay)"),
     (WEB, "witness: { disk: san/data },", "fault: { lun: san/data, do: offline }",
+        "60.0 s for san/data to return, with I/O on hold (DiskTimeoutValue)"),
+    (WEB, "witness: { disk: san/data },", "fault: { lun: san/data, do: slow, latency: 50s }",
         "a check of the reservation of san/data (disk-arbitration.every"),
     (MACHINES, "", "fault: { node: n1, do: power-off }", "(ResiliencyDefaultPeriod)"),
     (MACHINES, "resiliency: { quarantine: { after: 1, for: 10m } },",

@@ -5,7 +5,7 @@ use play::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: verdicts
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -22,6 +22,7 @@ scenario:
 ";
 const HOLDS: &str = "  - expect: { group: app, is: online }\n";
 const COMMAND: &str = "  - { expect: { exec: 'true', node: n1 } }\n";
+const SKIPPED_PASS: &str = "skipped: pass\n";
 
 fn run(text: &str) -> RunReport {
     let checked = file::check("verdicts.lab.yaml", text.as_bytes());
@@ -30,12 +31,12 @@ fn run(text: &str) -> RunReport {
 }
 
 #[test]
-fn a_skipped_expectation_is_counted_and_from_version_2_makes_the_run_inconclusive() {
+fn a_skipped_expectation_is_counted_and_makes_the_run_inconclusive() {
     let text = format!("{LAB}{HOLDS}{COMMAND}");
     let named =
         |backends: &str| text.replace("{ expect", &format!("{{ backends: {backends}, expect"));
     for (text, verdict) in [
-        (text.replace("lab: 2", "lab: 1"), Verdict::Passed),
+        (format!("{text}{SKIPPED_PASS}"), Verdict::Passed),
         (text.clone(), Verdict::Inconclusive),
         (named("[local, docker]"), Verdict::Passed),
         (named("[sim, local]"), Verdict::Inconclusive),
@@ -59,7 +60,7 @@ fn a_step_for_other_backends_is_not_played_and_neither_are_those_inside_it() {
 
 #[test]
 fn a_run_whose_expectations_were_all_skipped_has_shown_nothing() {
-    let report = run(&format!("{LAB}{COMMAND}").replace("lab: 2", "lab: 1"));
+    let report = run(&format!("{LAB}{COMMAND}{SKIPPED_PASS}"));
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert_eq!(report.why.unwrap(), "no expectation was checked");
 }
@@ -85,8 +86,9 @@ fn the_overlap_with_a_paused_owner_is_reported_with_its_length_and_reason() {
     let own: Vec<_> = own.filter(|it| it.what.starts_with("app/prog")).collect();
     let reasons: Vec<Reason> = own.iter().map(|it| it.reason).collect();
     assert_eq!(reasons, [Reason::Paused, Reason::Resuming]);
-    // From the takeover until the pause ends, two minutes into the run.
-    assert_eq!((own[0].at.0 + own[0].took.0).round(), 120_000.0);
+    // From the takeover until the pause ends.
+    let since_fault = own[0].at.0 + own[0].took.0 - report.steps[1].at.0;
+    assert_eq!(since_fault.round(), 60_000.0);
     assert!(own[0].took.0 > 30_000.0 && own[1].took.0 < 13_000.0);
 }
 

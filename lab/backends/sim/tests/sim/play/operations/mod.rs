@@ -18,7 +18,7 @@ use top::api::AdminReply;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-const LAB: &str = "lab: 1
+const LAB: &str = "lab: 6
 name: operations
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes: { \"n[1-4]\": { networks: [lan] }, box: { networks: [lan] } }

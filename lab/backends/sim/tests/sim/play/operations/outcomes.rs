@@ -5,7 +5,7 @@ use sim::Options;
 
 use super::read;
 
-const LAB: &str = "lab: 3
+const LAB: &str = "lab: 6
 name: outcomes
 networks: { lan: { subnet: 10.1.1.0/24 } }
 nodes:
@@ -37,15 +37,14 @@ scenario:
 const NO_DISK: &str = "fault: { lun: san/data, do: offline }";
 const NO_DISK_ON_N2: &str = "fault: { path: { array: san, from: n2 }, do: drop }";
 
-fn play_version(version: u8, steps: &[&str]) -> RunReport {
-    let lab = LAB.replace("lab: 3", &format!("lab: {version}"));
+fn play(steps: &[&str]) -> RunReport {
     let steps: String = steps.iter().map(|it| format!("  - {{ {it} }}\n")).collect();
-    sim::play(&read(&(lab + &steps)), Options::new(1)).unwrap()
+    sim::play(&read(&format!("{LAB}{steps}")), Options::new(1)).unwrap()
 }
 
 #[track_caller]
 fn passes(steps: &[&str]) {
-    let report = play_version(3, steps);
+    let report = play(steps);
     let odd: Vec<&Step> = report
         .steps
         .iter()
@@ -57,7 +56,7 @@ fn passes(steps: &[&str]) {
 /// The last step, and no other, fails with this text in its reason.
 #[track_caller]
 fn fails(steps: &[&str], why: &str) {
-    let report = play_version(3, steps);
+    let report = play(steps);
     let (last, before) = report.steps.split_last().unwrap();
     assert_eq!(before.len(), steps.len() + 1, "{last:#?}");
     assert_eq!(last.verdict, Verdict::Failed, "{last:#?}");
@@ -186,7 +185,7 @@ fn an_operation_ends_whichever_node_is_lost_during_it() {
                 "{{ run: {millis}ms, then: {{ fault: {{ node: {node}, do: power-off }} }} }}"
             );
             let step = format!("parallel: [{{ do: move, group: app, to: n2 }}, {lose}]");
-            let report = play_version(3, &[&step]);
+            let report = play(&[&step]);
             let moved = &report.steps[2];
             let is_open = moved
                 .detail
@@ -234,32 +233,24 @@ fn fails_and_refused_need_their_error() {
 
 #[test]
 fn a_step_that_does_not_wait_passes_with_a_warning() {
-    for (version, key) in [(1, ""), (2, ""), (3, ", wait: false")] {
-        let drain = format!("do: drain, node: n1{key}");
-        let report = play_version(version, &["do: pause, node: [n2, n3]", &drain, "run: 1m"]);
-        assert_eq!(report.verdict, Verdict::Passed);
-        let warned = report.steps.iter().filter_map(|it| it.warning.as_ref());
-        let warned: Vec<&String> = warned.collect();
-        assert!(
-            matches!(warned[..], [it] if it.contains("not every group")),
-            "{warned:?}"
-        );
-    }
-    let waits = [
-        "do: pause, node: [n2, n3]",
-        "do: drain, node: n1, wait: true",
-    ];
-    assert_eq!(play_version(2, &waits).verdict, Verdict::Failed);
+    let drain = "do: drain, node: n1, wait: false";
+    let report = play(&["do: pause, node: [n2, n3]", drain, "run: 1m"]);
+    assert_eq!(report.verdict, Verdict::Passed);
+    let warned = report.steps.iter().filter_map(|it| it.warning.as_ref());
+    let warned: Vec<&String> = warned.collect();
+    assert!(
+        matches!(warned[..], [it] if it.contains("not every group")),
+        "{warned:?}"
+    );
 }
 
 #[test]
-fn only_version_3_stops_at_the_first_failed_step() {
+fn a_scenario_stops_at_the_first_failed_step() {
     let steps = [
         "expect: { group: app, is: offline }",
         "do: offline, group: app",
     ];
-    assert_eq!(play_version(2, &steps).steps.len(), 4);
-    let stopped = play_version(3, &steps).steps;
+    let stopped = play(&steps).steps;
     assert_eq!(stopped.len(), 3);
     assert!(stopped[2].warning.as_ref().unwrap().contains("not run"));
 }
@@ -269,14 +260,13 @@ fn a_graceful_fault_is_in_effect_when_its_step_goes_on() {
     for fault in ["reboot", "shut-down", "stop-service"] {
         let step = format!("fault: {{ node: n1, do: {fault} }}, expect: {{ node: n1, is: down }}");
         passes(&[&step]);
-        assert_eq!(play_version(2, &[&step]).verdict, Verdict::Failed);
     }
 }
 
 #[test]
 fn members_that_stop_together_do_not_pass_their_groups_around() {
     for nodes in ["all", "[n1, n2]", "[n1, n3]"] {
-        let report = play_version(3, &[&format!("do: stop, node: {nodes}")]);
+        let report = play(&[&format!("do: stop, node: {nodes}")]);
         let stop = &report.steps[2];
         assert_eq!(stop.verdict, Verdict::Passed, "{stop:#?}");
         assert!(stop.until.0 - stop.at.0 < 60_000.0, "{stop:#?}");
