@@ -63,16 +63,12 @@ impl Shape {
     /// If the release cannot have such a cluster.
     #[must_use]
     pub fn lab(&self) -> Lab {
-        self.checked(4, &Additions::default())
+        self.lab_with(&Additions::default())
     }
 
-    /// Returns the lab with more entries, and with the defaults of the newest lab files.
+    /// Returns the lab with more entries.
     pub(crate) fn lab_with(&self, more: &Additions) -> Lab {
-        self.checked(file::SCHEMA_VERSION, more)
-    }
-
-    fn checked(&self, version: u32, more: &Additions) -> Lab {
-        let checked = file::check("generated.lab.yaml", self.text(version, more).as_bytes());
+        let checked = file::check("generated.lab.yaml", self.text(more).as_bytes());
         let problems = checked.lab.is_none();
         assert!(!problems, "{}", file::render::render(&checked, false));
         checked.lab.expect("it was checked")
@@ -86,7 +82,7 @@ impl Shape {
         format!("{name}: {{ networks: [{networks}], addresses: {{ {addresses} }} }}")
     }
 
-    fn text(&self, version: u32, more: &Additions) -> String {
+    fn text(&self, more: &Additions) -> String {
         let networks = (0..self.networks).map(|number| {
             let role = if number == 0 { "" } else { ", role: cluster" };
             format!("net{number}: {{ subnet: 10.{number}.0.0/24{role} }}")
@@ -104,7 +100,10 @@ impl Shape {
         [
             lines(
                 "",
-                [format!("lab: {version}"), "name: generated".to_owned()],
+                [
+                    format!("lab: {}", file::SCHEMA_VERSION),
+                    "name: generated".to_owned(),
+                ],
                 &more.top,
             ),
             lines("", no_directory, &[]),

@@ -217,7 +217,7 @@ fn a_machine_without_power_is_silent_and_boots_into_a_new_incarnation() {
     assert_eq!(world.snapshot(node(1)), None);
     machines::power_on(&mut world, node(1));
     assert_eq!(world.run_state(node(1)), RunState::Stopped);
-    world.run_to(seconds(60));
+    world.run_to(seconds(10) + world.plan.times.boot);
     let incarnation = world.snapshot(node(1)).unwrap().incarnation;
     assert_eq!(incarnation, Incarnation(2));
 }
@@ -278,7 +278,7 @@ fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_incarnation() {
         entry.what == play::log::What::World(WorldEvent::ServiceEnded(node(3), HaltReason::Stopped))
     };
     assert!(world.log.entries().iter().any(ended));
-    world.run_to(seconds(40));
+    world.run_to(seconds(10) + world.plan.times.boot);
     assert_eq!(world.snapshot(node(3)).unwrap().incarnation, Incarnation(2));
 }
 

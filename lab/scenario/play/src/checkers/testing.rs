@@ -22,7 +22,7 @@ use crate::backend::Asked;
 
 /// A cluster with one resource of each kind that checkers distinguish.
 const LAB: &str = "
-lab: 1
+lab: 6
 name: made-up
 networks:
   lan: { subnet: 10.0.0.0/24, role: cluster-and-client }
@@ -34,6 +34,8 @@ cluster:
   name: CLU1
   address: 10.0.0.200
   witness: { disk: san/quorum }
+  SameSubnetThreshold: 10
+  regroup: { wait-for-lost-owner: true }
   groups:
     fs1:
       resources:

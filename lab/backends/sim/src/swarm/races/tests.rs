@@ -108,17 +108,18 @@ fn a_node_that_is_paused_while_its_view_opens_gives_that_view_up() {
 
 #[test]
 fn a_failure_is_found_at_a_step_and_its_plan_and_lab_file_reproduce_it_from_the_start() {
-    // The lease of a primary replica outlasts the failover that follows a killed service.
-    let text = "lab: 2\nname: planted\nnetworks: { lan: { subnet: 10.1.1.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
-cluster: { name: C1, address: 10.1.1.100, groups: { db: { owners: { preferred: [n1] },
-  resources: { ag: { type: SQL Server Availability Group, replicas: { n1: {}, n2: {} },
-    properties: { LeaseTimeout: 400000 } } } } } }";
+    // The clock of n1 is so slow that it outlasts the time for which the others wait.
+    let text = "lab: 6\nname: planted\nnetworks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { n1: { networks: [lan], clock: { drift: -100000ppm } }, 'n[2-3]': { networks: [lan] } }
+cluster: { name: C1, address: 10.1.1.100, SameSubnetThreshold: 120,
+  regroup: { wait-for-lost-owner: true }, roles: { app: { owners: { preferred: [n1] },
+    resources: { prog: { type: generic-application, command: demo } } } } }";
     let read = |text: &str| file::check("a.lab.yaml", text.as_bytes()).lab.unwrap();
     let trigger = "action: move-group, group: Cluster Group";
-    let race = race_in(read(text), trigger, "node: n1, do: kill-service");
+    let cut = "partition: { between: [n1, [n2, n3]] }, for: 200s";
+    let race = race_in(read(text), trigger, cut);
     let (plan, failure) = race.run().unwrap().failure.unwrap();
-    assert_eq!(failure.invariant.as_deref(), Some("one-primary-replica"));
+    assert_eq!(failure.invariant.as_deref(), Some("stop-deadline"));
     assert_eq!(run_caught(&plan).failure.as_ref(), Some(&failure));
     let saved = read(&plan.to_lab_file().unwrap());
     let report = crate::play(&saved, crate::Options::new(1)).unwrap();

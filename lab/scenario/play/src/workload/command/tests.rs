@@ -111,16 +111,18 @@ fn writes_that_an_earlier_run_has_made_too_prove_nothing() {
 }
 
 #[test]
-fn numbers_from_elsewhere_are_inconclusive_and_duplicates_are_counted() {
-    let foreign = Test::new()
-        .run(1_000)
-        .with(|it| it.numbers.push(77))
-        .doubt();
+fn numbers_from_elsewhere_are_inconclusive_without_a_first_read_and_duplicates_are_counted() {
+    let mut test = Test::new();
+    test.with(|it| it.read = Some(printed(1, "", "")))
+        .run(1_000);
+    test.with(|it| it.numbers.extend([0, 77]));
+    let foreign = test.with(|it| it.read = None).doubt();
     assert!(foreign.contains("printed 77"), "{foreign}");
     let mut test = Test::new();
-    test.run(1_000).with(|it| it.numbers.extend([0, 3, 3]));
+    test.run(1_000).with(|it| it.numbers.extend([3, 3]));
     let writes = test.finish().result();
-    assert_eq!((writes.duplicated, writes.inconclusive), (Some(1), None));
+    assert_eq!(writes.duplicated, Some(1));
+    assert_eq!(broken_rules(&writes), ["no-duplicate"]);
 }
 
 #[test]
@@ -225,7 +227,7 @@ fn a_loss_before_the_read_of_a_fault_is_not_blamed_on_that_fault() {
 
 #[test]
 fn values_that_the_final_read_finds_at_a_later_attempt_were_stale() {
-    let mut test = Test::strict();
+    let mut test = Test::new();
     test.run(2_000)
         .failover(|it| it.numbers.retain(|n| *n != 5));
     let writes = test
@@ -248,7 +250,7 @@ fn a_damaged_record_fails_and_hides_no_loss() {
 
 #[test]
 fn a_duplicate_of_a_write_that_met_a_fault_may_be_a_retry() {
-    let mut test = Test::strict();
+    let mut test = Test::new();
     test.run(1_015)
         .failover(|_| {})
         .run(100)
@@ -260,7 +262,7 @@ fn a_duplicate_of_a_write_that_met_a_fault_may_be_a_retry() {
 #[test]
 fn a_burst_keeps_its_clients_busy_and_does_not_flood_a_server_that_is_down() {
     for (is_down, counts) in [(false, 400..420), (true, 20..70)] {
-        let mut test = Test::strict();
+        let mut test = Test::new();
         let now = test.run(1_000).with(|it| it.is_down = is_down).server.now;
         test.client.burst(now, now + Duration::from_secs(1), 4);
         let writes = test
@@ -300,7 +302,7 @@ fn every_generated_defect_breaks_its_own_rule_and_no_sound_run_breaks_any() {
         "no-duplicate",
     ];
     for seed in 0..100 {
-        let (mut rng, mut test) = (base::Rng::new(seed, 1), Test::strict());
+        let (mut rng, mut test) = (base::Rng::new(seed, 1), Test::new());
         let (rule, round) = (*rng.pick(&rules).unwrap(), rng.below(5));
         for this in 0..5 {
             let now = test.run(1_100).read().server.now;
@@ -334,7 +336,7 @@ fn every_generated_defect_breaks_its_own_rule_and_no_sound_run_breaks_any() {
 
 #[test]
 fn a_crash_state_needs_only_what_was_acknowledged_before_it() {
-    let mut test = Test::strict();
+    let mut test = Test::new();
     let expected = test
         .run(2_000)
         .client

@@ -92,7 +92,12 @@ impl Test {
             read: Some("read".to_owned()),
             timeout: Duration::from_secs(5),
             settle: Duration::from_secs(3),
-            forbidden: vec![Anomaly::DamagedRecord],
+            forbidden: vec![
+                Anomaly::DamagedRecord,
+                Anomaly::StaleRead,
+                Anomaly::UnwrittenValue,
+                Anomaly::Duplicate,
+            ],
             allowed: Vec::new(),
             is_register: false,
         };
@@ -107,20 +112,8 @@ impl Test {
         }
     }
 
-    /// Creates a test that checks the additional anomalies of `lab: 4`.
-    pub(super) fn strict() -> Self {
-        let mut test = Self::new();
-        let more = [
-            Anomaly::StaleRead,
-            Anomaly::UnwrittenValue,
-            Anomaly::Duplicate,
-        ];
-        test.client.commands.forbidden.extend(more);
-        test
-    }
-
     pub(super) fn register() -> Self {
-        let mut test = Self::strict();
+        let mut test = Self::new();
         let commands = WorkloadCommands {
             is_register: true,
             ..test.client.commands
