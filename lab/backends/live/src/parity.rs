@@ -279,7 +279,7 @@ mod tests {
     use super::*;
 
     const LAB: &str = "
-lab: 1
+lab: 6
 name: parity
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     const LAB: &str = "
-lab: 2
+lab: 6
 name: history
 networks: { lan: { subnet: 10.0.0.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }

@@ -25,8 +25,9 @@ scenario:
   - parallel:
       - { do: exec, node: n1, command: sleep 2 }
       - { run: 100ms }
-  - { do: exec, node: cli, command: 'touch late; echo oops; exit 4' }
+  - { do: exec, node: cli, command: touch late }
   - run: 1500ms
+  - { do: exec, node: cli, command: 'echo oops; exit 4' }
 ";
     fs::write(bench.file("steps.lab.yaml"), lab(scenario)).unwrap();
     let (code, text) = outcome(
@@ -36,8 +37,11 @@ scenario:
     let report: Value = serde_json::from_str(&text).unwrap();
     let steps = report["steps"].as_array().unwrap();
     let verdicts: Vec<&Value> = steps.iter().map(|it| &it["verdict"]).collect();
-    assert_eq!(verdicts, ["failed", "passed", "passed", "failed", "passed"]);
+    assert_eq!(
+        verdicts,
+        ["failed", "passed", "passed", "passed", "passed", "failed"]
+    );
     assert!(steps[2]["until"].as_f64() < steps[1]["until"].as_f64());
     let detail = "on cli it ended with 4, not with exit code 0\nstdout: oops";
-    assert_eq!((code, &steps[3]["detail"]), (1, &detail.into()));
+    assert_eq!((code, &steps[5]["detail"]), (1, &detail.into()));
 }

@@ -1,5 +1,5 @@
 # A cluster of ordinary size: a drain stops and starts many addresses, names and disks at once.
-lab: 4
+lab: 6
 name: twenty-roles
 networks:
   lan: { subnet: 10.10.1.0/24 }

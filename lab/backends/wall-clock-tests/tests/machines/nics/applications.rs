@@ -25,7 +25,7 @@ pub(crate) const TESTS: &[Test] = &[
 
 /// A server is ready while the file `up` exists. `start` is what it does first.
 const LAB: &str = r#"
-lab: 2
+lab: 6
 name: application
 backend: { default: local }
 report: { formats: [html] }

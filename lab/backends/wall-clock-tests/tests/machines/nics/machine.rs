@@ -11,7 +11,7 @@ use crate::bench::{Bench, shown_group};
 
 /// Three nodes on two networks, a client on the first of them, an address and a program.
 pub(crate) const LAB: &str = r#"
-lab: 1
+lab: 6
 name: adapters
 backend: { local: { expose: tun } }
 networks:

@@ -14,7 +14,7 @@ pub(crate) const TESTS: &[Test] = &[(
 
 /// Two sites with a segment each, and a client at the one where the address is not.
 const LAB: &str = r#"
-lab: 1
+lab: 6
 name: routed
 backend: { local: { expose: tun } }
 sites: { east: {}, west: {} }

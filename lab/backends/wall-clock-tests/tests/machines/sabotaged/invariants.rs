@@ -8,7 +8,7 @@ use play::report::{RunReport, Verdict};
 use crate::sabotaged::labs::{On, broken, findings, play};
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: invariants
 networks: { lan: { subnet: 10.7.0.0/24 } }
 nodes: { 'n[1-3]': { networks: [lan] } }
@@ -42,6 +42,11 @@ const PARTITION: &str = "
   - expect: { log: group app is Online, node: n1, within: 3m }
   - run: 1s
 ";
+/// A cluster never settles while a node fails to notice that it is alone.
+const POWER_OFF: &str = "
+  - fault: { node: n3, do: power-off }
+  - expect: { group: app, is: online, node: n1, within: 3m }
+";
 const PAUSE: &str = "
   - fault: { node: n3, do: pause }
   - expect: { group: app, is: online, node: n1, within: 3m }
@@ -68,7 +73,10 @@ pub(crate) fn trials() -> Vec<Trial> {
             finds("single-owner", &play(On::Local, "honest", &text));
         }),
         ("one-primary finds a node that claims quorum alone", || {
-            finds("one-primary", &run("claims-quorum", &[PARTITION]));
+            finds(
+                "one-primary",
+                &run("claims-quorum", &[PARTITION, POWER_OFF]),
+            );
         }),
         ("reservation finds a node that keeps a disk", || {
             finds("reservation", &run("keeps-disks", &[MOVE, WAIT]));

@@ -1,4 +1,4 @@
-lab: 2
+lab: 6
 name: mutants
 networks:
   lan:   { subnet: 10.8.0.0/24 }
@@ -49,7 +49,7 @@ workload:
   - { name: pings,    from: cli, kind: ping, target: app/ip }
   - { name: connects, from: cli, kind: connect, target: app/ip }
   - { name: by-name,  from: cli, kind: connect-by-name, target: app/name, every: 100ms }
-  - { name: tool, from: n1, kind: management-calls, every: 100ms, mix: { read: 1, write: 1 },
+  - { name: tool, from: n2, kind: management-calls, every: 100ms, mix: { read: 1, write: 1 },
       verify: linearizable }
 invariants: { limits: { failover-p99: 5m, node-memory: 64GiB } }
 scenario:

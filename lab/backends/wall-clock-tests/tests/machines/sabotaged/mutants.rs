@@ -205,8 +205,23 @@ fn mutated((holds, part, other): &Mutant) -> String {
     format!("{before}{other}{after}")
 }
 
+fn is_client_limit(expectation: &str) -> bool {
+    expectation.starts_with("workload:")
+}
+
+/// Limits of clients get their own step: beside the start of `late` they would cover only that.
 fn lab_with(expectations: impl IntoIterator<Item = String>) -> String {
-    testing(LAB, expectations)
+    let (limits, others): (Vec<_>, Vec<_>) =
+        expectations.into_iter().partition(|it| is_client_limit(it));
+    let lab = match others.is_empty() {
+        true => LAB.replace("name: tested, ", ""),
+        false => testing(LAB, others),
+    };
+    let step = "  - { name: tested, expect: [{ cluster: quorate, for: 1ms }] }\n";
+    match limits.is_empty() {
+        true => lab,
+        false => lab + &testing(step, limits),
+    }
 }
 
 fn testing(lab: &str, expectations: impl IntoIterator<Item = String>) -> String {
@@ -250,22 +265,29 @@ fn fails_by(rule: &str, run: &RunReport) {
     assert_eq!((run.verdict, broken(run)), (Verdict::Failed, vec![rule]));
 }
 
-/// In one run, because a run takes its time here; each has its own row in the report.
+/// In few runs, because a run takes its time here; each has its own row in the report. No step
+/// begins after a failure, so those that need a later step cannot share a run with the others.
 fn each_fails_on_local() {
-    let text = lab_with(mutants(On::Local).map(mutated));
-    let text = LIMITS
-        .iter()
-        .fold(text, |text, it| text.replace(it.1, it.2));
-    let run = play(On::Local, "reads-old-values", &text);
-    let mut verdicts = verdicts(&run);
-    assert_eq!(verdicts.len(), mutants(On::Local).count());
-    verdicts.retain(|(_, verdict)| *verdict != Verdict::Failed);
-    assert_eq!(verdicts, []);
-    assert_eq!(
-        broken(&run),
-        ["failover-p99", "node-memory", "linearizable"]
-    );
-    assert_eq!(run.verdict, Verdict::Failed);
+    let all = mutants(On::Local).map(mutated);
+    let (limits, others): (Vec<_>, Vec<_>) = all.partition(|it| is_client_limit(it));
+    let awaits_late = |it: &String| it.starts_with("group: late, is: offline");
+    let (late, others) = others.into_iter().partition(awaits_late);
+    for expectations in [others, late, limits] {
+        let count = expectations.len();
+        let text = LIMITS
+            .iter()
+            .fold(lab_with(expectations), |text, it| text.replace(it.1, it.2));
+        let run = play(On::Local, "reads-old-values", &text);
+        let mut verdicts = verdicts(&run);
+        assert_eq!(verdicts.len(), count);
+        verdicts.retain(|(_, verdict)| *verdict != Verdict::Failed);
+        assert_eq!(verdicts, []);
+        assert_eq!(
+            broken(&run),
+            ["failover-p99", "node-memory", "linearizable"]
+        );
+        assert_eq!(run.verdict, Verdict::Failed);
+    }
 }
 
 fn products_hold_or_fail(on: On) {
@@ -325,7 +347,7 @@ fn each_command_check_fails() {
     };
     assert_eq!(register("read: tail -n 1").verdict, Verdict::Passed);
     fails_by("no-lost-ack", &register("read: head -n 1"));
-    let run = play(On::Sim, "honest", &COMMAND_LAB.replace("lab: 2", "lab: 1"));
+    let run = play(On::Sim, "honest", COMMAND_LAB);
     assert_eq!(run.verdict, Verdict::Inconclusive);
 }
 
@@ -390,7 +412,13 @@ fn every_keyword_is_mutated() {
 }
 
 fn every_field_is_mutated() {
-    let of = |lab, text: String| fields(tested(&read(&testing(lab, [text])).scenario).unwrap());
+    let of = |lab, text: String| {
+        let text = match lab == LAB {
+            true => lab_with([text]),
+            false => testing(lab, [text]),
+        };
+        fields(tested(&read(&text).scenario).unwrap())
+    };
     let (mut all, mut changed) = (BTreeSet::new(), BTreeSet::new());
     let products = PRODUCTS.iter().map(|it| (PRODUCT_LAB, it));
     for (lab, mutant) in mutants(On::Local).map(|it| (LAB, it)).chain(products) {

@@ -1,4 +1,4 @@
-lab: 2
+lab: 6
 name: products
 networks:
   lan: { subnet: 10.8.0.0/24 }

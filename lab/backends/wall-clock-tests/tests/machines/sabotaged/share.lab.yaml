@@ -1,4 +1,4 @@
-lab: 2
+lab: 6
 name: share
 networks:
   lan: { subnet: 10.9.0.0/24 }

@@ -7,7 +7,7 @@ use play::report::Verdict;
 use crate::sabotaged::labs::{On, findings, play_at};
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: targets
 networks: { lan: { subnet: 10.7.1.0/24 } }
 nodes: { n1: { networks: [lan] } }
@@ -15,6 +15,7 @@ cluster: { name: CLU1, address: 10.7.1.100 }
 scenario:
   - expect: { cluster: quorate, within: 10m }
   - fault: { node: n1, do: stop-service }
+  - expect: { log: cluster service ends, node: n1 }
 ";
 /// The run waits two minutes for the service to stop. One node has no heartbeats to miss.
 const SPEED: u32 = 20;

@@ -8,7 +8,7 @@ use crate::local::bench::Bench;
 fn passes_on_both(sections: &str, generation: u32, resources: &str, steps: &[&str]) {
     let bench = Bench::new("local");
     let lab = format!(
-        "lab: 2\nname: one\nnetworks: {{ lan: {{ subnet: 10.4.0.0/24 }} }}\n\
+        "lab: 6\nname: one\nnetworks: {{ lan: {{ subnet: 10.4.0.0/24 }} }}\n\
          nodes: {{ n1: {{ networks: [lan] }} }}\n{sections}\n\
          cluster:\n  name: CLU1\n  address: 10.4.0.100\n  generation: {generation}\n  \
          groups: {{ g: {{ resources: {{ {resources} }} }} }}\nscenario: [{}]\n",
@@ -57,7 +57,7 @@ fn a_netbios_name_that_its_owner_defends_is_not_registered() {
         ONLINE,
         "{ do: offline, group: g, expect: { group: g, is: offline, within: 2m } }",
         "{ fault: { directory: netbios, do: take-name, account: FS1 } }",
-        "{ do: online, group: g, expect: { event: 1214, within: 2m } }",
+        "{ do: online, group: g, wait: false, expect: { event: 1214, within: 2m } }",
     ];
     passes_on_both(directory, 2012, name, &steps);
 }

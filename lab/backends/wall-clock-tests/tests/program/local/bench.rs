@@ -12,7 +12,7 @@ use serde_json::Value;
 /// Three nodes, an address and a program; heartbeats that find a loss within two seconds, which no
 /// busy machine takes for one, and a regroup that is over before a service is started again.
 pub(crate) const LAB: &str = "
-lab: 1
+lab: 6
 name: small
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

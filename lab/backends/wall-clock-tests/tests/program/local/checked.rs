@@ -9,7 +9,7 @@ use crate::local::bench::Bench;
 const SEEDS: u64 = 12;
 
 const LAB: &str = "
-lab: 2
+lab: 6
 name: checked
 networks: { lan: { subnet: 10.4.1.0/24 } }
 nodes: { n1: { networks: [lan], CLOCK }, cli: { kind: client, networks: [lan] } }

@@ -18,7 +18,7 @@ pub(crate) fn up(bench: &Bench) -> PathBuf {
     let domain = "directory: { ad: { domain: corp.example, users: { anna: Secret.1234 } } }";
     // Otherwise the node that stops last has the only vote.
     let votes = "quorum: { dynamic: false }\n  roles:";
-    let text = LAB.replace("lab: 1", "lab: 6").replace("groups:", votes);
+    let text = LAB.replace("groups:", votes);
     fs::write(bench.file("small.lab.yaml"), text + domain).unwrap();
     bench.root().join(bench.up())
 }

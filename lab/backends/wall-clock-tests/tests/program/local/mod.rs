@@ -10,6 +10,7 @@ mod clean;
 mod commands;
 mod completed;
 mod daemons;
+mod defaults;
 mod driven;
 pub(crate) mod kept;
 mod killed;
@@ -23,4 +24,3 @@ mod secrets;
 #[expect(dead_code, reason = "shared with the tests that need root")]
 mod software;
 mod targets;
-mod versions;

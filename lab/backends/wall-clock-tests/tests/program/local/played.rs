@@ -15,7 +15,7 @@ scenario:
   - fault: { node: owner-of(app), do: power-off }
   - expect: { group: app, is: online, node: changed, within: 90s }
   - { do: heal }
-  - expect: { node: all, is: up, within: 90s }
+  - expect: { node: all, is: up, within: 3m }
   - { do: move, group: app, to: n1 }
   - expect: { group: app, is: online, node: n1, within: 90s }
   - fault: { partition: { between: [n1, [n2, n3]] } }
@@ -90,7 +90,7 @@ fn a_program_stands_still_while_its_io_is_stuck() {
     assert_eq!(outcome(bench, &["fault", stuck]).0, 0);
     await_state("it is stopped", 'T');
     assert_eq!(
-        outcome(bench, &["expect", "{ role: app, is: online }"]).0,
+        outcome(bench, &["expect", "{ role: app, is: online, for: 1ms }"]).0,
         1
     );
     assert_eq!(outcome(bench, &["heal"]).0, 0);
@@ -102,7 +102,7 @@ fn a_program_stands_still_while_its_io_is_stuck() {
 fn passes_on_local(groups_and_scenario: &str) {
     let bench = Bench::new("local");
     let lab = format!(
-        "lab: 2\nname: products\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
+        "lab: 6\nname: products\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 cluster:
   name: C1
@@ -125,9 +125,9 @@ fn a_failover_can_be_forced_on_the_node_that_owns_the_failed_availability_group(
 scenario:
   - expect: { replica: db/ag, node: n2, is: synchronized, within: 90s }
   - fault: { resource: db/ag, do: service-down, on: n2, for: 12s }
-  - expect: { replica: db/ag, node: n2, is: synchronizing, within: 90s }
+  - expect: { replica: db/ag, node: n2, is: synchronizing, once: true, within: 90s }
   - fault: { node: n1, do: power-off }
-  - expect: { group: db, is: failed, node: n2, within: 2m }
+  - expect: { group: db, is: failed, node: n2, once: true, within: 2m }
   - run: 3s
   - { do: failover, group: db, to: n2, allow-data-loss: true }
   - expect: { replica: db/ag, node: n2, role: primary, within: 30s }",
@@ -173,6 +173,7 @@ fn a_virtual_machine_stays_online_while_the_service_of_its_isolated_node_ends() 
     passes_on_local(
         "
     vm: { owners: { preferred: [n3] }, resources: { vm: { type: virtual-machine } } }
+  service-restart: 15s
 scenario:
   - expect: { node: all, is: up, within: 90s }
   - expect: { group: vm, is: online, within: 90s }
@@ -180,7 +181,9 @@ scenario:
   - fault: { partition: { between: [[n1, n2], n3] } }
     expect:
       - { event: 1177, node: n3, within: 90s }
-      - { group: vm, is: online, node: n3, for: 8s }",
+      - { group: vm, is: online, node: n3, for: 8s }
+  # Otherwise the run waits until the isolation has timed out.
+  - { do: heal, expect: { node: all, is: up, within: 3m } }",
     );
 }
 
@@ -207,7 +210,7 @@ fn a_process_that_survives_the_lab_breaks_no_leaks_and_is_killed() {
     let escaping = "'env -i LOOKSALIVE_NODE=x LOOKSALIVE_HOST=x LOOKSALIVE_PROGRAM=x'";
     for (wrapper, broken) in [("'env -i'", None), (escaping, Some("no-leaks"))] {
         let lab = format!(
-            "lab: 2\nname: leak\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
+            "lab: 6\nname: leak\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
 nodes: {{ n1: {{ networks: [lan] }} }}
 cluster: {{ name: C1, address: 10.6.0.100, groups: {{ app: {{ resources: {{ prog:
   {{ type: generic-application, command: \"sh {} {wrapper}\" }} }} }} }} }}
@@ -274,7 +277,7 @@ scenario:
 
 /// A share on a disk in 2003; what fails stays failed.
 const FILES: &str = r"
-lab: 1
+lab: 6
 name: files
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

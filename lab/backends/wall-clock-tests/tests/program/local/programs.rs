@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use crate::local::bench::{Bench, kill, shown_group, wait};
 
 const LAB: &str = r#"
-lab: 1
+lab: 6
 name: programs
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }
@@ -149,10 +149,13 @@ fn a_script_that_hangs_is_given_up_and_owned_by_one_node_afterwards() {
 #[test]
 fn the_worked_example_of_the_plug_in_protocol_works_fails_and_is_started_again() {
     let bench = up();
-    bench.online("plug");
-    let there = || bench.file("up").exists();
+    let owner = bench.online("plug");
+    let shown = bench.json(&["inspect"]);
+    let nodes = Path::new(shown["folder"].as_str().unwrap()).join("nodes");
+    let file = nodes.join(owner).join("up");
+    let there = || file.exists();
     assert!(there(), "it has touched its file");
-    fs::remove_file(bench.file("up")).unwrap();
+    fs::remove_file(&file).unwrap();
     wait("its IsAlive says no and a restart mends it", || {
         there().then_some(())
     });

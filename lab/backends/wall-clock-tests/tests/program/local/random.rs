@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::local::bench::Bench;
 
 const LAB: &str = "
-lab: 1
+lab: 6
 name: small
 networks:
   lan: { subnet: 10.10.1.0/24, role: cluster-and-client }

@@ -9,7 +9,7 @@ use super::bench::{Bench, wait};
 
 /// One member and a client. `DEFAULTS`, `NODE` and `RESOURCE` stand for more keys.
 const LAB: &str = r#"
-lab: 2
+lab: 6
 name: software
 networks: { lan: { subnet: 10.10.1.0/24 } }
 defaults: { networks: [lan], DEFAULTS }

@@ -8,7 +8,7 @@ use crate::local::bench::Bench;
 
 /// One node, so that no fault has to wait for heartbeats. The last fault misses.
 const LAB: &str = "
-lab: 2
+lab: 6
 name: targets
 networks: { lan: { subnet: 10.4.2.0/24 } }
 nodes: { n1: { networks: [lan] }, cli: { kind: client, networks: [lan] } }

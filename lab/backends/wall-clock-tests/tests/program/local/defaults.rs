@@ -1,4 +1,4 @@
-//! What `lab: 2` changes for real processes.
+//! Where programs start and who may log in to an array, by default and with the keys for it.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -10,12 +10,12 @@ use serde_json::Value;
 use crate::local::bench::{Bench, LAB, wait};
 
 /// Writes a lab in a directory of its own, whose program lies beside it and leaves a file.
-fn write_lab(bench: &Bench, version: &str, command: &str) {
+fn write_lab(bench: &Bench, lab: &str, command: &str) {
     fs::create_dir(bench.file("lab")).unwrap();
     let program = bench.file("lab/serve");
     fs::write(&program, "#!/bin/sh\ntouch mine\nexec sleep 600\n").unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
-    let lab = LAB.replace("lab: 1", version).replace("sleep 600", command);
+    let lab = lab.replace("sleep 600", command);
     let disk = "        disk: { type: physical-disk, lun: san/data }\n";
     fs::write(bench.file("lab/x.lab.yaml"), lab + disk).unwrap();
 }
@@ -40,9 +40,9 @@ fn admits_a_stranger(shown: &Value) -> bool {
 }
 
 #[test]
-fn version_2_starts_programs_at_their_node_and_keeps_strangers_from_its_disks() {
+fn programs_start_at_their_node_and_strangers_are_kept_from_the_disks() {
     let bench = Bench::new("local");
-    write_lab(&bench, "lab: 2", "./serve");
+    write_lab(&bench, LAB, "./serve");
     let up = bench.json(&["up", "lab/x.lab.yaml"]);
     let owner = bench.online("app");
     let shown = bench.json(&["inspect"]);
@@ -65,16 +65,16 @@ fn version_2_starts_programs_at_their_node_and_keeps_strangers_from_its_disks() 
 }
 
 #[test]
-fn version_1_starts_programs_where_it_was_started_and_has_open_arrays_and_a_warning() {
+fn keys_start_programs_where_the_lab_was_started_and_open_an_array() {
     let bench = Bench::new("local");
-    write_lab(&bench, "lab: 1", "lab/serve");
-    let up = bench.run(&["up", "lab/x.lab.yaml"]);
-    let printed = String::from_utf8_lossy(&up.stderr);
-    assert!(up.status.success(), "{printed}");
-    assert!(
-        printed.lines().count() == 1 && printed.contains("CHAP"),
-        "{printed}"
-    );
+    let lab = LAB
+        .replace("kind: iscsi,", "kind: iscsi, chap: false,")
+        .replace(
+            "cluster:",
+            "backend: { working-directory: inherit }\ncluster:",
+        );
+    write_lab(&bench, &lab, "lab/serve");
+    bench.json(&["up", "lab/x.lab.yaml"]);
     wait("the program has run", || {
         bench.file("mine").exists().then_some(())
     });
