@@ -3,7 +3,7 @@
 # (ClusSvcRegroupTickInMilliseconds 50, ClusSvcRegroupOpeningTimeout 1, DiskArbInterval 1), and the
 # regroup does not take its ticks. With the defaults a disk waits six seconds, until its owner has had
 # two chances to defend it.
-lab: 4
+lab: 6
 name: failover
 about:
   title: A failover to be measured (six seconds on the wall clock)

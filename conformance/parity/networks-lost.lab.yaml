@@ -1,6 +1,6 @@
 # Three nodes on two networks. One network is cut and comes back; then a node is cut off from both
 # others, which have the majority.
-lab: 1
+lab: 6
 name: networks-lost
 about:
   title: Parity of cut networks (half a minute on the wall clock)

@@ -1,5 +1,5 @@
 # Three nodes, an address, a program and a disk. The group's owner loses power, later it comes back.
-lab: 1
+lab: 6
 name: node-lost
 about:
   title: Parity of a lost node (twenty seconds on the wall clock)
@@ -24,6 +24,8 @@ cluster:
     fs1:
       resources:
         disk: { type: physical-disk, lun: san/data }
+# Real nodes boot at once.
+times: { boot: 1s }
 scenario:
   - expect: { group: "*", is: online, within: 30s }
   - run: 2s

@@ -1,6 +1,6 @@
 # Two nodes and a disk witness. The witness's owner loses power, so the other one is one vote short
 # and takes the witness over.
-lab: 1
+lab: 6
 name: witness-disk
 about:
   title: Parity of arbitration for the witness (half a minute on the wall clock)

@@ -1,5 +1,5 @@
 # What a program sees of a mounted disk, through a move, a power-off and a lost reservation.
-lab: 2
+lab: 6
 name: mounted-disk
 networks: { lan: { subnet: 10.64.1.0/24 } }
 nodes: { "n[1-3]": { networks: [lan] } }

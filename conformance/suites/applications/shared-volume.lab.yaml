@@ -1,5 +1,5 @@
 # A cluster shared volume on three nodes, and a plain disk to compare it with, for shared-volumes.sh.
-lab: 3
+lab: 6
 name: shared-volume
 networks:
   lan: { subnet: 10.10.1.0/24 }

@@ -19,7 +19,7 @@ def lab(folder: Path, nodes: int, groups: int) -> str:
     program = "{ resources: { p: { type: generic-application, command: sleep 9999 } } }"
     path = folder / f"n{nodes}-g{groups}.lab.yaml"
     path.write_text(
-        "lab: 4\nname: big\nnetworks: { lan: { subnet: 10.10.0.0/16 } }\n"
+        "lab: 6\nname: big\nnetworks: { lan: { subnet: 10.10.0.0/16 } }\n"
         f"nodes:\n  n[1-{nodes}]: {{ networks: [lan] }}\n"
         "cluster:\n  name: CLU1\n  address: 10.10.1.100\n  groups:\n"
         + "".join(f"    g{number}: {program}\n" for number in range(1, groups + 1))

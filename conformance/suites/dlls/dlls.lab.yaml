@@ -1,5 +1,5 @@
 # Both DLLs count their starts in the cluster database and log the count.
-lab: 3
+lab: 6
 name: dlls
 networks:
   lan: { subnet: 10.90.1.0/24, role: cluster-and-client }

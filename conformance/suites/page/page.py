@@ -114,7 +114,7 @@ def the_mechanism_is_shown(suite):
 
 
 def what_a_scenario_adds_is_drawn(suite):
-    lab = suite.write("later.lab.yaml", """lab: 2
+    lab = suite.write("later.lab.yaml", """lab: 6
 name: later
 networks: { lan: { subnet: 10.1.0.0/24 } }
 nodes: { "n[1-4]": { networks: [lan] } }

@@ -91,7 +91,7 @@ def the_lab_file_is_edited(suite, address):
     for _ in range(3):
         page.click("#builder button", "Undo")
     check(page.count(".card") == 3 and "db1" in page.value("#yaml"), page.value("#yaml"))
-    drop(page, suite.write("broken.lab.yaml", "lab: 2\nname: [\n"))
+    drop(page, suite.write("broken.lab.yaml", "lab: 6\nname: [\n"))
     page.sees("#map", "once the lab file is valid")
     drop(page, "topologies/two-site-stretch.lab.yaml")
     page.sees("#lab", "client-w")

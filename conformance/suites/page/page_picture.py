@@ -7,7 +7,7 @@ import xml.etree.ElementTree as ET
 from page_driver import OFF_SCREEN, check
 
 SVG = "{http://www.w3.org/2000/svg}"
-WIRED = """lab: 3
+WIRED = """lab: 6
 name: wired
 about: { title: "<b>R&D</b> var(--good)" }
 sites: { east: {}, west: {} }
@@ -42,7 +42,7 @@ scenario:
   - { fault: { node: w1, do: power-off }, run: 30s }
   - expect: { group: app, is: failed }
 """
-LARGE = """lab: 3
+LARGE = """lab: 6
 name: large
 networks: { lan: { subnet: 10.0.0.0/24 }, csv: { subnet: 10.1.0.0/24, role: cluster } }
 nodes: { "HV[1-16]": { networks: [lan, csv] } }

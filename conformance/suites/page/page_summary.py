@@ -9,8 +9,11 @@ import subprocess
 from page_driver import OFF_SCREEN, check
 from page_picture import WIRED
 
-HOSTS = """lab: 3
+# The cases name moments: the guests run from the start, and HV1 is lost at 30 s.
+HOSTS = """lab: 6
 name: hosts
+start: cold
+times: { guest-boot: 0s }
 networks: { lan: { subnet: 10.0.0.0/24 } }
 nodes: { "HV[1-8]": { networks: [lan], memory: 256GiB } }
 cluster:

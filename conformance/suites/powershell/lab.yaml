@@ -1,6 +1,6 @@
 # Three nodes with everything short, a program, a file server, disks that are free, and a share that
 # can be a witness.
-lab: 1
+lab: 6
 name: scripted
 networks:
   lan:   { subnet: 10.91.1.0/24, role: cluster-and-client }

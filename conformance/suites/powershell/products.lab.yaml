@@ -1,6 +1,6 @@
 # An availability group, and a virtual machine on Storage Spaces Direct, for products.ps1 and
 # patching.ps1.
-lab: 1
+lab: 6
 name: products
 networks:
   lan: { subnet: 10.91.1.0/24 }

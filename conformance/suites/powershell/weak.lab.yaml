@@ -1,5 +1,5 @@
 # A sound cluster of two nodes, which fixes.ps1 gives one weakness after the other.
-lab: 3
+lab: 6
 name: weak
 networks:
   lan:   { subnet: 10.91.1.0/24 }

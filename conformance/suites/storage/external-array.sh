@@ -49,7 +49,7 @@ echo "$secret" >"$folder/secret"
 # lab COMMAND OVERWRITE [SECRET [SIZE [FAULT]]]: runs a command on the lab; all output is kept.
 lab() {
     cat >"$folder/external.lab.yaml" <<END
-lab: 2
+lab: 6
 name: external
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { "n[1-3]": { networks: [lan] } }

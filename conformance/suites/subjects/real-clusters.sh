@@ -41,7 +41,7 @@ for node in n1 n2; do
 done >>"$folder/ssh.conf"
 
 cat >"$folder/two.lab.yaml" <<'EOF'
-lab: 4
+lab: 6
 name: two
 networks: { lan: { subnet: 10.82.1.0/24 } }
 nodes: { "n[1-2]": { networks: [lan], memory: 16GiB } }

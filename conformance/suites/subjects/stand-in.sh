@@ -65,7 +65,7 @@ stand_in() {
     *) witness="witness: { $2: $2 }" ;;
     esac
     cat >"$folder/stand-in.lab.yaml" <<EOF
-lab: 4
+lab: 6
 name: stand-in
 networks:
   front: { subnet: 10.93.1.0/24, role: cluster-and-client }

@@ -1,5 +1,5 @@
 # A short drill against bank.py, with a check and a checkpoint.
-lab: 5
+lab: 6
 name: bank
 include: [flaws.lab.yaml]
 vars: { design: { default: no-lost-ack } }

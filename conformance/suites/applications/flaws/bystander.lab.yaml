@@ -1,5 +1,5 @@
 # The fault hits a node that does not run the server, and the move unmounts the disk cleanly.
-lab: 3
+lab: 6
 name: bystander
 include: [flaws.lab.yaml]
 cluster: { roles: { db: { owners: { preferred: [n1, n2] } } } }

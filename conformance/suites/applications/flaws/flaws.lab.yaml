@@ -1,5 +1,5 @@
 # One drill against server.py, with a design and a flaw of flaws.tsv.
-lab: 4
+lab: 6
 name: flaws
 vars:
   design: { default: log }

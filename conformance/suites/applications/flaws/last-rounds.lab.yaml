@@ -1,5 +1,5 @@
 # The last three of the default rounds, without crash states.
-lab: 4
+lab: 6
 name: last-rounds
 include: [flaws.lab.yaml]
 scenario:

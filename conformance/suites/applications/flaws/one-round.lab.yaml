@@ -1,5 +1,5 @@
 # One round against bank.py, with a time limit that its flaw `slow-restart` misses.
-lab: 5
+lab: 6
 name: one-round
 include: [bank.lab.yaml]
 vars: { round: { default: preempt } }

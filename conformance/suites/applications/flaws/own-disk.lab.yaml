@@ -1,5 +1,5 @@
 # bank.py as the command of a machine, with its data on that machine.
-lab: 5
+lab: 6
 name: own-disk
 vars:
   design: { default: no-lost-ack }

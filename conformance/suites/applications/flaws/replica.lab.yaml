@@ -1,6 +1,6 @@
 # The health check of a replica fails for good once its primary has been restarted. The regular
 # check is too rare to notice that.
-lab: 5
+lab: 6
 name: replica
 networks: { lan: { subnet: 10.10.1.0/24 } }
 defaults: { networks: [lan] }

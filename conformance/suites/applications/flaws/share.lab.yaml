@@ -1,5 +1,5 @@
 # A drill of a role that has only a file share.
-lab: 5
+lab: 6
 name: share
 backend: { default: local }
 networks: { lan: { subnet: 10.10.1.0/24 } }

@@ -1,5 +1,5 @@
 # The crash states alone: no round comes before them.
-lab: 4
+lab: 6
 name: short
 include: [flaws.lab.yaml]
 scenario:

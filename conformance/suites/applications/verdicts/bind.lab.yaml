@@ -1,5 +1,5 @@
 # All nodes share a folder of this computer at /var/lib/store.
-lab: 2
+lab: 6
 name: bind
 include: [store.lab.yaml]
 vars: { data: { default: /var/lib/store }, shared: { default: "." } }

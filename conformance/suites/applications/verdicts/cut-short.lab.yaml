@@ -1,5 +1,5 @@
 # The scenario ends while the partitioned owner still serves.
-lab: 2
+lab: 6
 name: cut-short
 include: [store.lab.yaml]
 scenario:

@@ -1,5 +1,5 @@
 # The failover must not take long.
-lab: 2
+lab: 6
 name: die
 include: [store.lab.yaml]
 scenario:

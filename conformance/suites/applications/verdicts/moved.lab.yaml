@@ -1,5 +1,5 @@
 # A move follows the failover, and stops the server cleanly.
-lab: 2
+lab: 6
 name: moved
 include: [store.lab.yaml]
 +scenario:

@@ -1,5 +1,5 @@
 # Faults hit any node, most of them not the owner.
-lab: 2
+lab: 6
 name: random
 include: [store.lab.yaml]
 scenario:

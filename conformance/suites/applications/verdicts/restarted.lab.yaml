@@ -1,5 +1,5 @@
 # The server is killed and restarted in place; then a move stops it cleanly.
-lab: 2
+lab: 6
 name: restarted
 include: [store.lab.yaml]
 scenario:

@@ -1,5 +1,5 @@
 # Three nodes, a client, and ./store on a mounted disk. The owner loses power once.
-lab: 2
+lab: 6
 name: store
 vars:
   defects: { default: none }

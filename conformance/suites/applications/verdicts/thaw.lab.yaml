@@ -1,5 +1,5 @@
 # The owner freezes, and thaws after the failover.
-lab: 2
+lab: 6
 name: thaw
 include: [store.lab.yaml]
 cluster: { groups: { db: { resources: { ip: { policy: { poll: { looks-alive: 20ms } } } } } } }

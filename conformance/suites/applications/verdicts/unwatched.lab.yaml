@@ -1,5 +1,5 @@
 # Nothing expects the role online after the power-off; later a repair lets it start.
-lab: 2
+lab: 6
 name: unwatched
 include: [store.lab.yaml]
 scenario:

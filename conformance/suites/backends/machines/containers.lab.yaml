@@ -1,5 +1,5 @@
 # The keys of containerlab and Compose. The suite adds busybox and app.env.
-lab: 5
+lab: 6
 name: containers
 backend: { default: docker }
 networks: { lan: { subnet: 10.20.1.0/24 } }

@@ -1,5 +1,5 @@
 # The manual's lines for kinit and smbclient.
-lab: 5
+lab: 6
 name: domain
 networks: { lan: { subnet: 10.20.1.0/24 } }
 defaults: { networks: [lan] }

@@ -1,5 +1,5 @@
 # What the labs of real-network.sh share.
-lab: 2
+lab: 6
 networks:
   lan: { subnet: 10.10.1.0/24 }
 defaults: { networks: [lan] }

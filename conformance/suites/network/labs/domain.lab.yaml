@@ -1,5 +1,5 @@
 # A secure zone, and an array without portals, which no fault of a network reaches.
-lab: 2
+lab: 6
 name: domain
 include: base.yaml
 nodes:

@@ -1,5 +1,5 @@
 # The faults of computer objects, each with its event.
-lab: 4
+lab: 6
 name: faults
 include: base.yaml
 backend:

@@ -1,6 +1,6 @@
 # For heartbeats.sh: the cluster service of n2 is stopped for longer than detection takes, and then
 # n3 loses power.
-lab: 3
+lab: 6
 name: heartbeats
 vars: { marks: { default: . } }
 backend: { local: { expose: tun } }

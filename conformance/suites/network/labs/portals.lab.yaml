@@ -1,5 +1,5 @@
 # No directory, and an array with a portal on each of two networks.
-lab: 2
+lab: 6
 name: portals
 include: base.yaml
 networks:

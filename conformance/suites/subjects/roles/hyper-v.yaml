@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 include: [nodes.yaml]
 cluster:
   roles:

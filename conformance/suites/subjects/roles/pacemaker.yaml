@@ -1,4 +1,4 @@
-lab: 5
+lab: 6
 name: peers
 networks:
   lan: { subnet: 10.95.0.0/24 }

@@ -1,3 +1,3 @@
-lab: 5
+lab: 6
 include: [nodes.yaml]
 directory: { ad: { domain: corp.example } }

@@ -23,15 +23,16 @@ pub(crate) const TESTS: &[Test] = &[
     ),
 ];
 
-/// A server is ready while the file `up` exists. `start` is what it does first.
+/// A server is ready while `up` exists. `start` is what it does first. Its marks are directories,
+/// because a file that changes in a bind could be its data, and leaves a run inconclusive.
 const LAB: &str = r#"
 lab: 6
 name: application
 backend: { default: local }
 report: { formats: [html] }
-vars: { start: { default: "true" } }
+vars: { start: { default: "true" }, rows: { default: /mnt/rows } }
 networks: { lan: { subnet: 10.10.1.0/24 } }
-defaults: { networks: [lan], binds: [".:/mnt"] }
+defaults: { networks: [lan], binds: ["./shared:/mnt"] }
 nodes: { "n[1-2]": {}, cli: { kind: client } }
 cluster:
   name: CLU1
@@ -44,15 +45,15 @@ cluster:
         store:
           type: generic-application
           command: >-
-            sh -c 'cd /mnt; ${var.start}; touch up; trap "rm up; exit" TERM; sleep 600 & wait'
+            sh -c 'cd /mnt; ${var.start}; mkdir up; trap "rmdir up; exit" TERM; sleep 600 & wait'
           policy: { poll: { looks-alive: 100ms } }
           is-alive: test -e /mnt/up
 workload:
   - name: rows
     from: cli
     kind: command
-    write: cd /mnt; ls up && test ! -e stuck && echo {n} >>rows
-    read: cat /mnt/rows
+    write: ls /mnt/up && test ! -e /mnt/stuck && echo {n} >>${var.rows}
+    read: cat ${var.rows}
     verify: no-lost-ack
     settle: 1m
 scenario:
@@ -61,26 +62,31 @@ scenario:
 "#;
 const MOVE: &str = "
   - { do: move, group: db, expect: { group: db, is: online, node: changed, within: 1m } }";
+/// A server that never fails cannot pass.
+const FAIL: &str = "
+  - run: 2s
+  - { fault: { resource: db/store, do: fail }, expect: { group: db, is: online, within: 1m } }";
 
 fn bench(scenario: &str) -> Bench {
     let bench = Bench::new("local");
+    fs::create_dir(bench.file("shared")).unwrap();
     let text = format!("{LAB}{scenario}");
     fs::write(bench.file("app.lab.yaml"), text).unwrap();
     bench
 }
 
 fn a_server_that_refuses_writes_between_two_failovers_does_not_pass() {
-    let stuck = "--var=start=rm -f stuck; case $LOOKSALIVE_NODE in */n2) touch stuck;; esac";
+    let stuck = "--var=start=rmdir stuck; case $LOOKSALIVE_NODE in */n2) mkdir stuck;; esac";
     let run = |start| {
-        let bench = bench(&format!("{MOVE}\n  - run: 4s{MOVE}"));
-        outcome(&bench, &["run", "app", start])
+        let bench = bench(&format!("{MOVE}\n  - run: 4s{MOVE}{FAIL}"));
+        outcome(&bench, &["run", "app", "--var=rows=rows", start])
     };
     let (code, text) = run(stuck);
     let why = "no write was acknowledged between the failover of db from n1 to n2";
     assert!(code == 2 && text.contains(why), "{text}");
     let (code, text) = run("--var=start=true");
     assert!(
-        code == 0 && text.contains("failovers and restarts 2"),
+        code == 0 && text.contains("failovers and restarts 3"),
         "{text}"
     );
 }
