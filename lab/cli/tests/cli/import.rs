@@ -226,7 +226,7 @@ fn votes_policies_addresses_and_owners_are_those_of_the_listings() {
     let lab = text(&output.stdout);
     for part in [
         "name: CLU7",
-        "generation: 2016",
+        "release: 2016",
         "same-subnet: { every: 2s, missed: 20 }",
         "LAN: { subnet: 10.4.1.0/24 }",
         "votes: 0 }",

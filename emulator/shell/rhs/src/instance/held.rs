@@ -15,8 +15,10 @@ impl Instance {
         let delay = script.slow;
         match entry {
             EntryPoint::Online(spec)
-                if !(delay.is_zero() || self.hung || script.hung)
-                    && !spec.parameters.is_plug_in() =>
+                if !(delay.is_zero()
+                    || self.hung
+                    || script.hung
+                    || spec.parameters.is_plug_in()) =>
             {
                 self.spec = spec;
                 return self.begin_slow_online(call, delay);

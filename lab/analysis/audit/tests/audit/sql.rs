@@ -161,7 +161,7 @@ fn a_primary_that_requires_its_only_secondary_stops_with_either_node() {
 #[test]
 fn a_replica_follows_its_instance_and_loses_no_write() {
     let lab = "
-lab: 4
+lab: 6
 name: recovery
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { 'n[1-4]': { networks: [lan] }, app: { kind: client, networks: [lan] } }

@@ -70,6 +70,8 @@ struct Role {
     /// recovery that could fail: it counts as started only once it is online, and its restarts do
     /// not count.
     programs: BTreeSet<ResourceId>,
+    /// The resource that is such a model, if the workload names it.
+    model: Option<ResourceId>,
     /// The owner as reported by that node itself; a node that was frozen may report another.
     owner: Option<NodeId>,
     is_move: bool,
@@ -122,6 +124,13 @@ impl Failovers {
                 rounds: std::mem::take(&mut self.rounds),
                 ..Self::of(roles::of(workload, plan), plan)
             };
+            if let Some((group, name)) = &workload.target {
+                let target = plan.names.resource(group, name);
+                let group = target.and_then(|it| plan.model.resources.get(&it));
+                if let Some(role) = group.and_then(|it| self.roles.get_mut(&it.group)) {
+                    role.model = target;
+                }
+            }
         }
         self.read(entries, plan)
     }
@@ -266,7 +275,8 @@ impl Role {
         }
         let is_elsewhere = self.started.is_none_or(|(last, _)| last != node);
         if self.programs.is_empty() {
-            return (is_elsewhere && state == ResourceState::Online).then_some(at);
+            let is_server = self.model.is_none_or(|it| it == resource);
+            return (is_elsewhere && is_server && state == ResourceState::Online).then_some(at);
         }
         match state {
             _ if !self.programs.contains(&resource) => None,
