@@ -7,7 +7,6 @@ pub(crate) mod junit;
 pub(crate) mod lesson;
 mod libtest;
 mod listed;
-mod missing_hold;
 mod story;
 mod tap;
 mod text;
@@ -205,7 +204,6 @@ impl Run {
         let seed = seed(&lab, self.seed);
         let lab = lab.varied(seed).map_err(anyhow::Error::msg)?;
         let gaps = lab.emulation_gaps();
-        let with_hold = missing_hold::with_hold(&lab);
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
                 // The learner's answers do not affect the run, so it is recorded in a separate
@@ -230,7 +228,6 @@ impl Run {
         };
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         warnings::print(&report, &gaps, self.speed);
-        missing_hold::warn(with_hold, backend, &report);
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {

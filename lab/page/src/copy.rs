@@ -29,7 +29,7 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
             _ => {
                 let step = action_of(&lab.scenario, row);
                 let owner = step.and_then(|it| owner(it.0)).unwrap_or_default();
-                let wait = wait_key(lab, row, step.map(|it| it.1));
+                let wait = wait_key(row, step.map(|it| it.1));
                 writeln!(text, "  - {{ do: {}{owner}{wait} }}", row.text)
             }
         };
@@ -94,18 +94,12 @@ fn owner(action: &Action) -> Option<String> {
 /// Returns the `wait` key that makes a step wait as it did in the run. An action that the user
 /// added by hand, which has no `ending`, did not wait; nor did a step that such an action
 /// interrupted.
-fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
+fn wait_key(row: &Step, ending: Option<Ending>) -> &'static str {
     let is_operation = !["heal", "exec"].iter().any(|it| row.text.starts_with(it));
     match ending.unwrap_or(Ending::Accepted) {
         Ending::Any | Ending::Fails(_) | Ending::Refused(_) => "",
-        Ending::Succeeds if row.verdict != Verdict::Inconclusive => {
-            if lab.waits_for_steps {
-                ""
-            } else {
-                ", wait: true"
-            }
-        }
-        _ if lab.waits_for_steps && is_operation => ", wait: false",
+        Ending::Succeeds if row.verdict != Verdict::Inconclusive => "",
+        _ if is_operation => ", wait: false",
         _ => "",
     }
 }

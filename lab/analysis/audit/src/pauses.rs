@@ -31,7 +31,7 @@ impl StoragePause {
         let model = subject.model();
         let of_array = |place: usize| {
             let array = world.plan.arrays.get(place)?;
-            let hold = array.io_hold.filter(|it| it.applies)?;
+            let hold = array.io_hold?;
             let check = check_timeout(world, place)?;
             // Sources differ on whether LinkDownTime adds, so it is not relied on.
             let paths = match hold.link_down {
@@ -83,12 +83,7 @@ impl fmt::Display for StoragePause {
 
 /// Returns the longest time for which any I/O is held.
 pub(crate) fn longest_hold(world: &World) -> Duration {
-    let holds = world
-        .plan
-        .arrays
-        .iter()
-        .filter_map(|it| it.io_hold)
-        .filter(|it| it.applies);
+    let holds = world.plan.arrays.iter().filter_map(|it| it.io_hold);
     let times = holds.map(|it| it.without_path.time.max(it.without_answer.time));
     times.max().unwrap_or_default()
 }

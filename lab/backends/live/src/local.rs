@@ -35,8 +35,7 @@ pub(crate) struct Local {
     pub(crate) program: PathBuf,
     /// Machines have virtual NICs.
     pub(crate) has_adapters: bool,
-    /// Whether each machine has its own working directory and `/run`, as in version 2 of the lab
-    /// file format (`lab: 2`).
+    /// Whether each machine has its own working directory and `/run`.
     pub(crate) has_own_directories: bool,
     /// Whether the lab tests an application's data. If so, what a machine writes outside its
     /// clustered disks is private to that machine.

@@ -212,7 +212,7 @@ fn of_user(name: &str, plan: &Plan, machine: &Machine, backend: Backend) -> Resu
     let software = &machine.software;
     let covers_users = |it: &file::model::Bind| Path::new("/etc/passwd").starts_with(&it.target);
     let has_image = backend == Backend::Docker && software.image.is_some();
-    if has_image && plan.programs.has_whole_machines && mounts::disks(plan).next().is_none() {
+    if has_image && mounts::disks(plan).next().is_none() {
         return Ok(());
     }
     if !has_image && !software.binds.iter().any(covers_users) {

@@ -44,7 +44,6 @@ pub(crate) fn build(
     let has_default_nics = || {
         let warn = |why: &String| output::error(&format!("containers get no virtual NICs: {why}"));
         backend == Backend::Docker
-            && lab.has_whole_machines
             && lab::requirements::container_nics(&plan)
                 .inspect_err(warn)
                 .is_ok()

@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use file::model::EmulationGap;
-use play::report::{RunReport, StepType, Verdict};
+use play::report::{RunReport, Verdict};
 
 use crate::output;
 
 /// Prints all warnings. `speed` is the value of `--speed`.
 pub(super) fn print(report: &RunReport, gaps: &BTreeSet<EmulationGap>, speed: Option<u32>) {
-    warn_of_skipped(report);
     warn_of_steps(report);
     warn_of_gaps(gaps, report.verdict);
     if let Some(speed @ 2..) = speed {
@@ -49,30 +48,5 @@ fn warn_of_steps(report: &RunReport) {
                 step.place()
             ));
         }
-    }
-    // An action that passed with a warning is one that the cluster accepted, and that failed
-    // later while the scenario did not wait for it.
-    let mut passed = report
-        .steps
-        .iter()
-        .filter(|it| it.verdict == Verdict::Passed && it.step == StepType::Do);
-    if report.verdict == Verdict::Failed && passed.any(|it| it.warning.is_some()) {
-        output::error_text(
-            "help: later steps did not wait for that; from `lab: 3` on they wait for every action \
-             and reboot, unless it has `wait: false`\n",
-        );
-    }
-}
-
-/// Warns if a run passed although a step was skipped, which only version 1 of the lab file format
-/// allows.
-fn warn_of_skipped(report: &RunReport) {
-    let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
-    if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {
-        let place = step.place();
-        output::error_text(&format!(
-            "warning: the step in {place} was skipped; with `lab: 2` this run would be \
-             inconclusive\n"
-        ));
     }
 }

@@ -154,8 +154,6 @@ pub(crate) struct DockerOptions {
     pub(crate) lab_directory: Option<PathBuf>,
     /// The base of relative paths in the lab file.
     pub(crate) file_directory: Option<PathBuf>,
-    /// Whether the command, WORKDIR and USER of images apply as in `docker run`.
-    pub(crate) has_whole_machines: bool,
     /// Whether members mount disks.
     pub(crate) has_mounts: bool,
     /// Whether machines must see file systems that the lab mounts after their start.
@@ -216,7 +214,7 @@ impl Docker {
             let origin = origins.get(&wanted.name).ok_or_else(unknown)?;
             let (config, boot) = (origin.config.as_ref(), &mut wanted.software.boot);
             wanted.stop_signal = config.and_then(|it| it.stop_signal.clone());
-            let runs_image = self.docker_options.has_whole_machines && !wanted.is_in_cluster;
+            let runs_image = !wanted.is_in_cluster;
             if let Some(config) = config.filter(|_| runs_image || !boot.command().is_empty()) {
                 commands::complete(boot, config);
             }

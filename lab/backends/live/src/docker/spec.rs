@@ -100,7 +100,6 @@ impl Spec<'_> {
     /// user.
     fn switches_user(&self) -> bool {
         user(self.nature) != ROOT
-            && (self.docker_options.adapters || self.docker_options.has_whole_machines)
     }
 
     /// Returns the engine's health check. The lab runs the user's, and this one shows its result in
@@ -145,7 +144,7 @@ impl Spec<'_> {
         let (options, is_root) = (self.docker_options, user(self.nature) == ROOT);
         // A disk that an ordinary user has mounted is closed to all other users.
         let has_mounts = options.has_mounts && self.wanted.is_in_cluster;
-        let is_foreign = !is_root && options.has_whole_machines && !has_mounts;
+        let is_foreign = !is_root && !has_mounts;
         let of_image = config
             .user
             .clone()
@@ -155,10 +154,7 @@ impl Spec<'_> {
             .or(of_image)
             .or(is_foreign.then(|| "0".to_owned()));
         // The lab's user could not remove what other users leave in the node's directory.
-        let workdir = config
-            .working_dir
-            .as_deref()
-            .filter(|it| options.has_whole_machines && !it.is_empty());
+        let workdir = config.working_dir.as_deref().filter(|it| !it.is_empty());
         if let Some(directory) = workdir.or(is_foreign.then_some("/")) {
             (launch.directory, launch.is_directory_of_programs) = (directory.into(), true);
         }

@@ -100,7 +100,6 @@ pub(super) fn machines(
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
         file_directory: plan.programs.file_directory.clone(),
-        has_whole_machines: plan.programs.has_whole_machines,
         has_mounts: crate::mounts::disks(plan).next().is_some(),
         needs_propagation: crate::mounts::are_any(plan, folder),
         is_kept: options.keeps_data,

@@ -75,8 +75,6 @@ pub(super) struct Service {
     /// Whether files' change times are recorded at each unmount, as evidence that the lab's
     /// workload uses the disk.
     records_changes: bool,
-    /// Whether file systems are mounted with options that do not hide a missing sync.
-    is_strict: bool,
 }
 
 /// One disk on one node.
@@ -108,7 +106,6 @@ pub(super) fn listen(
     let service = Arc::new(Service {
         slots: slots(plan, folder, &disks),
         disks,
-        is_strict: plan.programs.exposes_missing_syncs,
         lab: folder.uid().to_string(),
         log: Box::new(log),
         records_changes: plan.programs.have_workload,
@@ -276,7 +273,7 @@ impl Service {
         if is_new {
             system::format(&point.loop_file, owner, &self.lab)?;
         }
-        let mounted = Mounted::new(point, self.is_strict, &self.lab)?;
+        let mounted = Mounted::new(point, &self.lab)?;
         if is_new {
             mounted.initialize(owner.is_some())?;
             slot.disk.formatted.set()?;

@@ -256,16 +256,15 @@ pub(super) struct Mounted {
 }
 
 impl Mounted {
-    /// Mounts a disk. With `is_strict`, root mounts it with the options [`STRICT`].
-    pub(super) fn new(point: &MountPoint, is_strict: bool, lab: &str) -> io::Result<Self> {
+    /// Mounts a disk. Root mounts it with the options [`STRICT`].
+    pub(super) fn new(point: &MountPoint, lab: &str) -> io::Result<Self> {
         let mut mounted = Self {
             directory: point.directory.clone(),
             is_attached: false,
             fuse2fs: None,
         };
         if is_root() {
-            let options = if is_strict { STRICT } else { "" };
-            mount_ext4(&point.loop_file, &point.directory, options, lab)?;
+            mount_ext4(&point.loop_file, &point.directory, STRICT, lab)?;
             mounted.is_attached = true;
         } else {
             mounted.start_fuse2fs(&point.loop_file, lab)?;

@@ -53,12 +53,7 @@ impl Run<'_> {
             if seen.quorate().is_empty() {
                 stop_evicted(self.world(), &mut operations);
             } else {
-                operations.extend(addition(
-                    self.world(),
-                    &seen,
-                    unknown,
-                    self.session.lab().needs_clearing,
-                ));
+                operations.extend(addition(self.world(), &seen, unknown));
                 operations.extend_from_slice(&undo.operations);
                 operations.extend(repairs(self.world(), &seen, unknown));
             }
@@ -152,8 +147,8 @@ fn lacks(world: &World, node: NodeId, other: NodeId) -> bool {
 }
 
 /// Returns the operations that add one evicted node, once all other nodes are members. A node that
-/// was down when it was evicted still has its old configuration, so its service is stopped first.
-fn addition(world: &World, seen: &Observation, unknown: NodeSet, clears: bool) -> Vec<Operation> {
+/// was down when it was evicted still has its old configuration, so it is cleared first.
+fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operation> {
     let is_due = seen.quorate().union(unknown) == world.plan.all();
     let Some(node) = unknown.first().filter(|_| is_due) else {
         return Vec::new();
@@ -167,15 +162,10 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet, clears: bool) -
         let release = level.to_string();
         return vec![Operation::UpgradeNodes { nodes, release }];
     }
-    let stop = match clears {
-        true => Operation::ClearNodes {
-            nodes: nodes.clone(),
-        },
-        false => Operation::StopNodes {
-            nodes: nodes.clone(),
-        },
+    let clear = Operation::ClearNodes {
+        nodes: nodes.clone(),
     };
-    vec![stop, Operation::AddNodes { nodes }]
+    vec![clear, Operation::AddNodes { nodes }]
 }
 
 /// Returns the operations that end all pauses and bring all groups online. They also evict a node

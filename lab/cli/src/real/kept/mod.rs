@@ -162,7 +162,7 @@ impl Starting {
 /// Returns whether `up` keeps a lab. The LUNs of an external array are not ours to keep.
 pub(super) fn can_be_kept(lab: &Lab) -> bool {
     let has_own_arrays = |it: plan::Plan| it.arrays.iter().all(|it| it.external.is_none());
-    lab.is_kept && plan::Plan::new(lab).is_ok_and(has_own_arrays)
+    plan::Plan::new(lab).is_ok_and(has_own_arrays)
 }
 
 pub(super) fn folder(lab: &Found) -> LabFolder {
@@ -246,7 +246,7 @@ pub(super) fn find(word: Option<&str>, is_likely: fn(&Found) -> bool) -> Option<
         ([one], _) if is_kept(one) => return labs.pop(),
         ([one], _) => format!(
             "{} is not kept, so it can only be taken `down`; labs are kept once `up` has ended, on \
-             `local` and `docker`, from `lab: 6`, and without an external array",
+             `local` and `docker`, without an external array",
             one.name
         ),
         ([], Some(word)) => format!("there is no lab `{word}`; `looksalive up FILE` builds one"),
