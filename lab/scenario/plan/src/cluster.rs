@@ -16,12 +16,8 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
     let cluster = &lab.cluster;
     let mut settings = Settings::blank(cluster.generation);
     settings.cluster_name.clone_from(&cluster.name);
-    let same_subnet = HeartbeatPath {
-        missed: cluster.heartbeat.same_subnet_threshold(),
-        ..cluster.heartbeat.same_subnet
-    };
     for (heartbeat, path) in [
-        (&mut settings.same_subnet, same_subnet),
+        (&mut settings.same_subnet, cluster.heartbeat.same_subnet),
         (&mut settings.cross_subnet, cluster.heartbeat.cross_subnet),
         (&mut settings.cross_site, cluster.heartbeat.cross_site),
     ] {
@@ -62,7 +58,7 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
 
 /// Returns the defaults of the Windows Server release with the lab's overrides applied.
 pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
-    let mut defaults = lab.cluster.defaults();
+    let mut defaults = lab.cluster.generation.defaults();
     defaults.same_subnet_delay = settings.same_subnet.delay;
     defaults.same_subnet_threshold = settings.same_subnet.threshold;
     defaults.cross_subnet_delay = settings.cross_subnet.delay;
@@ -235,7 +231,7 @@ fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
     times.opening = given.opening.unwrap_or(times.opening);
     times.stage = given
         .stage
-        .unwrap_or(cluster.defaults().regroup_stage_timeout);
+        .unwrap_or(cluster.generation.defaults().regroup_stage_timeout);
     times.halt = given.halt.unwrap_or(times.halt);
     times.early |= given.early;
     times.awaits_lost_owner = given.waits_for_lost_owner;

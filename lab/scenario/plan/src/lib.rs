@@ -157,15 +157,8 @@ pub struct Plan {
     pub directory: Option<Directory>,
     /// Whether network names have computer objects, where there is a domain.
     pub has_computer_objects: bool,
-    /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
-    pub waits_for_sql_server: bool,
-    /// Whether a second primary replica of an availability group is only reported, and does not
-    /// count as a violation, while the old primary's lease has not expired.
-    pub tolerates_leases: bool,
     /// The times that machines, services, databases and guests take to start.
     pub times: AssumedTimes,
-    /// See [`Lab::has_whole_client_path`].
-    pub has_whole_client_path: bool,
     /// The machines of the modelled clients whose requests meet loss and delay.
     pub clients: Vec<String>,
     /// The services in which the cluster's name is registered.
@@ -214,9 +207,6 @@ impl Plan {
         let grouped = groups::plan(lab, &names, &settings, &defaults)?;
         let mut hive = Hive::default();
         settings.write(&mut hive);
-        if lab.cluster.has_documented_defaults {
-            top::api::property::keep_documented_defaults(&mut hive, lab.cluster.generation);
-        }
         grouped.model.write(&mut hive);
         fault_domains::write(lab, &mut hive);
         for (id, name, value) in &grouped.stored_apart {
@@ -236,12 +226,9 @@ impl Plan {
         let plan = Self {
             lab: lab.name.clone(),
             directory: lab.directory.clone(),
-            waits_for_sql_server: lab.cluster.waits_for_sql_server,
-            tolerates_leases: lab.cluster.tolerates_leases,
             times: lab.times,
-            has_whole_client_path: lab.has_whole_client_path,
             clients: (lab.workloads.iter())
-                .filter(|it| lab.has_whole_client_path && it.target.is_some())
+                .filter(|it| it.target.is_some())
                 .map(|it| it.from.clone())
                 .collect(),
             has_computer_objects: lab.cluster.access_point != AccessPoint::Dns,

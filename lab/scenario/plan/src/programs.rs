@@ -35,11 +35,6 @@ pub struct Programs {
     /// Whether the writes to mounted disks are recorded, so that a `drill` step can test the user's
     /// server on disk contents as a power loss could have left them.
     pub records_disks: bool,
-    /// Whether file systems are mounted so that a power loss really loses the data that a program
-    /// has not synced.
-    pub exposes_missing_syncs: bool,
-    /// Whether containers run their image's command, and programs start in its WORKDIR.
-    pub has_whole_machines: bool,
     /// Whether the lab has a `drill` step.
     pub has_drill: bool,
     /// The machines whose image only provides programs, so that its own command may fail.
@@ -94,8 +89,6 @@ impl Programs {
                     }
                 )
             }),
-            exposes_missing_syncs: lab.checks_durability,
-            has_whole_machines: lab.has_whole_machines,
             has_drill: lab.drill_steps().next().is_some(),
             with_optional_command: with_optional_command(lab),
             role_ports: lab
@@ -120,20 +113,17 @@ fn with_optional_command(lab: &Lab) -> BTreeSet<String> {
         let lends_programs = it.kind == NodeKind::Controller
             || clients.contains(it.name.as_str())
             || images.contains(&it.software.image);
-        boot.healthcheck.is_none()
-            && boot.command().is_empty()
-            && (lends_programs || !lab.needs_image_commands)
+        boot.healthcheck.is_none() && boot.command().is_empty() && lends_programs
     };
     let optional = lab.nodes.iter().filter(is_optional);
     optional.map(|it| it.name.clone()).collect()
 }
 
 fn data_machines(lab: &Lab) -> BTreeSet<String> {
-    let is_verified = lab.has_whole_machines
-        && lab
-            .workloads
-            .iter()
-            .any(|it| it.commands.is_some() && !it.verify.is_empty());
+    let is_verified = lab
+        .workloads
+        .iter()
+        .any(|it| it.commands.is_some() && !it.verify.is_empty());
     let clients = BTreeSet::from_iter(lab.client_lines().map(|it| it.0));
     lab.nodes
         .iter()

@@ -38,8 +38,6 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct IoHolds {
     states: BTreeMap<(NodeId, DiskId), State>,
-    /// Whether Windows would have held I/O that the lab did not, because of its file's version.
-    pub(crate) was_missed: bool,
 }
 
 impl IoHolds {
@@ -100,10 +98,6 @@ pub(crate) fn update(lab: &mut dyn Backend) {
             let timer = state
                 .disk_paths
                 .timer(hold, machine.id, disk.id, &state.networks);
-            if !hold.applies {
-                state.io_holds.was_missed |= machine.runs && timer.is_some();
-                continue;
-            }
             let is_up = machine.runs || (machine.powered && machine.booted_at <= Some(now));
             let event = state
                 .io_holds

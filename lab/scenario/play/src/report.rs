@@ -358,9 +358,6 @@ pub struct RunReport {
     /// recover from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crash_state: Option<crash::CrashState>,
-    /// Whether Windows would have held I/O that the lab did not, because of its file's version.
-    #[serde(skip)]
-    pub missed_hold: bool,
     /// Rules that did not hold.
     pub violations: Vec<Broken>,
     /// The programs that the backend did not run, in a sentence.

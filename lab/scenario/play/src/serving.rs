@@ -272,9 +272,8 @@ pub(crate) fn guest_network(plan: &Plan, resource: ResourceId) -> Option<Network
 }
 
 fn lacks_network(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    world.plan.has_whole_client_path
-        && guest_network(&world.plan, resource)
-            .is_some_and(|it| !world.networks.is_linked(node.into(), it))
+    guest_network(&world.plan, resource)
+        .is_some_and(|it| !world.networks.is_linked(node.into(), it))
 }
 
 fn lacks_share(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {

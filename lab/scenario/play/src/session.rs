@@ -148,7 +148,7 @@ impl<W: Backend> Session<W> {
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
-            settling: Settling::new(lab.checks_when_settled),
+            settling: Settling::default(),
             lab,
             context: OnceCell::new(),
             world,

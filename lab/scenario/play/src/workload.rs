@@ -31,9 +31,8 @@ use std::time::Duration;
 use base::{NetworkId, ResourceId, ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
-use evidence::Stakes;
 use failovers::Failovers;
-use file::model::{Lab, Workload, WorkloadKind};
+use file::model::{Workload, WorkloadKind};
 use files::Writer;
 use findings::Findings;
 pub(crate) use lost::Disruption;
@@ -106,7 +105,9 @@ pub(crate) struct Record {
     worker: Worker,
     /// The failovers of the roles that it verifies.
     failovers: Failovers,
-    stakes: Stakes,
+    /// How many crash states (disk contents after a simulated power loss) its server has
+    /// recovered from.
+    crash_states: usize,
     /// For each test of crash states, a sentence with the time that they cover.
     recorded: Vec<String>,
     /// Whether the target has ever answered.
@@ -134,7 +135,7 @@ pub(crate) struct Record {
 
 impl Record {
     /// Creates a client; `None` if the plan lacks its machine or its target.
-    pub(crate) fn of(workload: &Workload, lab: &Lab, plan: &Plan, seed: u64) -> Option<Self> {
+    pub(crate) fn of(workload: &Workload, plan: &Plan, seed: u64) -> Option<Self> {
         let others = plan.others.iter().map(|it| it.name.as_str());
         let members = plan.members.iter().map(|it| it.machine.name.as_str());
         let mut machines = (0..).map(Station).zip(members.chain(others));
@@ -145,11 +146,9 @@ impl Record {
         let worker = match workload.kind {
             WorkloadKind::Ping | WorkloadKind::Connect | WorkloadKind::ConnectByName => {
                 let of_address = Client::of(workload, station, target?, plan);
-                let is_continuous = of_address.is_some() && !plan.has_whole_client_path;
                 Worker::Probing(Box::new(Prober {
                     path: path()?,
                     of_address,
-                    is_continuous,
                 }))
             }
             WorkloadKind::SmbIo => {
@@ -165,9 +164,7 @@ impl Record {
                 Worker::Commands(Box::new(client))
             }
         };
-        let mut record = Self::new(workload.clone(), worker);
-        record.stakes.needs_failure = lab.checks_durability;
-        Some(record)
+        Some(Self::new(workload.clone(), worker))
     }
 
     fn new(workload: Workload, worker: Worker) -> Self {
@@ -175,7 +172,7 @@ impl Record {
             workload,
             worker,
             failovers: Failovers::default(),
-            stakes: Stakes::default(),
+            crash_states: 0,
             recorded: Vec::new(),
             answered: false,
             online_from: None,
@@ -309,9 +306,9 @@ impl Record {
         let suspects = Suspects { steps, failovers };
         self.writes = match &self.worker {
             Worker::Commands(client) => {
-                let doubt = || evidence::doubt(client, &self.failovers, self.stakes, backend);
+                let doubt = || evidence::doubt(client, &self.failovers, self.crash_states, backend);
                 Some(Writes {
-                    crash_states: self.stakes.crash_states,
+                    crash_states: self.crash_states,
                     recorded: self.recorded.clone(),
                     ..client.assess(suspects, doubt)
                 })
@@ -344,7 +341,7 @@ impl Record {
         match &self.worker {
             Worker::Outside | Worker::Unable => None,
             Worker::Commands(client) => client.next(self.last),
-            Worker::Probing(client) => client.next(),
+            Worker::Probing(client) => Some(client.path.next),
             Worker::Sql(client) => Some(client.path.next),
             Worker::Writing(writer) => Some(writer.path.next),
             Worker::Calling(caller) => Some(caller.next),

@@ -21,9 +21,8 @@ pub(super) struct Shared {
     pub(super) what: String,
     /// The resource; `None` for an address or a name.
     pub(super) resource: Option<ResourceId>,
-    /// The nodes that remain active only because of an unexpired SQL Server lease, each with its
-    /// exemption.
-    pub(super) by_lease: Vec<(NodeId, Reason)>,
+    /// The nodes that remain active only because of an unexpired SQL Server lease.
+    pub(super) by_lease: NodeSet,
 }
 
 impl Shared {
@@ -32,7 +31,7 @@ impl Shared {
             nodes,
             what,
             resource,
-            by_lease: Vec::new(),
+            by_lease: NodeSet::default(),
         }
     }
 }
@@ -40,7 +39,7 @@ impl Shared {
 /// One checker's overlaps.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Exclusive {
-    pub(super) grace: Grace,
+    grace: Grace,
     deadlines: Deadlines,
     exempt: Vec<Exempt>,
     /// The overlap behind each entry of `exempt`.
@@ -105,7 +104,7 @@ impl Exclusive {
         let late = shared
             .by_lease
             .iter()
-            .copied()
+            .map(|it| (it, Reason::Lease))
             .chain(lost)
             .chain(held.map(|it| (it, Reason::IoHeld)));
         let mut first = None;

@@ -4,17 +4,13 @@
 //! online elsewhere (reference section 16). The exemptions and findings are those of
 //! [`Exclusive`].
 
-use base::{NodeId, NodeSet};
-
 use super::exclusive::{Exclusive, Shared};
-use super::{Change, Checker, Exempt, Reason, Scene};
+use super::{Change, Checker, Exempt, Scene};
 
 /// Checks the invariant `one-primary-replica`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
     exclusive: Exclusive,
-    /// The nodes whose cluster service was hung until it ended.
-    ended_hung: NodeSet,
 }
 
 impl Checker for OnePrimaryReplica {
@@ -30,19 +26,6 @@ impl Checker for OnePrimaryReplica {
         if scene.plan.products.sql.is_empty() {
             return Ok(());
         }
-        if let Change::Ended { node, .. } = change {
-            self.ended_hung.remove(*node);
-            if self.exclusive.grace.paused(scene, *node).is_some() {
-                self.ended_hung.insert(*node);
-            }
-        }
-        let ended_hung = self.ended_hung;
-        let by_lease = |node: NodeId| match scene.plan.tolerates_leases {
-            true => Some((node, Reason::Lease)),
-            false => ended_hung
-                .contains(node)
-                .then_some((node, Reason::ServiceHung)),
-        };
         // Skip the check while the lab's model of SQL Server is outdated. The model is updated at
         // once, and that update is checked too.
         let products = scene.outside.products();
@@ -54,11 +37,7 @@ impl Checker for OnePrimaryReplica {
             let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
             let what = format!("{name} has primary replicas on {on} at once");
             Shared {
-                by_lease: group
-                    .primaries_by_lease()
-                    .iter()
-                    .filter_map(by_lease)
-                    .collect(),
+                by_lease: group.primaries_by_lease(),
                 ..Shared::new(nodes, what, Some(resource))
             }
         });

@@ -311,7 +311,7 @@ impl<'p> Player<'p> {
         let plan = self.target.plan();
         let clients = lab.workloads.iter();
         self.clients = clients
-            .filter_map(|it| Record::of(it, lab, plan, self.seed))
+            .filter_map(|it| Record::of(it, plan, self.seed))
             .collect();
     }
 

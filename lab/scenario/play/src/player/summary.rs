@@ -111,7 +111,7 @@ impl Played {
             .malfunction()
             .or_else(|| self.doubt(lab, &report.workloads))
             .or_else(|| self.unmeasured(lab, &report.failovers))
-            .or_else(|| report.settings.doubt(lab));
+            .or_else(|| report.settings.doubt());
         (report.verdict, report.why) = self.verdict_with(doubt);
         report.failure = match report.verdict {
             _ if !report.violations.is_empty() => Some(FailureKind::Safety),
@@ -265,7 +265,6 @@ impl Played {
             failovers,
             workloads: self.clients.iter().map(|it| it.seen_in(world)).collect(),
             crash_state: self.crash_state.clone(),
-            missed_hold: world.io_holds.was_missed,
             violations,
             log: RunLog::of(world),
             databases: match lab.report.keep_database {

@@ -61,11 +61,11 @@ impl Settings {
         }
     }
 
-    /// Returns why these settings make a run of this lab inconclusive, if they do.
-    pub(crate) fn doubt(&self, lab: &Lab) -> Option<String> {
+    /// Returns why these settings make a run inconclusive, if they do.
+    pub(crate) fn doubt(&self) -> Option<String> {
         let all = self.properties_without_effect.iter();
         let names: Vec<&str> = all.map(|it| it.property.as_str()).collect();
-        (lab.setting_notes.needs_effect && !names.is_empty()).then(|| {
+        (!names.is_empty()).then(|| {
             let names = names.join(", ");
             format!("the lab sets {names} without effect, so a real cluster may behave differently")
         })

@@ -55,7 +55,7 @@ pub struct AnomalySeen {
     pub at: Millis,
     /// The description for people.
     pub what: String,
-    /// Whether the anomaly fails the run; the lab file or its schema version may allow it.
+    /// Whether the anomaly fails the run; the lab file may allow it.
     pub fails: bool,
 }
 

@@ -23,7 +23,7 @@ impl Session {
         ) = action.operation()
         {
             self.mark_move(group);
-        } else if self.lab.checks_when_settled && crate::player::is_disruptive(action) {
+        } else if crate::player::is_disruptive(action) {
             self.mark.moved_from = self.owners();
         }
         let operations = match action {

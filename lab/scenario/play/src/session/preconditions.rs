@@ -18,7 +18,6 @@ impl Session {
         }
         for command in &commands {
             if let AdminCommand::EvictNode { node } = *command
-                && self.lab.needs_clearing
                 && self.is_configured(node)
             {
                 let is_reached = node == at

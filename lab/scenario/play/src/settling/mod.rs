@@ -74,19 +74,9 @@ pub(crate) struct Settling {
     decisions: Decisions,
     returns: Returns,
     formation: Formation,
-    /// From `lab: 5`: guests, databases and replicas have to be ready too, and nodes that no client
-    /// waits for do not count.
-    follows_clients: bool,
 }
 
 impl Settling {
-    pub(crate) fn new(follows_clients: bool) -> Self {
-        Self {
-            follows_clients,
-            ..Self::default()
-        }
-    }
-
     /// Returns when to ask again whether the cluster has reached `rest`; `None` if it has.
     pub(crate) fn until(&mut self, rest: Rest, world: &dyn Backend) -> Option<Timestamp> {
         if let Some(reaction) = self.reaction(world) {
@@ -107,33 +97,25 @@ impl Settling {
         let undetected = self.detection.until(world);
         // A reaction can leave a failure behind, such as a guest that is off under an online
         // resource.
-        let failed_by = if self.follows_clients {
-            self.active_until
-        } else {
-            disturbed_at
-        };
         let is_undetected = undetected.is_some()
             || world.outside.products().has_waiting_guest()
-            || detection::has_failure(world, failed_by);
+            || detection::has_failure(world, self.active_until);
         let timers = [
             undetected,
             self.detection.recurs_until(world),
             Some(self.active_until),
             self.joins_by(world),
-            self.follows_clients
-                .then(|| self.formation.until(world))
-                .flatten(),
+            self.formation.until(world),
             self.reconnects_by(world),
         ];
         let timer = timers.into_iter().flatten().filter(|it| *it > now).min();
         let is_pending = is_undetected
             || timer.is_some()
             || self.decisions.is_open(world)
-            || (self.follows_clients
-                && (world.outside.products().is_busy()
-                    || self.decisions.has_migration(now)
-                    || has_expiring_lease(world)))
-            || self.awaits_isolated_node(world)
+            || world.outside.products().is_busy()
+            || self.decisions.has_migration(now)
+            || has_expiring_lease(world)
+            || awaits_isolated_host(world)
             || is_busy(world);
 
         is_pending.then(|| Reaction {
@@ -146,7 +128,7 @@ impl Settling {
     /// Forgets a repair whose reaction has ended, so that the nodes that the next fault or action
     /// takes away are not awaited for it.
     pub(crate) fn before_disturbance(&mut self, world: &dyn Backend) {
-        if self.follows_clients && self.reaction(world).is_none() {
+        if self.reaction(world).is_none() {
             self.repaired_at = None;
         }
     }
@@ -155,25 +137,6 @@ impl Settling {
     pub(crate) fn note_repair(&mut self, world: &dyn Backend) {
         self.read_log(world);
         self.repair(world.now(), world);
-    }
-
-    /// Returns whether the cluster waits for an isolated node. From `lab: 5` that counts only if
-    /// the node still owns a virtual machine.
-    fn awaits_isolated_node(&self, world: &dyn Backend) -> bool {
-        let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
-        snapshots.filter(|it| is_active(it)).any(|member| {
-            let mut isolated = member
-                .standings
-                .iter()
-                .filter(|it| *it.1 == NodeStanding::Isolated);
-            isolated.any(|(node, _)| {
-                !self.follows_clients
-                    || member
-                        .groups
-                        .iter()
-                        .any(|(id, row)| row.owner == *node && world.plan.model.has_machine(*id))
-            })
-        })
     }
 
     fn read_log(&mut self, world: &dyn Backend) {
@@ -229,7 +192,7 @@ impl Settling {
     /// Returns the time by which the cluster has noticed a repaired interface; `None` if it counts
     /// all as up.
     fn reconnects_by(&self, world: &dyn Backend) -> Option<Timestamp> {
-        let repaired_at = self.repaired_at.filter(|_| self.follows_clients)?;
+        let repaired_at = self.repaired_at?;
         let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
         let mut states = snapshots.flat_map(|it| it.interfaces.values());
         let is_down =
@@ -244,7 +207,7 @@ impl Settling {
         let (machines, observer) = (world.machines.iter(), Observer::of(world));
         let absent = machines.filter(|it| {
             let is_member = world.snapshot(it.id).is_some_and(is_active);
-            let is_kept_out = self.follows_clients && observer.node(it.id).is_kept_out();
+            let is_kept_out = observer.node(it.id).is_kept_out();
             it.powered
                 && !it.frozen
                 && !it.evicted
@@ -261,6 +224,21 @@ impl Settling {
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
     snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
+}
+
+/// Returns whether the cluster waits for an isolated node that still owns a virtual machine.
+fn awaits_isolated_host(world: &dyn Backend) -> bool {
+    let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    snapshots.filter(|it| is_active(it)).any(|member| {
+        let mut isolated = member
+            .standings
+            .iter()
+            .filter(|it| *it.1 == NodeStanding::Isolated);
+        isolated.any(|(node, _)| {
+            let mut groups = member.groups.iter();
+            groups.any(|(id, row)| row.owner == *node && world.plan.model.has_machine(*id))
+        })
+    })
 }
 
 /// Returns whether a replica is primary only until its lease expires.

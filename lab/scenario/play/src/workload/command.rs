@@ -17,7 +17,7 @@ mod timeline;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Anomaly, WRITE_NUMBER, WorkloadCommands};
+use file::model::{WRITE_NUMBER, WorkloadCommands};
 use surroundings::net::Station;
 
 use super::Look;
@@ -430,11 +430,9 @@ impl CommandClient {
         }
     }
 
-    /// Returns whether missing values may still reappear: some are missing, and the lab file
-    /// distinguishes a stale read from a loss.
+    /// Returns whether values are missing that may still reappear, as after a stale read.
     fn may_come_back(&self) -> bool {
-        let mut rules = self.commands.forbidden.iter().chain(&self.commands.allowed);
-        rules.any(|it| *it == Anomaly::StaleRead) && self.history.missing().next().is_some()
+        self.history.missing().next().is_some()
     }
 }
 

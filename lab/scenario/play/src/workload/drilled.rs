@@ -58,6 +58,6 @@ impl Record {
     /// cover.
     pub(crate) fn note_crash_states(&mut self, count: usize, covered: Option<String>) {
         self.recorded.extend(covered);
-        self.stakes.crash_states += count;
+        self.crash_states += count;
     }
 }

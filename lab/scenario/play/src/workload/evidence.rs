@@ -47,7 +47,7 @@ pub(super) fn explained(
 pub(super) fn doubt(
     client: &CommandClient,
     failovers: &Failovers,
-    stakes: Stakes,
+    crash_states: usize,
     backend: &dyn Backend,
 ) -> Option<String> {
     let has_write = |time| client.acknowledged_within(time).next().is_some();
@@ -56,28 +56,16 @@ pub(super) fn doubt(
     }
     let mut roles = failovers.roles();
     let unused = roles.find_map(|role| unused_disk(client, failovers, role, backend));
-    unused.or_else(|| match stakes.crash_states {
-        0 => nothing_at_risk(client, failovers, stakes, backend),
+    unused.or_else(|| match crash_states {
+        0 => nothing_at_risk(client, failovers, backend),
         _ => None,
     })
-}
-
-/// The inputs, besides the run's faults, that decide whether a workload's writes were at risk.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Stakes {
-    /// How many crash states (disk contents after a simulated power loss) the workload's server has
-    /// recovered from.
-    pub(super) crash_states: usize,
-    /// Whether a server without a mounted disk must have failed at least once for the result to be
-    /// conclusive. Set for lab files of format version 4 (`lab: 4`) and later.
-    pub(super) needs_failure: bool,
 }
 
 /// Returns why no fault of the run could have lost a write that was not synced.
 fn nothing_at_risk(
     client: &CommandClient,
     failovers: &Failovers,
-    stakes: Stakes,
     backend: &dyn Backend,
 ) -> Option<String> {
     let (plan, applications) = (&backend.plan, backend.applications()?);
@@ -118,7 +106,7 @@ fn nothing_at_risk(
                 )),
             };
         }
-        (stakes.needs_failure && !has_failed).then_some("the server never failed")?
+        (!has_failed).then_some("the server never failed")?
     };
     Some(format!("{what}, {ADVICE}"))
 }

@@ -1,7 +1,5 @@
 //! The path of a modelled client's requests: DNS, the network, the address, the service behind it,
 //! and that service's disks and synchronous replicas.
-//!
-//! Before `lab: 5` a request meets no loss or delay, and a probe ends at the address.
 
 mod obstacle;
 
@@ -15,7 +13,7 @@ use surroundings::net::Station;
 use top::rcm::ResourceParameters;
 
 use super::resolver::Resolver;
-use super::route::{ByName, CONNECT_TIMEOUT, Route, Server, address_of, server_at};
+use super::route::{ByName, Route, Server, address_of, server_at};
 use super::{Look, replicated};
 use crate::backend::Backend;
 use crate::serving;
@@ -58,9 +56,7 @@ impl Path {
         let services = match workload.kind {
             WorkloadKind::SmbIo | WorkloadKind::SqlWrites => vec![target],
             _ if kind.is_machine() => vec![target],
-            WorkloadKind::Connect | WorkloadKind::ConnectByName if plan.has_whole_client_path => {
-                services_behind(target, plan)
-            }
+            WorkloadKind::Connect | WorkloadKind::ConnectByName => services_behind(target, plan),
             _ => Vec::new(),
         };
         Some(Self {
@@ -95,9 +91,6 @@ impl Path {
     pub(super) fn send(&mut self, backend: &dyn Backend) -> Option<(NodeId, Duration)> {
         let backoff = std::mem::take(&mut self.backoff);
         let (node, network) = self.server(backend)?;
-        if !backend.plan.has_whole_client_path {
-            return Some((node, Duration::ZERO));
-        }
         let delay = self.delay(backend, (node, network));
         if delay.is_none() && self.kind != WorkloadKind::Ping {
             self.backoff = (backoff * 2).clamp(RETRANSMIT_MIN, RETRANSMIT_MAX);
@@ -110,12 +103,9 @@ impl Path {
     pub(super) fn finish(&mut self, backend: &dyn Backend, took: Option<Duration>) -> Vec<Look> {
         let now = backend.now();
         self.next = now
-            + match &self.route {
-                _ if !self.backoff.is_zero() => self.backoff,
-                Route::Name(it) if it.is_waiting() && !backend.plan.has_whole_client_path => {
-                    CONNECT_TIMEOUT
-                }
-                _ => self.every.max(took.unwrap_or_default()),
+            + match self.backoff.is_zero() {
+                true => self.every.max(took.unwrap_or_default()),
+                false => self.backoff,
             };
         let silence = took
             .is_none_or(|it| it > self.every)
@@ -179,10 +169,10 @@ fn serves(services: &[ResourceId], backend: &dyn Backend, node: NodeId) -> bool 
 }
 
 fn route(workload: &Workload, station: Station, target: ResourceId, plan: &Plan) -> Option<Route> {
-    let (model, is_whole) = (&plan.model, plan.has_whole_client_path);
+    let model = &plan.model;
     let by_name = |name: &str, ttl| {
         let keeps_connection =
-            is_whole && matches!(workload.kind, WorkloadKind::SmbIo | WorkloadKind::SqlWrites);
+            matches!(workload.kind, WorkloadKind::SmbIo | WorkloadKind::SqlWrites);
         Route::Name(ByName::new(
             Resolver::new(station, name, ttl),
             workload.multi_subnet_failover,
@@ -216,7 +206,6 @@ fn route(workload: &Workload, station: Station, target: ResourceId, plan: &Plan)
                 .chain(role().map(|it| it.0));
             names
                 .find_map(of_name)
-                .filter(|_| is_whole)
                 .or(Some(Route::Addresses(addresses)))
         }
         _ if settings.kind().is_machine() => {

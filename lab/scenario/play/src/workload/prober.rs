@@ -1,7 +1,5 @@
 //! A client that only asks whether its target answers: `ping`, `connect` and `connect-by-name`.
 
-use base::Timestamp;
-
 use super::path::Path;
 use super::{Client, Look};
 use crate::backend::Backend;
@@ -12,18 +10,12 @@ pub(super) struct Prober {
     pub(super) path: Path,
     /// Present for an address, which a backend with virtual NICs probes with real packets.
     pub(super) of_address: Option<Client>,
-    /// Whether it probes after every change instead of at its interval, as before `lab: 5`.
-    pub(super) is_continuous: bool,
 }
 
 impl Prober {
-    pub(super) fn next(&self) -> Option<Timestamp> {
-        (!self.is_continuous).then_some(self.path.next)
-    }
-
     /// Makes the probe that is due, or collects the real ones.
     pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
-        if self.next().is_some_and(|it| backend.now() < it) {
+        if backend.now() < self.path.next {
             return Vec::new();
         }
         let real = self.of_address.as_ref().and_then(|it| backend.probes(it));
@@ -31,7 +23,7 @@ impl Prober {
         let modelled = self.path.finish(backend, took);
         real.map_or(modelled, |looks| {
             // The machine itself answers real probes, whatever becomes of the service.
-            let has_service = self.is_continuous || self.path.has_service(backend);
+            let has_service = self.path.has_service(backend);
             looks
                 .into_iter()
                 .map(|(at, is_answered)| (at, is_answered && has_service))

@@ -13,7 +13,7 @@ use crate::backend::Backend;
 use crate::serving;
 
 /// How long TCP tries an address that does not answer (reference section 13).
-pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(21);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(21);
 
 /// A node that a client has reached, with the network of the address if that is known.
 pub(super) type Server = (NodeId, Option<NetworkId>);
@@ -87,11 +87,6 @@ impl ByName {
 
     pub(super) fn is_connected(&self) -> bool {
         self.connected.is_some()
-    }
-
-    /// Returns whether it waits for an address that does not answer.
-    pub(super) fn is_waiting(&self) -> bool {
-        !self.untried.is_empty()
     }
 
     fn connect(&mut self, backend: &dyn Backend, client: Station) -> Option<Server> {

@@ -26,7 +26,6 @@ pub(super) struct Sql {
 impl Product for Sql {
     fn update(&mut self, turn: &mut Turn<'_>) {
         let servers = &turn.inputs.plan.products.sql;
-        self.starts.is_enabled = turn.inputs.plan.waits_for_sql_server;
         turn.servers.clone_from(&self.servers);
         self.health.retain(|id, _| servers.contains_key(id));
         self.groups.retain(|id, _| servers.contains_key(id));

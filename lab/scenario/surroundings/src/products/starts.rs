@@ -17,8 +17,6 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Starts {
-    /// Whether Online waits at all; otherwise it fails at once.
-    pub(super) is_enabled: bool,
     /// The times of the first and the latest attempt of each waiting Online.
     tries: BTreeMap<(ResourceId, NodeId), (Timestamp, Timestamp)>,
 }
@@ -34,7 +32,7 @@ impl Starts {
         let before = self.tries.remove(&at);
         let before = before.filter(|(_, latest)| now.since(*latest) <= RETRY_MAX);
         let first = before.map_or(now, |(first, _)| first);
-        let waits = self.is_enabled && is_stalled && now < first + CONNECT_TIMEOUT;
+        let waits = is_stalled && now < first + CONNECT_TIMEOUT;
         self.tries.extend(waits.then_some((at, (first, now))));
         waits
     }

@@ -53,11 +53,10 @@ impl ClusterView for Emulated<'_> {
     fn node(&self, node: NodeId) -> Observed<NodeView> {
         let observer = self.0.observer();
         let seen = observer.node(node);
-        // From `lab: 5` a peer without quorum does not make a node down.
-        let is_counted = self.0.lab().checks_when_settled
-            && authority(self.0.world())
-                .and_then(|it| it.view)
-                .is_some_and(|it| it.1.contains(node));
+        // A peer without quorum does not make a node down.
+        let is_counted = authority(self.0.world())
+            .and_then(|it| it.view)
+            .is_some_and(|it| it.1.contains(node));
         let disputed = observer
             .disputed(node)
             .filter(|it| *it != NodeState::Down || !is_counted);
@@ -143,10 +142,7 @@ impl ClusterView for Emulated<'_> {
     }
 
     fn migration_host(&self, group: GroupId) -> Option<NodeId> {
-        self.0
-            .lab()
-            .checks_when_settled
-            .then(|| serving::migrating(self.0.world(), group))?
+        serving::migrating(self.0.world(), group)
     }
 
     fn hung_owners(&self, group: GroupId) -> NodeSet {
