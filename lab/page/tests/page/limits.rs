@@ -7,7 +7,7 @@ use play::report::Verdict;
 
 fn run_request(scenario: &str) -> RunRequest {
     let lab = format!(
-        "lab: 2\nname: idle\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
+        "lab: 6\nname: idle\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
          nodes: {{ n1: {{ networks: [lan] }} }}\ncluster: {{ name: C, address: 10.1.0.100 }}\n\
          scenario:\n- expect: {{ cluster: quorate, within: 1m }}\n- {scenario}\n"
     );

@@ -108,8 +108,7 @@ fn json_holds_every_file_with_its_verdict() {
     assert_eq!(found["rule"], "unknown-key");
     assert_eq!(found["severity"], "error");
     assert_eq!(document["files"][3]["diagnostics"][0]["rule"], "unreadable");
-    let advice = |file: usize| document["files"][file]["advice"].to_string();
-    assert!(advice(0) == "[]" && advice(2).contains("`lab: 1`"));
+    assert_eq!(document["files"][0]["advice"].to_string(), "[]");
     assert_eq!(text(&output.stderr), "");
 }
 
@@ -202,7 +201,7 @@ fn lessons_and_answers_that_are_none_are_bad_usage() {
     }
 }
 
-const SHOWN: &str = "lab: 1
+const SHOWN: &str = "lab: 6
 name: shown
 about: Text with <markup> & signs
 networks: { lan: { subnet: 10.0.0.0/24 } }
@@ -473,7 +472,7 @@ fn a_new_lab_file_has_comments_and_overwrites_nothing() {
 #[test]
 fn a_file_wins_over_the_built_in_lab_of_its_name() {
     let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("sixteen-nodes"), "lab: 1\nnmae: x\n").unwrap();
+    std::fs::write(folder.path().join("sixteen-nodes"), "lab: 6\nnmae: x\n").unwrap();
     let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
     program
         .args(["run", "sixteen-nodes"])

@@ -150,7 +150,7 @@ fn what_windows_editors_save_is_read_or_refused_with_its_place() {
         // The text that a lab stores can be parsed again.
         assert!(check("x", lab.text.as_bytes()).lab.is_some());
     }
-    let mut half = utf16("lab: 1", u16::to_le_bytes);
+    let mut half = utf16("lab: 6", u16::to_le_bytes);
     half.pop();
     assert_eq!(broken(&half), Rule::Encoding);
     let mut surrogate = utf16("lab: 6\nname: ", u16::to_le_bytes);

@@ -4,6 +4,6 @@ mod corpus;
 mod drill;
 mod hostile;
 mod include;
+mod keys;
 mod limits;
 mod model;
-mod versions;
