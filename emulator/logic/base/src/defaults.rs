@@ -133,25 +133,6 @@ pub struct Defaults {
 }
 
 impl Defaults {
-    /// Returns these defaults with Microsoft's documented values in place of those captured on a
-    /// real 2022 cluster. The documentation was last updated for older releases. Lab files before
-    /// version 3 use the documented values.
-    #[must_use]
-    pub fn as_documented(self) -> Self {
-        let documented = Self::OLDEST;
-        Self {
-            hang_timeout: documented.hang_timeout,
-            cluster_log_size: documented.cluster_log_size,
-            block_cache_size: documented.block_cache_size,
-            route_history_length: documented.route_history_length,
-            auto_assign_node_site: documented.auto_assign_node_site,
-            restart_period: documented.restart_period,
-            retry_period_on_failure: documented.retry_period_on_failure,
-            regroup_stage_timeout: documented.regroup_stage_timeout,
-            ..self
-        }
-    }
-
     /// The defaults of the oldest release, to which the release table applies its changes.
     pub(crate) const OLDEST: Self = Self {
         same_subnet_delay: Duration::from_millis(1_200),

@@ -6,43 +6,22 @@ use base::restype::Hosted;
 
 use crate::Checked;
 use crate::model::{BackendKind, Lab, Software};
-use crate::resolve::version::SCHEMA_VERSION;
 
 impl Checked {
-    /// Returns the warnings for running the lab on `backend`, one line each: outdated defaults that
-    /// the lab relies on, settings that the backend ignores, and parts that it cannot run or
-    /// verify. Returns no lines for a file with errors.
+    /// Returns the warnings for running the lab on `backend`, one line each: settings that the
+    /// backend ignores, and parts that it cannot run or verify. A file with errors has none.
     #[must_use]
     pub fn advice(&self, backend: BackendKind) -> Vec<String> {
         let Some(lab) = &self.lab else {
             return Vec::new();
         };
         let lines = [
-            self.upgrade(backend),
             self.ignored(lab, backend),
             self.needs_commands(lab, backend),
             self.shared_bind(lab, backend),
             self.vbscript(lab),
         ];
         lines.into_iter().flatten().collect()
-    }
-
-    fn upgrade(&self, backend: BackendKind) -> Option<String> {
-        let (old, is_live) = (&self.old_defaults, backend != BackendKind::Sim);
-        let threshold = |(old, new)| format!("SameSubnetThreshold is {old}, not {new}");
-        let differences = [
-            old.threshold.map(threshold),
-            (is_live && old.shares_working_directory)
-                .then(|| "programs do not start in their node's directory".to_owned()),
-            (is_live && old.has_open_array).then(|| "arrays require no CHAP".to_owned()),
-        ];
-        let differences = joined(differences, "; ")?;
-        let file = self.source.name_at(old.span.start);
-        let position = self.source.position(old.span.start);
-        Some(format!(
-            "{file}:{position}: with `lab: 1`, {differences}; \
-             write `lab: {SCHEMA_VERSION}` for the current defaults"
-        ))
     }
 
     fn needs_commands(&self, lab: &Lab, backend: BackendKind) -> Option<String> {

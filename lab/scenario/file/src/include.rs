@@ -10,11 +10,11 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::diagnostic::{Diagnostic, Sink};
-use crate::resolve::version;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
 use crate::yaml::{self, HELD_VALUES_MAX, Key, Node, VALUES_MAX, Value};
-use crate::{FILE_BYTES_MAX, read};
+use crate::{FILE_BYTES_MAX, read, upgrade};
+pub(crate) use layers::over;
 
 /// The most files that a lab may include; a file included twice counts twice.
 const INCLUDED_MAX: usize = 64;
@@ -236,12 +236,9 @@ impl Includer<'_> {
             self.sink.error(Rule::WrongType, root.span, message);
             return None;
         };
-        let given = entries.iter().find(|(key, _)| key.text == "lab");
-        let mut known = version::VERSIONS;
-        if let Some((_, node)) = given
-            && !known.any(|it| node.is_text(&it.to_string()))
-        {
-            self.sink.report(version::unknown(node.span));
+        if let Some((_, node)) = entries.iter().find(|(key, _)| key.text == "lab") {
+            let version = node.text().and_then(|it| it.parse().ok());
+            upgrade::check_version(version, node.span, self.sink);
         }
         Some(())
     }

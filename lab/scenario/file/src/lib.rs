@@ -28,6 +28,7 @@ mod spelling;
 mod subject;
 mod syntax;
 mod template;
+mod upgrade;
 mod variables;
 pub mod words;
 mod write;
@@ -42,12 +43,12 @@ pub use nearest::nearest;
 pub use position::Position;
 pub use read::{FILE_BYTES_MAX, read};
 pub use resolve::is_domain_name;
-pub use resolve::version::{OldDefaults, SCHEMA_VERSION};
 pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, Spare, Transport, real_cluster};
 pub use syntax::{parse_duration, span_text};
 pub use template::{is_name, is_network_name, is_object_name};
+pub use upgrade::SCHEMA_VERSION;
 pub use variables::Overrides;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};
 
@@ -79,9 +80,6 @@ pub struct Checked {
     pub omitted: usize,
     /// The lab; `None` when there is an error.
     pub lab: Option<Lab>,
-    /// The outdated defaults that apply because the file has an old format version (its `lab:`
-    /// key). [`Self::advice`] reports them.
-    pub old_defaults: OldDefaults,
 }
 
 impl Checked {
@@ -179,7 +177,7 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
     if let Some(mut root) = whole {
         variables::override_defaults(&mut root, overrides, &mut sink);
         if !sink.has_errors() {
-            let mut checked = check_tree(source, &root, !overrides.is_empty());
+            let mut checked = check_tree(source, &mut root, !overrides.is_empty());
             variables::blame_overrides(&mut root, overrides, &mut checked.diagnostics);
             return checked;
         }
@@ -190,7 +188,6 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
         diagnostics,
         omitted,
         lab: None,
-        old_defaults: OldDefaults::default(),
     }
 }
 
@@ -204,7 +201,7 @@ fn parse(name: &str, bytes: &[u8]) -> (Source, Result<yaml::Node, Diagnostic>) {
     (source, root)
 }
 
-/// Parses the self-contained text of a lab, as in [`Lab::text`].
+/// Parses the self-contained text of a lab, as in [`Lab::text`], and upgrades it.
 ///
 /// # Errors
 /// The text is not valid YAML or uses `include`. The message is ready to print.
@@ -213,7 +210,7 @@ fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
     let root = root.map_err(|problem| words::show(source.clone(), vec![problem]))?;
     let mut sink = diagnostic::Sink::default();
     match include::merge_includes(&mut source, root, Home::Nowhere, &mut sink) {
-        Some(whole) => Ok((source, whole)),
+        Some(mut whole) => Ok((source, whole)),
         None => Err(words::show(source, sink.finish().0)),
     }
 }
@@ -235,46 +232,12 @@ pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked
     Ok(check_on_disk(&name, path, &bytes, overrides))
 }
 
-fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
-    let drops_zeros = resolve::version::drops_zeros(whole);
-    let checked = check_tree_with(source, whole, (is_changed, drops_zeros));
-    if checked.is_good() || !has_dropped_zeros(&checked) {
-        return checked;
-    }
-    // Old `lab:` versions drop leading zeros in name ranges such as `n[01-03]`. Keep the zeros if
-    // the file is valid only with them.
-    let with_zeros = check_tree_with(checked.source.clone(), whole, (is_changed, false));
-    if with_zeros.is_good() {
-        with_zeros
-    } else {
-        checked
-    }
-}
-
-fn has_dropped_zeros(checked: &Checked) -> bool {
-    let mut diagnostics = checked.diagnostics.iter();
-    diagnostics.any(|it| it.rule == Rule::BadRange && it.severity == Severity::Warning)
-}
-
-/// Returns whether a lab's name ranges, such as `n[01-03]`, lose their leading zeros. They do in
-/// old `lab:` versions, unless the lab is valid only with the zeros.
-fn loses_zeros(source: &Source, whole: &yaml::Node) -> bool {
-    if !resolve::version::drops_zeros(whole) {
-        return false;
-    }
-    let checked = || check_tree(source.clone(), whole, false);
-    let needs_them = |it: Checked| it.is_good() && !has_dropped_zeros(&it);
-    !(source.text().contains("[0") && needs_them(checked()))
-}
-
 /// Decodes the merged tree of a lab. Every caller that resolves a lab uses this function, so all of
 /// them accept the same spellings.
-fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> Option<LabFile> {
+fn decode(whole: &yaml::Node, decoder: &mut Decoder<'_>) -> Option<LabFile> {
     decoder.is_lab = true;
     decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
     let mut root = variables::fill(whole, decoder);
-    decoder.drops_zeros = drops_zeros;
-    decoder.validates_settings = resolve::version::validates_settings(&root);
     spelling::use_keys(&mut root, spelling::Reader::of(decoder));
     spelling::declare_witnesses(&mut root, decoder);
     spelling::declare_agent(&mut root);
@@ -286,17 +249,10 @@ fn decode(whole: &yaml::Node, drops_zeros: bool, decoder: &mut Decoder<'_>) -> O
     Some(file)
 }
 
-fn check_tree_with(
-    source: Source,
-    whole: &yaml::Node,
-    (is_changed, drops_zeros): (bool, bool),
-) -> Checked {
+fn check_tree(source: Source, whole: &mut yaml::Node, is_changed: bool) -> Checked {
     let mut decoder = Decoder::new(&source);
-    let file = decode(whole, drops_zeros, &mut decoder);
-    let mut old_defaults = OldDefaults::default();
-    let lab = file.map(|file| {
+    let lab = decode(whole, &mut decoder).map(|file| {
         let mut lab = resolve::resolve(&file, &mut decoder);
-        old_defaults = resolve::version::old_defaults(&file, &lab);
         lab.included = source.included();
         lab.text = match lab.included.as_slice() {
             [] if !is_changed => source.text().to_owned(),
@@ -311,6 +267,5 @@ fn check_tree_with(
         diagnostics,
         omitted,
         lab: lab.filter(|_| good),
-        old_defaults,
     }
 }

@@ -9,10 +9,10 @@ use std::time::Duration;
 use base::{GroupState, NodeState};
 
 use crate::model::{
-    Action, Backends, Claim, CrashStates, DrillCommand, DrillStep, Ending, Expectation,
-    ExpectationClock, Fault, FaultKind, Group, GroupClaim, Lab, Leftover, LunFault, LunRef,
-    NodeClaim, NodeFault, Operation, Partition, ResourceFault, ResourceKind, Round, Selector,
-    Sides, Step, StepKind, Timing,
+    Action, Backends, Claim, ClockStart, CrashStates, DrillCommand, DrillStep, Ending, Expectation,
+    Fault, FaultKind, Group, GroupClaim, Lab, LunFault, LunRef, Mode, NodeClaim, NodeFault,
+    Operation, Partition, ResourceFault, ResourceKind, Round, Selector, Sides, Step, StepKind,
+    Timing,
 };
 use crate::position::Position;
 use crate::span_text;
@@ -177,8 +177,7 @@ impl<'a> Rounds<'a> {
         let mut parts = Vec::from_iter(round.pop_if(|it| matches!(it.kind, StepKind::Do(..))));
         for mut part in self.recovery(roles) {
             if let StepKind::Expect(all) = &mut part.kind {
-                all.iter_mut()
-                    .for_each(|it| it.clock = ExpectationClock::OF_STEP);
+                all.iter_mut().for_each(|it| it.clock = ClockStart::Step);
             }
             parts.push(part);
         }
@@ -401,6 +400,7 @@ impl<'a> Rounds<'a> {
             kind,
             heal_after,
             may_miss: false,
+            waits: true,
         };
         let text = format!("fault: {{ {keys}{} }}", lasts.unwrap_or_default());
         self.step(text, StepKind::Fault(fault))
@@ -415,7 +415,7 @@ impl<'a> Rounds<'a> {
                 within: Some(self.within),
                 held_for,
                 // A recovery ends the round's faults, so a drill need not wait beyond it.
-                mode: self.lab.expectation_rules.mode_if(Leftover::InRecovery),
+                mode: Mode::Recovery,
                 ..Timing::default()
             },
             clock: Default::default(),

@@ -155,7 +155,6 @@ impl Settings {
             diagnostics,
             omitted,
             lab: None,
-            old_defaults: crate::OldDefaults::default(),
         };
         (!checked.diagnostics.is_empty()).then(|| render::render(&checked, colour))
     }

@@ -31,7 +31,6 @@ pub(crate) fn check<S: Decode, T>(
         diagnostics,
         omitted,
         lab: None,
-        old_defaults: crate::OldDefaults::default(),
     };
     (checked, resolved.filter(|_| is_good))
 }

@@ -33,8 +33,8 @@ pub(crate) fn expand<'n>(
     objects: bool,
     decoder: &mut Decoder<'_>,
 ) -> Vec<(String, Cow<'n, Node>)> {
-    let text = as_version_reads(&key.text, key.span, decoder);
-    let range = match parse_range(&text) {
+    note_zeros(&key.text, key.span, decoder);
+    let range = match parse_range(&key.text) {
         Ok(Some(range)) => range,
         Ok(None) => {
             check_name(&key.text, key.span, objects, decoder);
@@ -61,20 +61,11 @@ pub(crate) fn expand<'n>(
         .collect()
 }
 
-/// Returns a name or name range as the file's schema version (the key `lab:`) reads it. Versions
-/// before 3 drop the leading zeros of a range, which is reported as a warning.
-pub(crate) fn as_version_reads<'t>(
-    word: &'t str,
-    span: Span,
-    decoder: &mut Decoder<'_>,
-) -> Cow<'t, str> {
-    let Some(plain) = without_zeros(word).filter(|_| decoder.drops_zeros) else {
-        return Cow::Borrowed(word);
-    };
-    let message = format!("`{word}` is read as `{plain}`, without leading zeros");
-    let warning = Diagnostic::warning(Rule::BadRange, span, message);
-    decoder.sink.report(warning.hint("`lab: 3` keeps them"));
-    Cow::Owned(plain)
+/// Notes a word that is a range with leading zeros.
+pub(crate) fn note_zeros(word: &str, span: Span, decoder: &mut Decoder<'_>) {
+    if without_zeros(word).is_some() {
+        decoder.padded_ranges.push(span);
+    }
 }
 
 /// Returns a range without its leading zeros; `None` if it has none.

@@ -48,12 +48,6 @@ pub struct Context {
     root: Node,
     /// The resolved lab; `None` if the file is not a lab, in which case every method fails.
     lab: Option<Resolved>,
-    /// Whether the file's `lab:` version drops leading zeros in name ranges; see
-    /// [`Decoder::drops_zeros`].
-    drops_zeros: bool,
-    /// Whether the file's `lab:` version requires valid settings; see
-    /// [`Decoder::validates_settings`].
-    validates_settings: bool,
     /// The names of the resource types that the file registers.
     resource_types: Vec<String>,
 }
@@ -67,13 +61,10 @@ impl Context {
         let (source, root) = crate::parse_whole(lab)?;
         // Problems of the file itself were reported when it was checked.
         let mut ignored = Decoder::new(&source);
-        let drops_zeros = crate::loses_zeros(&source, &root);
-        let file = crate::decode(&root, drops_zeros, &mut ignored);
+        let file = crate::decode(&root, &mut ignored);
         Ok(Self {
             lab: file.map(|file| Resolved::of(&file, &mut ignored)),
             root,
-            drops_zeros,
-            validates_settings: ignored.validates_settings,
             resource_types: ignored.resource_types,
         })
     }
@@ -134,8 +125,6 @@ impl Context {
         let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
         let mut decoder = Decoder::new(&source);
         decoder.resource_types.clone_from(&self.resource_types);
-        decoder.drops_zeros = self.drops_zeros;
-        decoder.validates_settings = self.validates_settings;
         let mut root = variables::fill_aside(&self.root, root, &mut decoder);
         S::respell(&mut root);
         spelling::use_keys_in_steps(&mut root, &mut spelling::Reader::of(&mut decoder));
@@ -201,7 +190,6 @@ pub(crate) fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
         diagnostics,
         omitted: 0,
         lab: None,
-        old_defaults: crate::OldDefaults::default(),
     };
     render::render(&checked, false)
 }
@@ -232,7 +220,7 @@ mod tests {
     #[test]
     fn an_empty_fault_is_called_so() {
         assert_eq!(words(" ").unwrap_err(), "the fault is empty");
-        let lab = Context::of("lab: 1").unwrap();
+        let lab = Context::of("lab: 6").unwrap();
         assert_eq!(lab.fault(&[], "").unwrap_err(), "the fault is empty");
     }
 

@@ -47,22 +47,6 @@ impl Stored for Property {
     }
 }
 
-/// Stores the documented default ([`base::Defaults::as_documented`]) of each unset cluster property
-/// whose default in the newest release differs from the documented one. The properties then keep
-/// these values through an upgrade to 2022.
-pub fn keep_documented_defaults(hive: &mut Hive, generation: Generation) {
-    let captured = Generation::NEWEST.defaults();
-    let documented = captured.clone().as_documented();
-    for property in Object::Cluster.properties(generation) {
-        if let Unset::Of(of) = property.unset
-            && of(&documented) != of(&captured)
-            && hive.value("", property.name).is_none()
-        {
-            hive.set("", property.name, Value::Dword(of(&documented)));
-        }
-    }
-}
-
 impl Object {
     /// Returns whether a common property is only stored, without any effect on the cluster.
     #[must_use]

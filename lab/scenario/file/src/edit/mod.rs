@@ -4,20 +4,19 @@
 //! is.
 
 mod scenario;
-mod text;
+pub(crate) mod text;
 
 use std::borrow::Cow;
 
 pub use scenario::{lasting_expectations, with_first_step, without_scenario};
 
 use crate::diagnostic::Sink;
-use crate::resolve::version::validates_settings;
 use crate::source::{Source, Span};
 use crate::syntax::{Decode, LabFile};
 use crate::yaml::{self, Key, Node, Value};
 use crate::{spelling, template};
 
-/// A lab file that is being changed.
+/// A lab file that is being changed. One of an earlier release is upgraded first.
 ///
 /// A path is the keys from the top down. A name in it is also found inside a range such as
 /// `n[1-4]`, which is split when that name is changed.
@@ -40,16 +39,12 @@ impl Document {
         let (mut plain, mut sink) = (document.root.clone(), Sink::default());
         let reader = spelling::Reader {
             sink: &mut sink,
-            takes_none: validates_settings(&plain),
             keeps_variables: true,
         };
         LabFile::respell(&mut plain);
         spelling::use_keys(&mut plain, reader);
         if !sink.has_errors() {
             document.root = plain;
-        }
-        if crate::loses_zeros(&document.source, &document.original) {
-            drop_zeros(&mut document.root);
         }
         Ok(document)
     }
@@ -155,19 +150,6 @@ pub fn quote(text: &str) -> String {
     match is_name && text.chars().all(is_plain) {
         true => text.to_owned(),
         false => crate::write::quoted(text),
-    }
-}
-
-/// Strips leading zeros from the name ranges in keys, such as `n[01-03]`. Old versions of the file
-/// format (the `lab:` key) ignore those zeros.
-fn drop_zeros(node: &mut Node) {
-    if let Value::Map(entries) = &mut node.value {
-        for (key, child) in entries {
-            if let Some(text) = template::without_zeros(&key.text) {
-                key.text = text;
-            }
-            drop_zeros(child);
-        }
     }
 }
 

@@ -104,22 +104,22 @@ mod tests {
 
     #[test]
     fn all_but_the_scenario_stays() {
-        let file = "lab: 1 # old\nscenario:\n- run: 1s\n# about the end\n- run: 2s\nreport: {}\n";
+        let file = "lab: 6 # old\nscenario:\n- run: 1s\n# about the end\n- run: 2s\nreport: {}\n";
         assert_eq!(
             without_scenario(file).unwrap(),
-            "lab: 1 # old\nreport: {}\n"
+            "lab: 6 # old\nreport: {}\n"
         );
     }
 
     #[test]
     fn the_scenario_is_found_in_any_layout() {
         for file in [
-            "{ lab: 1, scenario: [run: 1s, run: 2s] }",
-            "  lab: 1\n  \"scenario\": [run: 1s, run: 2s]\n",
-            "lab: 1\n+scenario: [run: 1s, run: 2s]\n...\n",
+            "{ lab: 6, scenario: [run: 1s, run: 2s] }",
+            "  lab: 6\n  \"scenario\": [run: 1s, run: 2s]\n",
+            "lab: 6\n+scenario: [run: 1s, run: 2s]\n...\n",
         ] {
-            assert_eq!(without_scenario(file).unwrap(), "lab: 1\n", "{file}");
-            let first = "lab: 1\nscenario:\n  -\n    run: 1s\n";
+            assert_eq!(without_scenario(file).unwrap(), "lab: 6\n", "{file}");
+            let first = "lab: 6\nscenario:\n  -\n    run: 1s\n";
             assert_eq!(with_first_step(file).unwrap(), first, "{file}");
         }
     }

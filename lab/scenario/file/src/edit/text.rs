@@ -11,7 +11,7 @@ use crate::yaml::{self, Key, Node, Value};
 const COLUMNS: usize = 100;
 
 /// A byte range of the old text, and its replacement.
-type Replacement = (Range<usize>, String);
+pub(crate) type Replacement = (Range<usize>, String);
 
 /// Returns the text for `new`. If replacing single entries yields a different tree, as it can with
 /// aliases, the whole file is rewritten and loses its comments.
@@ -26,7 +26,8 @@ pub(super) fn rewritten(text: &str, old: &Node, new: &Node) -> String {
         .unwrap_or_else(|| block(new, 0) + "\n")
 }
 
-fn replaced(text: &str, mut replacements: Vec<Replacement>) -> Option<String> {
+/// Applies replacements; `None` if they overlap.
+pub(crate) fn replaced(text: &str, mut replacements: Vec<Replacement>) -> Option<String> {
     replacements.sort_by_key(|(range, _)| (range.start, range.end));
     let (mut result, mut done) = (String::new(), 0);
     for (range, new) in replacements {

@@ -34,7 +34,7 @@ pub(super) fn file_over(mut lower: Node, upper: Node) -> Node {
 }
 
 /// Merges two nodes; `upper` wins conflicts. The parser bounds the recursion depth.
-fn over(lower: Node, upper: Node) -> Node {
+pub(crate) fn over(lower: Node, upper: Node) -> Node {
     let span = upper.span;
     let value = match (lower.value, upper.value) {
         (Value::Map(lower), Value::Map(upper)) => Value::Map(merged(lower, upper)),

@@ -76,6 +76,14 @@ pub enum Action {
 }
 
 impl Action {
+    /// Returns whether the cluster carries it out, so that it can be refused, fail or take time.
+    pub(crate) fn has_ending(&self) -> bool {
+        !matches!(
+            self,
+            Self::Heal | Self::Exec { .. } | Self::Replication { .. }
+        )
+    }
+
     /// Returns the action's operation of the administration API, if it has one.
     #[must_use]
     pub fn operation(&self) -> Option<&Operation> {

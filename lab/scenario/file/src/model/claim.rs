@@ -24,27 +24,9 @@ pub struct Expectation {
     /// The time limits within which it must hold.
     pub timing: Timing,
     /// When its times begin to count.
-    pub clock: ExpectationClock,
+    pub clock: ClockStart,
     /// The statement to check.
     pub claim: Claim,
-}
-
-/// The clock of an expectation's `within`, `for`, `always` and `once`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ExpectationClock {
-    /// When it starts.
-    pub start: ClockStart,
-    /// The file's version counts from [`ClockStart::Check`] instead. An expectation that passes
-    /// only for that reason gets a warning.
-    pub is_advisory: bool,
-}
-
-impl ExpectationClock {
-    /// The clock that starts with the expectation's step, in every version.
-    pub(crate) const OF_STEP: Self = Self {
-        start: ClockStart::Step,
-        is_advisory: false,
-    };
 }
 
 /// The moment at which the clock of an expectation starts.
@@ -72,20 +54,8 @@ pub struct Timing {
     pub held_for: Option<Duration>,
     /// How the claim relates to the time at which the cluster has settled.
     pub mode: Mode,
-    /// What it means if heavy packet loss keeps the cluster from settling.
-    pub heavy_loss: HeavyLoss,
-}
-
-/// The effect on an expectation of packet loss that may remove a node at any time.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum HeavyLoss {
-    /// None, as for an expectation that says how long to watch.
-    #[default]
-    Ignored,
-    /// A pass that rests on a settled cluster gets a warning.
-    Warns,
-    /// A result that rests on a settled cluster is inconclusive.
-    Inconclusive,
+    /// Whether heavy packet loss, which keeps the cluster from settling, leaves it undecided.
+    pub needs_calm: bool,
 }
 
 impl Timing {
@@ -109,38 +79,11 @@ pub enum Mode {
     /// The claim counts as soon as it holds. Without `within` it must hold now.
     #[default]
     Immediate,
-    /// Like `Settled` if the claim may be left over from before a fault, or else like `Immediate`.
-    /// This is the meaning of `within` in `lab: 4`.
-    SettledIf(Leftover),
-    /// Like `SettledIf`, but the next step begins before the cluster has settled. This is the
-    /// meaning of `within` before `lab: 4`.
-    ConfirmedIf(Leftover),
-}
-
-impl Mode {
-    /// Returns when a claim that holds counts only once the cluster has settled, if that depends
-    /// on its first checks.
-    #[must_use]
-    pub fn leftover(self) -> Option<Leftover> {
-        match self {
-            Self::SettledIf(when) | Self::ConfirmedIf(when) => Some(when),
-            _ => None,
-        }
-    }
-}
-
-/// When a claim that holds may be left over from before the latest fault or repair.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Leftover {
-    /// It holds at its first check.
-    HeldAtFirst,
-    /// It holds at its first check, or comes true while a fault is undetected.
-    HeldAtFirstOrUndetected,
-    /// It holds at its first check after a repair.
-    HeldAtFirstAfterRepair,
-    /// As [`Self::HeldAtFirstOrUndetected`], but after `within` only while a fault is undetected.
-    /// Rounds have no failover limit, so a server that cannot start never lets the cluster settle.
-    InRecovery,
+    /// The recovery after a round of a drill or swarm. Like `Settled` if the claim holds at its
+    /// first check or while a fault is undetected, and else like `Immediate`. After `within` it
+    /// waits only for an undetected fault: rounds have no failover limit, so a server that cannot
+    /// start never lets the cluster settle.
+    Recovery,
 }
 
 /// A statement about the lab that an expectation checks.

@@ -35,14 +35,6 @@ pub struct Cluster {
     pub addresses: Vec<Ipv4Addr>,
     /// The Windows Server release whose documented defaults and behaviours apply.
     pub generation: Generation,
-    /// Whether releases from 2022 on use the defaults in Microsoft's documentation instead of those
-    /// observed on real clusters.
-    pub has_documented_defaults: bool,
-    /// Whether SQL Server's Online call waits for a stalled server instead of failing at once.
-    pub waits_for_sql_server: bool,
-    /// Whether an availability group may have two primary replicas while the old primary's lease
-    /// has not expired. If so, the report mentions the overlap, but no invariant is violated.
-    pub tolerates_leases: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
     /// The witness.
@@ -68,21 +60,6 @@ pub struct Cluster {
     pub resource_types: Vec<RegisteredType>,
     /// The groups, in file order.
     pub groups: Vec<Group>,
-}
-
-impl Cluster {
-    /// Returns the default settings of the cluster's Windows Server release: the documented ones if
-    /// [`Self::has_documented_defaults`] is set, otherwise the observed ones. The version of the
-    /// file format (the `lab:` key) determines that flag.
-    #[must_use]
-    pub fn defaults(&self) -> base::Defaults {
-        let defaults = self.generation.defaults();
-        if self.has_documented_defaults {
-            defaults.as_documented()
-        } else {
-            defaults
-        }
-    }
 }
 
 /// The services in which the cluster's name and its network names are registered
@@ -133,18 +110,6 @@ pub struct Heartbeat {
     pub cross_subnet: HeartbeatPath,
     /// Different sites (`CrossSiteDelay`, `CrossSiteThreshold`, 2016 and later).
     pub cross_site: HeartbeatPath,
-    /// Overrides the release's default for `same_subnet.missed`. It is a separate field because
-    /// only values that the file sets explicitly are applied to a real cluster.
-    pub default_missed: Option<u32>,
-}
-
-impl Heartbeat {
-    /// Returns `SameSubnetThreshold`, or `None` if the default of the Windows Server release
-    /// applies.
-    #[must_use]
-    pub fn same_subnet_threshold(&self) -> Option<u32> {
-        self.same_subnet.missed.or(self.default_missed)
-    }
 }
 
 /// The settings for node isolation and quarantine. An absent setting has the default of the Windows

@@ -20,6 +20,8 @@ pub struct Fault {
     pub heal_after: Option<Duration>,
     /// Whether the step passes also if the fault hits nothing (`try: true`).
     pub may_miss: bool,
+    /// Whether its step waits until the cluster services that it asks to stop have ended.
+    pub waits: bool,
     /// Whether the latency of the `command` workloads' writes is added to `heal_after`. A drill
     /// sets it for disk faults, which could otherwise fall between two writes of a slow client.
     pub outlasts_write: bool,

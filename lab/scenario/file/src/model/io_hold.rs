@@ -37,6 +37,4 @@ pub struct IoHold {
     pub link_down: Duration,
     /// The timer that runs when a disk answers nothing.
     pub without_answer: HoldTimer,
-    /// False if Windows would hold I/O, but the lab does not because of its file's version.
-    pub applies: bool,
 }

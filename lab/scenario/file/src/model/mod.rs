@@ -33,13 +33,11 @@ mod ticket;
 mod times;
 mod workload;
 
-pub use crate::resolve::mode::ExpectationRules;
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use admin::PendingUpdate;
 pub use claim::{
-    Bounds, Claim, ClockStart, ClusterState, EXEC_TIMEOUT, Expectation, ExpectationClock,
-    GroupClaim, HeavyLoss, Leftover, Mode, NodeChange, NodeClaim, ResourceClaim, Timing,
-    VolumeKeyword, WitnessState,
+    Bounds, Claim, ClockStart, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, Mode,
+    NodeChange, NodeClaim, ResourceClaim, Timing, VolumeKeyword, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -134,43 +132,16 @@ pub struct Lab {
     pub invariants: Invariants,
     /// Background clients, in file order.
     pub workloads: Vec<Workload>,
-    /// From `lab: 3`: a workload's outage limits and `verify` rules pass only on a complete
-    /// measurement. An outage that is still in progress when its limit is checked is measured until
-    /// it ends.
-    pub needs_measurements: bool,
     /// The steps, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
     /// Its exercise in repair.
     pub ticket: Option<Ticket>,
     /// The effect on the verdict of an expectation that the backend cannot check.
     pub skipped: Skipped,
-    /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.
-    pub waits_for_steps: bool,
-    /// From `lab: 3`: no step begins after one has failed.
+    /// Whether no step begins after one has failed; false for rehearsals and tasks.
     pub stops_at_failure: bool,
-    /// The rules by which its expectations were resolved, for those that are added later.
-    pub expectation_rules: ExpectationRules,
-    /// From `lab: 4`: a power loss really loses data that a program has not synced. Also, a
-    /// workload with `verify` is inconclusive unless its server failed at least once; this holds
-    /// even if the server uses no mounted disk.
-    pub checks_durability: bool,
-    /// From `lab: 5`: expectations default to [`Mode::Settled`], and a run goes on until timed
-    /// faults have healed and the cluster has settled.
-    pub checks_when_settled: bool,
-    /// Whether a run goes on after its last step until timed faults have healed; from `lab: 5`.
+    /// Whether a run goes on after its last step until timed faults have healed; false for tasks.
     pub awaits_timed_faults: bool,
-    /// From `lab: 5`: clients meet DNS, loss, delay and the service behind an address, and a
-    /// guest needs its network.
-    pub has_whole_client_path: bool,
-    /// From `lab: 5`: a node that was evicted while it was down must be cleared before it is added.
-    pub needs_clearing: bool,
-    /// From `lab: 5`: containers have virtual NICs, their image's command and its WORKDIR, and a
-    /// node's own disk loses what was not synced.
-    pub has_whole_machines: bool,
-    /// From `lab: 6`: `up` keeps the lab's data until `down`, and recognises the lab.
-    pub is_kept: bool,
-    /// From `lab: 6`: a lab is not ready if the command of a server's image has failed.
-    pub needs_image_commands: bool,
     /// The state of the cluster at the first step.
     pub start: Start,
     /// The start times that the simulator assumes.

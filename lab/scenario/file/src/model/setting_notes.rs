@@ -11,9 +11,6 @@ pub struct SettingNotes {
     pub short_timers: BTreeSet<SettingNote>,
     /// The properties that are set and have no effect, in file order.
     pub without_effect: BTreeSet<SettingNote>,
-    /// Whether setting a property that has no effect makes the run inconclusive. True from version
-    /// 4 of the lab file format (`lab: 4`).
-    pub needs_effect: bool,
 }
 
 /// One setting in which a lab differs from a real cluster.

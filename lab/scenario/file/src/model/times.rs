@@ -28,7 +28,7 @@ pub struct AssumedTimes {
 }
 
 impl AssumedTimes {
-    /// The defaults from `lab: 6`. All are our assumptions; they depend on hardware and load.
+    /// The defaults. All are our assumptions; they depend on hardware and load.
     pub const TYPICAL: Self = Self {
         boot: Duration::from_secs(90),
         service_start: Duration::from_secs(2),

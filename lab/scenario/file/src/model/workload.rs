@@ -54,8 +54,8 @@ pub struct WorkloadCommands {
     pub settle: Duration,
     /// The anomalies that fail the run.
     pub forbidden: Vec<Anomaly>,
-    /// The anomalies that the lab file allows. Before version 4 of the file format (`lab: 4`), an
-    /// anomaly that the file does not mention is in neither this list nor `forbidden`.
+    /// The anomalies that the lab file allows. An unwritten value that is in neither list makes the
+    /// run inconclusive.
     pub allowed: Vec<Anomaly>,
 }
 

@@ -26,7 +26,7 @@ pub(super) fn action(
 ) -> Option<(Action, Ending)> {
     if spec.act.get("do").is_some() {
         let action = Actions::read(&spec.act, selecting, decoder)?;
-        let ending = ending::resolve(spec, &action, selecting.lab, decoder)?;
+        let ending = ending::resolve(spec, &action, decoder)?;
         return Some((action, ending));
     }
     let stray = spec.act.entries.first().map(|(_, it)| it.span);

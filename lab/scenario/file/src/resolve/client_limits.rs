@@ -1,14 +1,14 @@
 //! Moves a limit on a client's outages to the end of the step whose outages it covers.
 
-use crate::model::{Backends, Claim, Expectation, ExpectationClock, Step, StepKind};
+use crate::model::{Backends, Claim, ClockStart, Expectation, Step, StepKind};
 
 /// Returns whether an expectation limits the outages of a client, other than for the whole run.
-pub(super) fn is_limit(expectation: &Expectation) -> bool {
+fn is_limit(expectation: &Expectation) -> bool {
     matches!(expectation.claim, Claim::Workload { .. }) && !expectation.timing.always
 }
 
 /// Removes and returns the limits among these steps, but not those of nested steps.
-pub(super) fn take(steps: &mut [Step]) -> Vec<Expectation> {
+fn take(steps: &mut [Step]) -> Vec<Expectation> {
     let mut limits = Vec::new();
     for step in steps.iter_mut().filter(|it| it.backends == Backends::All) {
         if let StepKind::Expect(all) = &mut step.kind {
@@ -28,9 +28,7 @@ pub(super) fn move_to_end(parts: &mut Vec<Step>) {
     if let StepKind::Parallel(branches) = &mut last.kind {
         limits.extend(take(branches));
     }
-    limits
-        .iter_mut()
-        .for_each(|it| it.clock = ExpectationClock::OF_STEP);
+    limits.iter_mut().for_each(|it| it.clock = ClockStart::Step);
     if let Some(first) = limits.first() {
         parts.push(Step {
             name: None,

@@ -6,7 +6,7 @@ use base::{Generation, QuorumModel};
 
 use super::addresses::{self, AddressBook};
 use super::machines::check_netbios;
-use super::{Names, Scope, group, name_list, quorum, resiliency, times, version};
+use super::{Names, Scope, group, name_list, quorum, resiliency, times};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     AccessPoint, Cluster, DiskArbitration, EndpointKind, Heartbeat, HeartbeatPath, Lab, LunFormat,
@@ -41,9 +41,6 @@ pub(crate) fn empty() -> Cluster {
         disk_arbitration: DiskArbitration::default(),
         resiliency: Resiliency::default(),
         protection: None,
-        has_documented_defaults: false,
-        waits_for_sql_server: true,
-        tolerates_leases: true,
         service_restart: None,
         enforced_anti_affinity: false,
         resource_types: Vec::new(),
@@ -67,13 +64,6 @@ pub(crate) fn resolve(
     lab.cluster.witness = witness(spec, lab, scope, decoder);
     quorum::resolve(spec, lab, decoder);
     lab.cluster.heartbeat = heartbeat(spec, lab, decoder);
-    let defaults = version::defaults(file);
-    let threshold = defaults.same_subnet_threshold(lab.cluster.generation);
-    lab.cluster.heartbeat.default_missed = threshold;
-    lab.cluster.has_documented_defaults = defaults.has_documented_defaults;
-    lab.cluster.waits_for_sql_server = defaults.waits_for_sql_server;
-    lab.cluster.tolerates_leases = defaults.tolerates_leases;
-    lab.cluster.regroup.waits_for_lost_owner = defaults.waits_for_lost_owner;
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);
@@ -450,7 +440,6 @@ fn heartbeat(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Heartb
         same_subnet: path(&given.same_subnet),
         cross_subnet: path(&given.cross_subnet),
         cross_site: path(&given.cross_site),
-        default_missed: None,
     }
 }
 

@@ -20,7 +20,6 @@ const SETTLE: Duration = Duration::from_secs(30);
 pub(super) fn of_workload(
     spec: &WorkloadSpec,
     kind: WorkloadKind,
-    checks_durability: bool,
     decoder: &mut Decoder<'_>,
 ) -> Option<WorkloadCommands> {
     if kind != WorkloadKind::Command {
@@ -30,19 +29,17 @@ pub(super) fn of_workload(
     check_read(spec, decoder);
     let allowed = spec.allow.iter().flat_map(|list| &list.items);
     let allowed: Vec<Anomaly> = allowed.map(|it| it.value).collect();
-    let mut forbidden = vec![Anomaly::DamagedRecord];
+    let mut forbidden = vec![
+        Anomaly::DamagedRecord,
+        Anomaly::StaleRead,
+        Anomaly::UnwrittenValue,
+        Anomaly::Duplicate,
+    ];
     let is_register = items(&spec.verify).any(|it| it.value == Verify::Register);
     if let Some(stale) = items(&spec.allow).find(|it| is_register && it.value == Anomaly::StaleRead)
     {
         let message = "a register cannot allow stale reads: they look the same as lost writes";
         decoder.sink.error(Rule::BadValue, stale.span, message);
-    }
-    if checks_durability || is_register {
-        forbidden.extend([
-            Anomaly::StaleRead,
-            Anomaly::UnwrittenValue,
-            Anomaly::Duplicate,
-        ]);
     }
     forbidden.retain(|it| !allowed.contains(it));
     Some(WorkloadCommands {

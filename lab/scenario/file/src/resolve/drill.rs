@@ -123,34 +123,26 @@ impl<'a> Drill<'a> {
                 .any(|it| matches!(it.kind, ResourceKind::FileShare { .. }))
         };
         let serves = |it: &Rounds<'_>| it.program().is_some() || it.role.is_some_and(has_share);
-        Some(if !lab.checks_durability {
-            (
-                "`drill` needs `lab: 4`",
-                "set `lab: 4` at the top of the file",
-            )
-        } else if self.servers.is_empty() || spec.group.is_some() == spec.nodes.is_some() {
-            (
-                "a drill needs either `role` or `nodes`",
-                "name the role of the server, or the machines that run it as their `cmd`",
-            )
-        } else if !lab.has_whole_machines && (self.servers.len() > 1 || spec.nodes.is_some()) {
-            (
-                "a drill of `nodes` or of several roles needs `lab: 5` or later",
-                "set `lab: 6`; before `lab: 5`, a node's own disk loses nothing",
-            )
-        } else if spec.group.is_some() && !self.servers.iter().all(serves) {
-            (
-                "this role has no program that a drill could test",
-                "name a role that has a generic-application with `command`, or a file-share",
-            )
-        } else if commands.all(|it| it.read.is_none()) {
-            (
-                "no workload checks the data of this drill",
-                "add one with `kind: command`, `write`, `read` and `verify: no-lost-ack`",
-            )
-        } else {
-            return None;
-        })
+        Some(
+            if self.servers.is_empty() || spec.group.is_some() == spec.nodes.is_some() {
+                (
+                    "a drill needs either `role` or `nodes`",
+                    "name the role of the server, or the machines that run it as their `cmd`",
+                )
+            } else if spec.group.is_some() && !self.servers.iter().all(serves) {
+                (
+                    "this role has no program that a drill could test",
+                    "name a role that has a generic-application with `command`, or a file-share",
+                )
+            } else if commands.all(|it| it.read.is_none()) {
+                (
+                    "no workload checks the data of this drill",
+                    "add one with `kind: command`, `write`, `read` and `verify: no-lost-ack`",
+                )
+            } else {
+                return None;
+            },
+        )
     }
 
     /// Returns the rounds, which hit the servers in turn.
@@ -161,8 +153,7 @@ impl<'a> Drill<'a> {
             let more = vec![Round::PowerOff; self.servers.len() - 1];
             let has_one_disk =
                 matches!(self.servers[..], [only] if only.lacks(Round::SlowDisk).is_none());
-            let all =
-                (self.common.lab.has_whole_machines && !has_one_disk).then_some(Round::AllPowerOff);
+            let all = (!has_one_disk).then_some(Round::AllPowerOff);
             let applies = |round: &Round| self.servers.iter().all(|it| it.lacks(*round).is_none());
             return more
                 .into_iter()

@@ -1,7 +1,7 @@
 //! Resolves the required outcome of a step's action: `wait`, `fails`, `refused` and `try`.
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, Ending, Lab};
+use crate::model::{Action, Ending};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{At, Decoder, ErrorNumber, StepSpec};
@@ -11,6 +11,12 @@ pub(super) fn first_key(spec: &StepSpec) -> Option<Span> {
     let errors = [&spec.refused, &spec.fails].into_iter().flatten();
     let spans = errors.map(|it| it.span);
     spans.chain(spec.wait.as_ref().map(|it| it.span)).next()
+}
+
+/// Returns the `wait` of a step that has a fault and no action.
+pub(super) fn of_fault(spec: &StepSpec) -> Option<bool> {
+    let is_alone = spec.fault.is_some() && spec.act.get("do").is_none();
+    spec.wait.as_ref().filter(|_| is_alone).map(|it| it.value)
 }
 
 /// Returns whether a step has `try: true`.
@@ -36,16 +42,15 @@ pub(super) fn check_attempt(spec: &StepSpec, decoder: &mut Decoder<'_>) {
 pub(super) fn resolve(
     spec: &StepSpec,
     action: &Action,
-    lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Option<Ending> {
-    if let (Action::Heal | Action::Exec { .. }, Some(span)) = (action, first_key(spec)) {
-        let message = "`heal` and `exec` are not cluster operations, so this key does not apply";
-        decoder.sink.error(Rule::BadStep, span, message);
-        return None;
-    }
-    if let (Action::Replication { .. }, Some(span)) = (action, first_key(spec)) {
-        let message = "replication is not changed by the cluster, so this key does not apply";
+    if let Some(span) = first_key(spec).filter(|_| !action.has_ending()) {
+        let message = match action {
+            Action::Replication { .. } => {
+                "replication is not changed by the cluster, so this key does not apply"
+            }
+            _ => "`heal` and `exec` are not cluster operations, so this key does not apply",
+        };
         decoder.sink.error(Rule::BadStep, span, message);
         return None;
     }
@@ -66,7 +71,7 @@ pub(super) fn resolve(
         ),
         (Some((_, code)), None, _) => return Some(Ending::Refused(code)),
         (None, Some((_, code)), _) => return Some(Ending::Fails(code)),
-        (None, None, wait) if wait.unwrap_or(lab.waits_for_steps) => return Some(Ending::Succeeds),
+        (None, None, wait) if wait.unwrap_or(true) => return Some(Ending::Succeeds),
         (None, None, _) => return Some(Ending::Accepted),
     };
     let problem = Diagnostic::error(Rule::BadStep, span, message);

@@ -57,7 +57,7 @@ pub(crate) fn resolve(
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Expectation> {
-    let mut timing = super::mode::timing(spec, selecting.lab, decoder);
+    let mut timing = super::mode::timing(spec, decoder);
     if spec.broken && spec.claim.entries.is_empty() {
         return None;
     }
@@ -74,7 +74,7 @@ pub(crate) fn resolve(
         // else, so drop it.
         return None;
     }
-    timing.mode = super::mode::of(spec, &claim, selecting.lab, decoder);
+    timing.mode = super::mode::of(spec, &claim, decoder);
     Some(Expectation {
         position: decoder.position(spec.span),
         text: one_line(decoder.source.slice(spec.span)),

@@ -39,11 +39,7 @@ pub(crate) fn resolve(
     }
     if let Some(time) = spec.r#for.as_ref().filter(|_| is_over_at_once(&kind)) {
         let message = "this fault is over at once, so `for` has no effect";
-        let problem = if cx.lab.needs_measurements {
-            Diagnostic::error(Rule::BadFault, time.span, message)
-        } else {
-            Diagnostic::warning(Rule::NoEffect, time.span, message)
-        };
+        let problem = Diagnostic::error(Rule::BadFault, time.span, message);
         decoder.sink.report(problem.hint(
             "leave `for` out, or use a fault that lasts, such as `power-off` or `stop-service`",
         ));
@@ -53,11 +49,12 @@ pub(crate) fn resolve(
         kind,
         heal_after: spec.r#for.as_ref().map(|one| one.value),
         may_miss: false,
+        waits: true,
         outlasts_write: false,
     })
 }
 
-fn is_over_at_once(kind: &FaultKind) -> bool {
+pub(crate) fn is_over_at_once(kind: &FaultKind) -> bool {
     use NodeFault::{KillMonitors, KillService, PowerOn, Reboot};
     matches!(
         kind,

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use base::DiskFence;
 
-use super::version;
 use crate::diagnostic::Diagnostic;
 use crate::model::{HoldTimer, IoHold, Lab};
 use crate::rule::Rule;
@@ -34,7 +33,6 @@ pub(super) fn resolve(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) 
                     spec.disk_timeout_value.as_ref(),
                     decoder,
                 ),
-                applies: version::defaults(file).holds_io || keys(spec).next().is_some(),
             });
             continue;
         };

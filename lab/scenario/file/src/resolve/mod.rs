@@ -22,13 +22,12 @@ mod for_each;
 mod group;
 mod impairment;
 mod io_hold;
-mod legacy;
 mod length;
 mod links;
 mod machine_kinds;
 mod machines;
 mod means;
-pub(crate) mod mode;
+mod mode;
 mod mount;
 mod names;
 mod only_in;
@@ -60,7 +59,6 @@ mod ticket;
 mod times;
 mod timing;
 mod updates;
-pub(crate) mod version;
 mod witness_host;
 mod workload;
 
@@ -78,7 +76,7 @@ use crate::diagnostic::Diagnostic;
 use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{
     About, Backend, BackendKind, Clock, Invariant, Invariants, Keep, Lab, Report, SettingNotes,
-    Skipped, Step,
+    Skipped, Start, Step, WorkingDirectory,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -88,7 +86,7 @@ pub(crate) use action::Actions;
 pub(crate) use expectation::Claims;
 pub(crate) use fault::{
     ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults, NodeFaults,
-    PathFaults, ResourceFaults, WayFaults, WitnessFaults,
+    PathFaults, ResourceFaults, WayFaults, WitnessFaults, is_over_at_once,
 };
 pub(crate) use only_in::leave_out;
 pub(crate) use selector::Selecting;
@@ -101,22 +99,20 @@ pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     if lab.drill_steps().next().is_some() {
         crate::rounds::lift_limits(&mut lab);
     }
-    lab.setting_notes = SettingNotes {
-        needs_effect: decoder.validates_settings,
-        ..std::mem::take(&mut decoder.notes)
-    };
+    lab.setting_notes = std::mem::take(&mut decoder.notes);
     lab
 }
 
 pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
-    version::check(file, decoder);
+    if let Some(At { value, span }) = &file.lab {
+        crate::upgrade::check_version(Some(value.0), *span, &mut decoder.sink);
+    }
     let mut scope = Scope::of(file);
     scope.add_made(file);
     selector::refuse_words(file, decoder);
     let sites = machines::sites(file, decoder);
     let networks = machines::networks(file, &scope, decoder);
     let routers = routers::routers(file, &scope, decoder);
-    let defaults = version::defaults(file);
     let mut lab = Lab {
         text: String::new(),
         included: Vec::new(),
@@ -141,22 +137,12 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         cluster: cluster::empty(),
         setting_notes: SettingNotes::default(),
         invariants: invariants(file),
-        needs_measurements: defaults.needs_measurements,
         workloads: Vec::new(),
         scenario: Vec::new(),
         skipped: skipped(file),
-        waits_for_steps: defaults.waits_for_steps,
-        stops_at_failure: defaults.stops_at_failure,
-        expectation_rules: defaults.expectations,
-        checks_durability: defaults.checks_durability,
-        checks_when_settled: defaults.checks_when_settled,
-        awaits_timed_faults: defaults.checks_when_settled,
-        has_whole_client_path: defaults.has_whole_client_path,
-        needs_clearing: defaults.needs_clearing,
-        has_whole_machines: defaults.has_whole_machines,
-        is_kept: defaults.is_kept,
-        needs_image_commands: defaults.needs_image_commands,
-        start: file.start.as_ref().map_or(defaults.start, |it| it.value),
+        stops_at_failure: true,
+        awaits_timed_faults: true,
+        start: file.start.as_ref().map_or(Start::Settled, |it| it.value),
         times: times::assumed(file, decoder),
         report: report(file),
     };
@@ -282,7 +268,7 @@ impl Scope {
 
 fn skipped(file: &LabFile) -> Skipped {
     let given = file.skipped.as_ref();
-    given.map_or(version::defaults(file).skipped, |keyword| keyword.value)
+    given.map_or(Skipped::Inconclusive, |keyword| keyword.value)
 }
 
 fn about(file: &LabFile) -> About {
@@ -350,9 +336,7 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
         working_directory: spec
             .working_directory
             .as_ref()
-            .map_or(version::defaults(file).working_directory, |keyword| {
-                keyword.value
-            }),
+            .map_or(WorkingDirectory::Node, |keyword| keyword.value),
     }
 }
 
@@ -387,7 +371,7 @@ fn report(file: &LabFile) -> Report {
     let keyword = |keyword: Option<&At<Keep>>| keyword.map(|it| it.value).unwrap_or_default();
     let capture = keep.and_then(|it| it.pcap.as_ref()).map(|it| it.value);
     Report {
-        keep_capture: capture.unwrap_or(version::defaults(file).capture),
+        keep_capture: capture.unwrap_or(Keep::Always),
         asks_for_capture: capture.is_some_and(|it| it != Keep::Never),
         formats: items.iter().map(|format| format.value).collect(),
         keep_logs: keyword(keep.and_then(|it| it.logs.as_ref())),

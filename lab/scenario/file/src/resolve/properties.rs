@@ -48,11 +48,7 @@ fn check(
     let text = pair.value.value.0.as_str();
     let number = match text {
         _ if matches!(property.form, Form::Text | Form::Texts) => None,
-        _ if decoder.validates_settings => value_of(Owner::Resource, property, text),
-        "true" | "false" if matches!(property.form, Form::Dword { max: 1, .. }) => {
-            Some((text == "true").into())
-        }
-        _ => text.parse().ok(),
+        _ => value_of(Owner::Resource, property, text),
     };
     let mut validator = Validator::new(lab, decoder);
     if property.listed {
@@ -69,7 +65,6 @@ fn check(
 }
 
 /// Returns a property's declaration, or an error if the file may not set the property this way.
-/// Such an error applies whatever the file's schema version (`lab:`) is.
 fn declared(
     pair: &Entry<At<AnyScalar>>,
     of_type: &ResourceType,

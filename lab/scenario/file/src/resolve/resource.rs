@@ -289,7 +289,7 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
     let window = policy
         .restart
         .within
-        .unwrap_or(lab.cluster.defaults().restart_period);
+        .unwrap_or(lab.cluster.generation.defaults().restart_period);
     // Only an explicit RetryPeriodOnFailure is checked, because the default grows with
     // RestartPeriod.
     let retry = policy.restart.retry_after.flatten();
@@ -308,7 +308,7 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
             )
             .hint(format!(
                 "RetryPeriodOnFailure must be at least RestartPeriod (`within`, default {})",
-                crate::span_text(lab.cluster.defaults().restart_period)
+                crate::span_text(lab.cluster.generation.defaults().restart_period)
             )),
         );
     }

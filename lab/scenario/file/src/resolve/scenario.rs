@@ -1,7 +1,7 @@
 //! Resolves the steps of a scenario.
 
 use super::action::action;
-use super::mode::{Beside, ExpectationRules};
+use super::mode::{self, Beside};
 use super::selector::Selecting;
 use super::{
     Scope, ask, backends, client_limits, ending, expectation, fault, length, patterns, settings,
@@ -70,16 +70,14 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
             .flat_map(|one| expectation::resolve_each(one, selecting, decoder))
             .collect();
         for claim in &mut claims {
-            claim.clock = selecting.lab.expectation_rules.clock(claim, beside);
+            claim.clock = mode::clock(claim, beside);
         }
         parts.push(frame(list.span, StepKind::Expect(claims), decoder));
     }
     if let Some(kind) = group_of_steps(spec, selecting, decoder) {
-        let below = checks_below(spec, &mut parts, &kind, selecting.lab, decoder);
+        let below = checks_below(spec, &mut parts, &kind, decoder);
         parts.push(frame(spec.span, kind, decoder));
-        if selecting.lab.checks_when_settled {
-            client_limits::move_to_end(&mut parts);
-        }
+        client_limits::move_to_end(&mut parts);
         parts.extend(below);
     }
     if let Some(then) = &spec.then {
@@ -91,13 +89,12 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
 }
 
 /// Takes from `parts` the expectations that are written below `nested` faults or actions, and so
-/// are about those. An older file checks them first, and gets a warning.
+/// are about those.
 fn checks_below(
     spec: &StepSpec,
     parts: &mut Vec<Step>,
     nested: &StepKind,
-    lab: &Lab,
-    decoder: &mut Decoder<'_>,
+    decoder: &Decoder<'_>,
 ) -> Option<Step> {
     let random = spec.random.as_ref().map(|it| decoder.position(it.span));
     let first = random.or(nested.inner().first().map(|it| it.position))?;
@@ -112,26 +109,10 @@ fn checks_below(
     if !nested.disturbs() || (position.line, position.column) < (first.line, first.column) {
         return None;
     }
-    if lab.expectation_rules >= ExpectationRules::OneClock {
-        for it in all {
-            it.clock = lab.expectation_rules.clock(it, Beside::Action);
-        }
-        return parts.pop();
+    for it in all {
+        it.clock = mode::clock(it, Beside::Action);
     }
-    if all
-        .iter()
-        .any(|it| !it.timing.always && !client_limits::is_limit(it))
-    {
-        let (span, message) = (
-            spec.expect.as_ref()?.span,
-            "this is checked before the steps above it",
-        );
-        let warning = Diagnostic::warning(Rule::VacuousExpectation, span, message);
-        decoder
-            .sink
-            .report(warning.hint("put it under `then`, or write `lab: 6`"));
-    }
-    None
+    parts.pop()
 }
 
 /// Returns one part of a step.
@@ -158,6 +139,7 @@ fn faults(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>)
         .filter_map(|(fault, name)| {
             let mut resolved = fault::resolve(&fault, selecting, decoder)?;
             resolved.may_miss = ending::is_attempt(spec);
+            resolved.waits = ending::of_fault(spec).unwrap_or(true);
             let mut part = frame(fault.span, StepKind::Fault(resolved), decoder);
             patterns::add_name(&mut part.text, name.as_deref());
             Some(part)
@@ -176,7 +158,10 @@ fn actions(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>
         broken: spec.broken,
         refused: spec.refused.clone(),
         fails: spec.fails.clone(),
-        wait: spec.wait.clone(),
+        wait: spec
+            .wait
+            .clone()
+            .filter(|_| ending::of_fault(spec).is_none()),
         r#try: spec.r#try.clone(),
         ..StepSpec::default()
     };

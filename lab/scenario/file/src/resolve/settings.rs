@@ -2,8 +2,7 @@
 //! `do: set`.
 //!
 //! Validation uses the same tables as the cluster ([`base::property`]). A value that the Windows
-//! release refuses is an error from schema version `lab: 4`, and a warning before. The emulator's
-//! own limits, which hold in every schema version, are checked where the keys are resolved.
+//! release refuses is an error. The emulator's own limits are checked where the keys are resolved.
 
 mod keys;
 mod step;
@@ -91,10 +90,7 @@ impl<'d, 's> Validator<'d, 's> {
     /// Warns about a property that this emulator does not act on, and records it, because setting
     /// such a property can make the run inconclusive.
     pub(super) fn without_effect(&mut self, name: &str, span: Span, advice: &str) {
-        let hint = match self.decoder.validates_settings {
-            true => format!("a run that sets it is inconclusive; {advice}"),
-            false => format!("from `lab: 4` a run that sets it is inconclusive; {advice}"),
-        };
+        let hint = format!("a run that sets it is inconclusive; {advice}");
         let message = format!("this version does not act on `{name}`");
         let warning = Diagnostic::warning(Rule::NoEffect, span, message);
         self.decoder.sink.report(warning.hint(hint));
@@ -127,11 +123,7 @@ impl<'d, 's> Validator<'d, 's> {
     }
 
     fn report(&mut self, rule: Rule, message: String, span: Span, advice: &str) {
-        let finding = match self.decoder.validates_settings {
-            true => Diagnostic::error(rule, span, message).hint(advice),
-            false => Diagnostic::warning(rule, span, message)
-                .hint(format!("from `lab: 4` this is an error; {advice}")),
-        };
+        let finding = Diagnostic::error(rule, span, message).hint(advice);
         self.decoder.sink.refine(finding);
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::addresses::check_inside;
-use super::{Names, Scope, version};
+use super::{Names, Scope};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lab, Lun, Portal,
@@ -19,9 +19,8 @@ pub(crate) fn arrays(
     decoder: &mut Decoder<'_>,
 ) -> Vec<Array> {
     let entries = file.storage.iter().flat_map(|named| &named.entries);
-    let chap = version::defaults(file).chap;
     entries
-        .map(|entry| array(entry, chap, lab, scope, decoder))
+        .map(|entry| array(entry, lab, scope, decoder))
         .collect()
 }
 
@@ -31,13 +30,7 @@ pub(super) fn check(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
     super::replication::check(file, lab, decoder);
 }
 
-fn array(
-    entry: &Entry<ArraySpec>,
-    chap_by_default: bool,
-    lab: &Lab,
-    scope: &Scope,
-    decoder: &mut Decoder<'_>,
-) -> Array {
+fn array(entry: &Entry<ArraySpec>, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'_>) -> Array {
     let spec = &entry.value;
     let units = spec.luns.iter().flat_map(|named| &named.entries);
     let luns: Vec<Lun> = units
@@ -68,7 +61,7 @@ fn array(
         position: decoder.position(entry.span),
         luns,
         external: super::external::resolve(spec, decoder),
-        chap: spec.external.is_none() && spec.chap.as_ref().map_or(chap_by_default, |it| it.value),
+        chap: spec.external.is_none() && spec.chap.as_ref().is_none_or(|it| it.value),
         cache_loss: cache_loss(spec, decoder),
         reservations: spec
             .reservations

@@ -15,13 +15,6 @@ pub(super) fn add(file: &LabFile, lab: &mut Lab, scope: &Scope, decoder: &mut De
             decoder,
         )
     });
-    if !lab.checks_when_settled {
-        decoder.sink.error(
-            Rule::BadValue,
-            spec.span,
-            "a ticket needs `lab: 5` or later",
-        );
-    }
     if !decoder.sink.has_errors()
         && !flatten(&test)
             .iter()

@@ -14,7 +14,7 @@ use crate::syntax::{At, ClusterSpec, Decoder, DiskArbitrationSpec, LabFile, Regr
 /// Resolves the regroup and disk arbitration timers.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     if let Some(given) = &spec.regroup {
-        lab.cluster.regroup = regroup(given, lab.cluster.regroup, decoder);
+        lab.cluster.regroup = regroup(given, decoder);
     }
     if let Some(given) = &spec.disk_arbitration {
         let span = given.every.as_ref().or(given.challenge.as_ref());
@@ -28,7 +28,7 @@ pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'
 
 /// Resolves the key `times`.
 pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes {
-    let default = super::version::defaults(file).times;
+    let default = AssumedTimes::TYPICAL;
     let Some(spec) = &file.times else {
         return default;
     };
@@ -56,7 +56,7 @@ pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes
     }
 }
 
-fn regroup(given: &RegroupSpec, default: Regroup, decoder: &mut Decoder<'_>) -> Regroup {
+fn regroup(given: &RegroupSpec, decoder: &mut Decoder<'_>) -> Regroup {
     let (ms, s) = (Duration::from_millis, Duration::from_secs);
     whole_seconds("`opening`", &given.opening, decoder);
     whole_seconds("`stage`", &given.stage, decoder);
@@ -87,7 +87,7 @@ fn regroup(given: &RegroupSpec, default: Regroup, decoder: &mut Decoder<'_>) -> 
             decoder,
         ),
         early: given.early.as_ref().is_some_and(|it| it.value),
-        waits_for_lost_owner: waits.map_or(default.waits_for_lost_owner, |it| it.value),
+        waits_for_lost_owner: waits.is_some_and(|it| it.value),
     }
 }
 

@@ -32,16 +32,13 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     }
     .steps(steps);
     check_vacuous(steps, lab, decoder);
-    if !lab.checks_when_settled && !decoder.sink.has_errors() {
-        super::legacy::warn_of_early_checks(steps, decoder);
-    }
 }
 
 /// Returns the minimum time to detect a silent node: heartbeat interval times threshold.
 fn detection(lab: &Lab) -> Duration {
     let defaults = lab.cluster.generation.defaults();
     let given = &lab.cluster.heartbeat;
-    let (every, missed) = (given.same_subnet.every, given.same_subnet_threshold());
+    let (every, missed) = (given.same_subnet.every, given.same_subnet.missed);
     every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
@@ -312,9 +309,7 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
         };
         for expectation in claims {
             let at_end = expectation.timing.always && last.is_some_and(|it| std::ptr::eq(it, step));
-            let reason = if at_end
-                && !follows_change
-                && !(lab.checks_when_settled && steps.iter().any(|it| it.kind.disturbs()))
+            let reason = if at_end && !follows_change && !steps.iter().any(|it| it.kind.disturbs())
             {
                 Some("`always` is in the last step, so it is checked for no time at all".to_owned())
             } else {

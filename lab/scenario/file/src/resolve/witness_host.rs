@@ -39,10 +39,7 @@ pub(super) fn check(endpoint: &Endpoint, span: Span, lab: &Lab, decoder: &mut De
         return;
     }
     let message = "no member has a network or a router that leads to the witness";
-    let problem = match lab.checks_when_settled {
-        true => Diagnostic::error(Rule::BadValue, span, message),
-        false => Diagnostic::warning(Rule::BadValue, span, message),
-    };
+    let problem = Diagnostic::error(Rule::BadValue, span, message);
     decoder
         .sink
         .report(problem.hint("add its network to the `joins` of a router"));

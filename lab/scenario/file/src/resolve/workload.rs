@@ -53,7 +53,7 @@ fn workload(
     check_verify(spec, kind, decoder);
     let every = every(spec, decoder);
     let mix = mix(spec, kind, decoder);
-    let commands = commands::of_workload(spec, kind, selecting.lab.checks_durability, decoder);
+    let commands = commands::of_workload(spec, kind, decoder);
     Some(Workload {
         commands,
         name: spec.name.as_ref()?.value.0.clone(),

@@ -19,7 +19,8 @@ pub(crate) use guess::{letters, meant, mistyped, surely_meant};
 pub(crate) use keys::{WITH_PROPERTIES, respell_record};
 pub(crate) use overlay::make_room;
 pub(crate) use properties::{
-    Reader, as_other_property, instead_of_property, private_names, use_keys, use_keys_in_steps,
+    Reader, as_other_property, instead_of_property, private_names, sets_none, use_keys,
+    use_keys_in_steps,
 };
 pub(crate) use references::{complete_volumes, respell_references};
 pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};
@@ -92,13 +93,6 @@ impl Node {
     fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
         let found = self.entries_mut().find(|it| it.0.text == key);
         found.map(|it| &mut it.1)
-    }
-
-    fn entries(&self) -> &[(Key, Self)] {
-        match &self.value {
-            Value::Map(entries) => entries,
-            _ => &[],
-        }
     }
 
     pub(crate) fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {

@@ -1,7 +1,6 @@
 //! Converts Windows property names, as in `SameSubnetThreshold: 10`, to the equivalent lab file
 //! keys, such as `heartbeat.same-subnet.missed`.
 
-use base::Generation;
 use base::property::{InLab, NONE, Owner, Property, Unset};
 use base::restype::ResourceKind;
 
@@ -15,9 +14,6 @@ use crate::yaml::{Key, Node, Value};
 /// The options and diagnostic sink for converting properties to keys.
 pub(crate) struct Reader<'s> {
     pub(crate) sink: &'s mut Sink,
-    /// Whether the value 0xFFFFFFFF is passed on to the cluster. True from schema version `lab: 4`;
-    /// in older versions that value selects the property's default.
-    pub(crate) takes_none: bool,
     /// Whether variables are still unexpanded. If so, a property whose value uses a variable is not
     /// converted.
     pub(crate) keeps_variables: bool,
@@ -27,7 +23,6 @@ impl<'s> Reader<'s> {
     /// Creates the reader for a tree that is about to be decoded.
     pub(crate) fn of(decoder: &'s mut Decoder<'_>) -> Self {
         Self {
-            takes_none: decoder.validates_settings,
             keeps_variables: false,
             sink: &mut decoder.sink,
         }
@@ -156,7 +151,7 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
                 labels.collect::<Vec<_>>().join(", ")
             ))
         }
-        _ if is_none && leaves_default(owner, name, &value, reader) => return None,
+        _ if is_none && leaves_default(owner, name) => return None,
         _ if number > u64::from(NONE) => Err(format!("a property must be at most {NONE}")),
         (_, Unit::Count) => Ok(number.to_string()),
         (_, Unit::Time(millis)) if is_none && millis > 1 => Ok("forever".to_owned()),
@@ -172,24 +167,31 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
     text.inspect_err(refuse).ok().map(|it| value.with_text(&it))
 }
 
-/// Returns whether 0xFFFFFFFF leaves a property at its default. Warns if that is so only because
-/// the file has an old schema version.
-fn leaves_default(owner: Owner, name: &str, value: &Node, reader: &mut Reader<'_>) -> bool {
-    let property = owner
-        .declared()
-        .find(|it| it.name.eq_ignore_ascii_case(name));
-    match property.map(|it| it.unset) {
-        Some(Unset::Dword(NONE)) => return true,
-        _ if reader.takes_none => return false,
-        Some(Unset::Of(of)) if of(&Generation::NEWEST.defaults()) == NONE => return true,
-        _ => {}
-    }
-    let message = format!("{name} keeps its default, and is not set to {NONE}");
-    let warning = Diagnostic::warning(Rule::NoEffect, value.span, message);
-    reader
-        .sink
-        .report(warning.hint("`lab: 4` takes the value as `do: set` does"));
-    true
+/// Returns whether 0xFFFFFFFF is the default of a property.
+fn leaves_default(owner: Owner, name: &str) -> bool {
+    let mut declared = owner.declared();
+    let property = declared.find(|it| it.name.eq_ignore_ascii_case(name));
+    property.is_some_and(|it| matches!(it.unset, Unset::Dword(NONE)))
+}
+
+/// Returns whether an entry sets a count or a time to 0xFFFFFFFF, which has no name of its own.
+pub(crate) fn sets_none(name: &str, value: &Node) -> bool {
+    let is_plain = |owner: &Owner| {
+        let units = || Table::of_owner(*owner).of(name).map(|it| it.2);
+        matches!(units().last(), Some(Unit::Count | Unit::Time(_)))
+            && units().all(|it| it.text(NONE.into()).is_none())
+    };
+    value.text().and_then(properties::number) == Some(NONE.into())
+        && name.starts_with(char::is_uppercase)
+        && [
+            Owner::Cluster,
+            Owner::Node,
+            Owner::Network,
+            Owner::Group,
+            Owner::Resource,
+        ]
+        .iter()
+        .any(is_plain)
 }
 
 fn put(node: &mut Node, key: &Key, path: &str, value: Node, sink: &mut Sink) {

@@ -1,6 +1,5 @@
 //! Completes a lab without `cluster`, whose machines only run their own servers.
 
-use crate::resolve::version;
 use crate::yaml::Node;
 
 /// The settings of such a lab. Its cluster has no member, so the timers only decide how long a
@@ -16,9 +15,9 @@ const SETTINGS: [(&str, &str); 8] = [
     ("cluster.regroup.halt", "500ms"),
 ];
 
-/// Adds a cluster without members if the lab has none and its version allows that.
+/// Adds a cluster without members if the lab has none.
 pub(crate) fn declare_empty_cluster(root: &mut Node) {
-    let is_standalone = root.child("cluster").is_none() && version::has_optional_cluster(root);
+    let is_standalone = root.child("cluster").is_none();
     let Some(at) = root.child("lab").filter(|_| is_standalone).cloned() else {
         return;
     };

@@ -29,17 +29,14 @@ pub(crate) struct Decoder<'s> {
     pub(crate) is_filled: bool,
     /// The names of the resource types that the lab registers.
     pub(crate) resource_types: Vec<String>,
-    /// Whether the file's version drops leading zeros in name ranges.
-    pub(crate) drops_zeros: bool,
+    /// The name ranges that have leading zeros, such as `n[01-03]`.
+    pub(crate) padded_ranges: Vec<Span>,
     /// The machines that were added to the lab because a UNC path names them as its server.
     pub(crate) witness_servers: Vec<String>,
     /// Whether the text is a whole lab file, so that hints may name its sections.
     pub(crate) is_lab: bool,
     /// The number of values that patterns and loops in steps have expanded to.
     pub(crate) added_by_steps: usize,
-    /// Whether the file's schema version makes it an error to set a value that the Windows release
-    /// refuses.
-    pub(crate) validates_settings: bool,
     /// The notes for the report about the settings resolved so far.
     pub(crate) notes: SettingNotes,
     /// The step whose action is being resolved.
@@ -56,11 +53,10 @@ impl<'s> Decoder<'s> {
             has_available_storage: false,
             is_filled: false,
             resource_types: Vec::new(),
-            drops_zeros: false,
+            padded_ranges: Vec::new(),
             witness_servers: Vec::new(),
             is_lab: false,
             added_by_steps: 0,
-            validates_settings: false,
             notes: SettingNotes::default(),
             step: None,
         }
@@ -185,10 +181,9 @@ impl<T: Plain> Decode for At<T> {
             decoder.sink.note_repetition();
             return None;
         }
-        let text = match T::takes_ranges() {
-            true => &crate::template::as_version_reads(text, node.span, decoder),
-            false => text.as_str(),
-        };
+        if T::takes_ranges() {
+            crate::template::note_zeros(text, node.span, decoder);
+        }
         let read = |text, quoted| T::read(&Scalar { text, quoted });
         match read(text, *quoted)
             .or_else(|problem| read(T::keyword_for(text).ok_or(problem)?, false))

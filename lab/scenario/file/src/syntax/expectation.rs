@@ -16,11 +16,10 @@ use crate::resolve::Claims;
 use crate::yaml::{Node, Value};
 
 record! {
-    /// Something that must be true. Without a time it must be true once the cluster has settled,
-    /// and before `lab: 5` now.
+    /// Something that must be true. Without a time it must be true once the cluster has settled.
     ExpectationSpec {
         /// It is true after this time at most, and from then on until the cluster has settled.
-        /// From `lab: 6` the time counts from the latest fault, action or wait.
+        /// The time counts from the latest fault, action or wait.
         optional within: At<Duration>,
         /// For a passing state: it is enough that it is true at some time up to its deadline.
         optional once: At<bool>,

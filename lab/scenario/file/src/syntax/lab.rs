@@ -28,7 +28,7 @@ record! {
     /// A lab file of looksalive: a lab, what goes wrong in it, what must then be true, and how the
     /// result is reported.
     LabFile {
-        /// Version of the schema: 5, or 1 to 4 for the defaults of earlier releases.
+        /// Version of the schema: 6. A file with 1 to 5 is upgraded as it is loaded.
         required lab: At<Natural>,
         /// Name of the lab.
         required name: At<Name>,

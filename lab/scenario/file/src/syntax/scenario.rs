@@ -50,7 +50,8 @@ record! {
         /// `do` has to be refused or to fail later: with this Windows error number, or with any for
         /// true.
         optional fails: At<ErrorNumber>,
-        /// Whether the step waits for the end of `do` and fails if that fails; default true.
+        /// Whether the step waits for the end of `do` and fails if that fails; without `do`,
+        /// whether it waits until the node of a `reboot` or the like has left. Default true.
         optional wait: At<bool>,
         /// True only attempts `fault` and `do`: the step does not wait, and passes also if the
         /// fault hits nothing or the operation is refused. Invariants are still checked.

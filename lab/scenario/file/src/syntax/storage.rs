@@ -53,8 +53,7 @@ record! {
         /// Whether initiators must log in with the lab's CHAP secret, which `inspect` shows, on
         /// `local` and `docker`; default true.
         optional chap: At<bool>,
-        /// Whether a node's I/O waits while a disk is out of reach; default true, before `lab: 6`
-        /// only with `mpio` or a timer.
+        /// Whether a node's I/O waits while a disk is out of reach; default true.
         optional hold_io: At<bool>,
         /// Whether the nodes use MPIO; default true with several portals, a timer of MPIO, Fibre
         /// Channel or SAS.

@@ -47,6 +47,29 @@ impl Node {
         entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
     }
 
+    /// Returns the entries of a mapping; none of another value.
+    pub(crate) fn entries(&self) -> &[(Key, Self)] {
+        match &self.value {
+            Value::Map(entries) => entries,
+            _ => &[],
+        }
+    }
+
+    /// Returns the items of a list; none of another value.
+    pub(crate) fn items(&self) -> &[Self] {
+        match &self.value {
+            Value::List(items) => items,
+            _ => &[],
+        }
+    }
+
+    /// Visits this node and all below it. The parser bounds the recursion depth.
+    pub(crate) fn walk<'n>(&'n self, visit: &mut impl FnMut(&'n Self)) {
+        visit(self);
+        let below = self.entries().iter().map(|it| &it.1).chain(self.items());
+        below.for_each(|it| it.walk(visit));
+    }
+
     /// Returns the text of a scalar.
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.value {

@@ -102,7 +102,6 @@ impl Player<'_> {
         self.always.clear();
         self.client_limits.clear();
         self.early.clear();
-        self.confirm_before_step();
         let open = |row: &&mut crate::report::Step| {
             row.verdict == Verdict::Inconclusive && row.detail.is_none()
         };

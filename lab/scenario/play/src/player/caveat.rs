@@ -1,6 +1,6 @@
 //! The reasons for which the result of an expectation says less than it seems to.
 
-use file::model::{HeavyLoss, Mode, Timing};
+use file::model::{Mode, Timing};
 
 use super::Player;
 use crate::Target;
@@ -28,13 +28,8 @@ impl Caveat {
             Mode::Once => !holds && timing.within.is_none(),
             _ => holds && timing.always,
         };
-        let applies = needs_rest && timing.heavy_loss != HeavyLoss::Ignored;
+        let applies = needs_rest && timing.needs_calm;
         (applies && target.world().is_some_and(loss::is_heavy)).then_some(Self::HeavyLoss)
-    }
-
-    /// Returns whether it makes an expectation inconclusive, rather than causing a warning.
-    pub(super) fn is_decisive(self, timing: Timing) -> bool {
-        self == Self::HeavyLoss && timing.heavy_loss == HeavyLoss::Inconclusive
     }
 }
 
@@ -53,9 +48,9 @@ impl Player<'_> {
                 not by a failover; to require one, add `node: changed` or `within`"
             }
         };
-        match caveat.is_decisive(timing) {
-            true => self.decide(row, Verdict::Inconclusive, Some(text.to_owned())),
-            false => self.rows[row].warning = Some(text.to_owned()),
+        match caveat {
+            Caveat::HeavyLoss => self.decide(row, Verdict::Inconclusive, Some(text.to_owned())),
+            Caveat::AwaitedReturn => self.rows[row].warning = Some(text.to_owned()),
         }
     }
 

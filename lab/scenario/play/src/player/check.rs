@@ -1,10 +1,11 @@
 //! Checks one expectation or condition of a scenario, and writes the verdict into its report row.
 
 use base::Timestamp;
-use file::model::{Claim, ClockStart, Expectation, Mode, Timing};
+use file::model::{ClockStart, Expectation, Mode, Timing};
 use file::span_text;
 
 use super::Player;
+use super::caveat::Caveat;
 use super::early::{Early, Progress};
 use super::watch::Watch;
 use crate::claims::Truth;
@@ -18,8 +19,6 @@ pub(super) struct Check {
     pub(super) row: usize,
     /// Whether it is a `when` condition, whose failure is inconclusive and skips the guarded steps.
     is_condition: bool,
-    /// The advisory clock of an older file. Missing it causes a warning.
-    advisory: Option<Box<Early>>,
     /// Tells, after a failure, when the clock started; empty if it started with the check.
     clock_note: String,
 }
@@ -51,7 +50,6 @@ impl Check {
             watch: Watch::new(expectation.clone(), player.now()),
             row,
             is_condition,
-            advisory: None,
             clock_note: String::new(),
         };
         match early {
@@ -64,11 +62,6 @@ impl Check {
     /// decides it.
     fn take_over(mut self, early: Early, player: &mut Player<'_>) -> Option<Self> {
         let Expectation { clock, timing, .. } = *self.watch.expectation();
-        let was_seen = matches!(early.progress, Progress::Seen);
-        if clock.is_advisory && !(was_seen && clock.start == ClockStart::Step) {
-            self.advisory = (!was_seen).then(|| Box::new(early));
-            return Some(self);
-        }
         self.clock_note = clock_note(&early, timing, player).unwrap_or_default();
         if let Some(since) = early.is_next_since {
             player.rows[self.row].at = since.into();
@@ -77,7 +70,7 @@ impl Check {
             Progress::Counting | Progress::Leftover | Progress::Recorded => {
                 self.watch = self.watch.counted_from(early.began)
             }
-            Progress::Watching if clock.start == ClockStart::Step => {
+            Progress::Watching if clock == ClockStart::Step => {
                 self.watch = early.watch.after_action(timing, player.now())
             }
             Progress::Watching => self.watch = early.watch,
@@ -107,14 +100,8 @@ impl Check {
 
     /// Checks the expectation; returns whether its step can continue.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let mode = self.watch.expectation().timing.mode;
-        let found = match self.watch.poll(&mut player.facts()) {
-            Some(found) => found,
-            None if self.watch.only_awaits_settling() && matches!(mode, Mode::ConfirmedIf(_)) => {
-                player.confirm_later(self.row, self.watch.hand_over());
-                Ok(())
-            }
-            None => return false,
+        let Some(found) = self.watch.poll(&mut player.facts()) else {
+            return false;
         };
         self.decide(player, found);
         true
@@ -148,7 +135,7 @@ impl Check {
         }
         if let Some(caveat) = self.watch.caveat {
             player.add_caveat(self.row, caveat, timing);
-            if caveat.is_decisive(timing) {
+            if caveat == Caveat::HeavyLoss {
                 return;
             }
         }
@@ -157,13 +144,9 @@ impl Check {
                 player.decide(self.row, Verdict::Passed, None);
                 if !self.is_condition {
                     player.note_check(self.watch.has_seen_effect());
-                    player.await_answer(self.row, self.watch.expectation());
                 }
                 if timing.mode == Mode::Settled {
                     player.rows[self.row].true_after = self.watch.true_after().map(Into::into);
-                }
-                if let Some(warning) = self.clock_warning(player) {
-                    player.rows[self.row].warning = Some(warning);
                 }
             }
             Err(found) if self.is_condition => {
@@ -176,34 +159,6 @@ impl Check {
             }
         }
     }
-
-    /// Returns the warning for an expectation that has passed, but has missed its advisory clock.
-    fn clock_warning(&self, player: &Player<'_>) -> Option<String> {
-        let (early, held_at) = (self.advisory.as_ref()?, self.watch.holds_since()?);
-        let Expectation { clock, timing, .. } = *self.watch.expectation();
-        let came_late = timing.within.is_some() && held_at > early.limit()?.max(self.watch.began());
-        let took = held_at.since(early.began).as_secs_f64();
-        Some(match (&early.progress, clock.start) {
-            (Progress::Counting | Progress::Leftover, _) if !came_late => return None,
-            // A command is not run early.
-            _ if timing.is_throughout() && matches!(self.watch.claim(), Claim::Exec { .. }) => {
-                return None;
-            }
-            (Progress::Missed(found), _) if timing.is_throughout() => format!(
-                "it was not true before its check began ({found}); from `lab: 6` it also covers \
-                 the action beside it and the wait of the expectations before it"
-            ),
-            (_, ClockStart::Step) => format!(
-                "it held {took:.1} s after the start of its step; `within` leaves out the step's \
-                 fault, action and `run` here, and includes them from `lab: 4`"
-            ),
-            _ => format!(
-                "it was found true {took:.1} s after {}; `within` leaves out the time of earlier \
-                 steps here, and counts from there from `lab: 6`",
-                clock_start(early, player)
-            ),
-        })
-    }
 }
 
 /// Explains a clock that has started before the scenario reached its expectation.
@@ -215,7 +170,7 @@ fn clock_note(early: &Early, timing: Timing, player: &Player<'_>) -> Option<Stri
     let restart = "to count from here, add `run: 0s` to this step";
     Some(
         match (
-            early.watch.expectation().clock.start,
+            early.watch.expectation().clock,
             timing.within.map(span_text),
         ) {
             (_, Some(within)) if is_missed && early.watch.is_recovery() => {

@@ -1,4 +1,4 @@
-//! Checks the limits on a client's outages, from `lab: 5`.
+//! Checks the limits on a client's outages.
 //!
 //! A limit covers the outages of its step. Standing alone it covers those so far, and before any
 //! fault or with `always` those up to the end of the run. An outage counts to its end.
@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, ClockStart, Expectation, Lab, Mode, Timing};
+use file::model::{Claim, ClockStart, Expectation, Mode, Timing};
 
 use super::Player;
 use super::early::Early;
@@ -74,10 +74,8 @@ impl ClientLimit {
 }
 
 /// Returns whether an expectation is checked as such a limit.
-pub(super) fn is_client_limit(expectation: &Expectation, lab: &Lab) -> bool {
-    matches!(expectation.claim, Claim::Workload { .. })
-        && lab.checks_when_settled
-        && expectation.timing.mode != Mode::Once
+pub(super) fn is_client_limit(expectation: &Expectation) -> bool {
+    matches!(expectation.claim, Claim::Workload { .. }) && expectation.timing.mode != Mode::Once
 }
 
 impl Player<'_> {
@@ -97,7 +95,7 @@ impl Player<'_> {
         else {
             return false;
         };
-        let applies = is_client_limit(expectation, self.target.lab());
+        let applies = is_client_limit(expectation);
         let Some(client) = self
             .clients
             .iter()
@@ -105,8 +103,7 @@ impl Player<'_> {
         else {
             return false;
         };
-        let is_in_step = expectation.clock.start == ClockStart::Step;
-        let early = early.filter(|_| is_in_step || !expectation.clock.is_advisory);
+        let is_in_step = expectation.clock == ClockStart::Step;
         let step_began = early.filter(|_| is_in_step).map(|it| it.began);
         let began = early.and_then(|it| it.is_next_since).unwrap_or(now);
         let (scope, from) = match step_began {

@@ -67,7 +67,7 @@ impl Early {
     /// Returns the time from which the claim has to hold, if that is fixed yet.
     pub(super) fn limit(&self) -> Option<Timestamp> {
         let Expectation { timing, clock, .. } = self.watch.expectation();
-        match clock.start {
+        match clock {
             _ if !timing.is_throughout() => timing.within.map(|it| self.began + it),
             ClockStart::Step => Some(self.began),
             _ => self.is_next_since,
@@ -109,7 +109,7 @@ impl Player<'_> {
     pub(super) fn start_step_clocks(&mut self, parts: &[Step]) {
         for part in parts {
             if let StepKind::Expect(all) = &part.kind {
-                let own = all.iter().filter(|it| it.clock.start == ClockStart::Step);
+                let own = all.iter().filter(|it| it.clock == ClockStart::Step);
                 own.for_each(|it| self.add_early(it, None));
             }
         }
@@ -141,7 +141,7 @@ impl Player<'_> {
                 early.progress = Progress::Counting;
             }
             let expectation = early.watch.expectation();
-            if matches!(early.progress, Progress::Counting) && !expectation.clock.is_advisory {
+            if matches!(early.progress, Progress::Counting) {
                 early.watch = Watch::new(expectation.clone(), now).counted_from(early.began);
                 early.progress = Progress::Watching;
             }
@@ -153,12 +153,11 @@ impl Player<'_> {
             return;
         }
         let (began, clock, mut watched) = (self.now(), expectation.clock, expectation.clone());
-        let covers_action =
-            clock.start == ClockStart::Step && !clock.is_advisory && watched.timing.is_throughout();
+        let covers_action = clock == ClockStart::Step && watched.timing.is_throughout();
         // The time of `for` begins to run when the action has ended.
         watched.timing.always |= covers_action;
         let mut watch = Watch::new(watched, began);
-        let is_leftover = clock.start == ClockStart::Latest
+        let is_leftover = clock == ClockStart::Latest
             && expectation.timing.mode == Mode::Once
             && !expectation.claim.is_event()
             && watch.check_in_passing(&mut self.facts()).is_ok();
@@ -166,7 +165,7 @@ impl Player<'_> {
             id: id_of(expectation),
             watch,
             progress: match covers_action {
-                _ if is_client_limit(expectation, self.target.lab()) => Progress::Recorded,
+                _ if is_client_limit(expectation) => Progress::Recorded,
                 true => Progress::Watching,
                 false if is_leftover => Progress::Leftover,
                 false => Progress::Counting,

@@ -51,7 +51,6 @@ impl Player<'_> {
     /// Lets the cluster react to the last steps, for as long as a verdict depends on that.
     fn await_reaction(&mut self) {
         self.early.clear();
-        self.look_ahead();
         if let Some(downtime) = &mut self.downtime
             && let Some(world) = self.target.world()
         {
@@ -67,19 +66,16 @@ impl Player<'_> {
         self.watch_while(|player| player.needs_time().then(|| player.now() + CLOSING_POLL));
     }
 
-    /// Gives the modelled clients a turn on the settled cluster, and decides their limits. Before
-    /// `lab: 5` only a verified client without an answer gets one.
+    /// Gives the modelled clients a turn on the settled cluster, and decides their limits.
     fn await_clients(&mut self) {
-        let awaits_all = self.target.lab().checks_when_settled;
-        let needs_turn = |it: &Record| it.is_modelled() && (awaits_all || it.is_unverified());
-        if self.is_open() && self.clients.iter().any(needs_turn) {
+        if self.is_open() && self.clients.iter().any(Record::is_modelled) {
             self.watch_while(|player| player.target.unsettled_until(Rest::Settled));
             let settled_at = self.now();
             self.watch_while(|player| {
                 let waits = player
                     .clients
                     .iter()
-                    .any(|it| needs_turn(it) && it.tried_at() < settled_at);
+                    .any(|it| it.is_modelled() && it.tried_at() < settled_at);
                 waits.then(|| player.now() + CLOSING_POLL)
             });
         }
@@ -111,9 +107,8 @@ impl Player<'_> {
 
     fn abandon_checks(&mut self) {
         let always = self.always.drain(..).map(|it| it.row);
-        let unconfirmed = self.unconfirmed.drain(..).map(|it| it.row);
         let limits = self.client_limits.drain(..).map(|it| it.row);
-        for row in always.chain(unconfirmed).chain(limits).collect::<Vec<_>>() {
+        for row in always.chain(limits).collect::<Vec<_>>() {
             let why = "the run ended before the cluster had settled".to_owned();
             self.decide(row, Verdict::Inconclusive, Some(why));
         }
@@ -126,9 +121,6 @@ impl Player<'_> {
 
     fn needs_time(&mut self) -> bool {
         let now = self.now();
-        if !self.unconfirmed.is_empty() || now < self.shown_until || self.expects_outage() {
-            return true;
-        }
         let downtime = self.downtime.as_ref();
         let is_watched = !self.always.is_empty() || downtime.is_some();
         let is_open = is_watched && self.is_open();

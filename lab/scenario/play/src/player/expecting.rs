@@ -4,7 +4,7 @@ use admin::{ExpectationResult, Outcome, Response};
 use base::Timestamp;
 use file::model::{Claim, Expectation};
 
-use super::caveat::NEVER_SETTLES;
+use super::caveat::{Caveat, NEVER_SETTLES};
 use super::facts::Facts;
 use super::summary::is_wanted;
 use super::watch::Watch;
@@ -51,9 +51,7 @@ impl Expecting {
             if let Some(open) = watch
                 && let Some(found) = open.poll(&mut facts)
             {
-                let is_undecided = open
-                    .caveat
-                    .is_some_and(|it| it.is_decisive(open.expectation().timing));
+                let is_undecided = open.caveat == Some(Caveat::HeavyLoss);
                 (result.verdict, result.detail) = match found {
                     _ if is_undecided => (Outcome::Inconclusive, Some(NEVER_SETTLES.to_owned())),
                     Ok(()) => (Outcome::Passed, None),

@@ -33,7 +33,7 @@ impl Player<'_> {
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
         let injection = self.target.emulated()?.inject(fault)?;
-        if self.target.lab().checks_when_settled && !fault.kind.is_repair() && !self.taken_over {
+        if !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);
         }
         Ok(injection)

@@ -1,7 +1,6 @@
-//! Decides the condition of [`Mode::SettledIf`](file::model::Mode::SettledIf), the `within` of
-//! files before `lab: 5`.
+//! Decides whether a [recovery](file::model::Mode::Recovery) waits for the cluster to settle.
 
-use file::model::{Claim, GroupClaim, Leftover, NodeChange};
+use file::model::{Claim, GroupClaim, NodeChange};
 
 use crate::Target;
 use crate::session::groups_of;
@@ -9,7 +8,6 @@ use crate::session::groups_of;
 /// Returns whether a claim that has just been found to hold may do so only because the cluster has
 /// not finished reacting. `is_first_check` means that the claim was never found to be false.
 pub(super) fn may_be_leftover(
-    when: Leftover,
     claim: &Claim,
     is_first_check: bool,
     target: &mut dyn Target,
@@ -19,13 +17,7 @@ pub(super) fn may_be_leftover(
     };
     let held_at_first =
         is_first_check && (reaction.follows_repair || !has_new_owner(claim, target));
-    match when {
-        Leftover::HeldAtFirst => held_at_first,
-        Leftover::HeldAtFirstOrUndetected | Leftover::InRecovery => {
-            held_at_first || reaction.is_undetected
-        }
-        Leftover::HeldAtFirstAfterRepair => is_first_check && reaction.follows_repair,
-    }
+    held_at_first || reaction.is_undetected
 }
 
 /// Returns whether a claim names an owner, and all of its roles have changed owner since the latest

@@ -22,7 +22,6 @@ mod client_limit;
 mod leftover;
 mod start;
 
-mod confirmation;
 mod crash_states;
 mod downtime;
 mod drill;
@@ -62,7 +61,6 @@ pub use action::is_disruptive;
 use acts::ManualActs;
 pub use acts::{Act, Acts, play_until};
 use check::Check;
-use confirmation::Unconfirmed;
 pub use downtime::{Downtime, Outage};
 pub use expecting::Expecting;
 use facts::Facts;
@@ -181,9 +179,6 @@ struct Player<'p> {
     unchecked_fault: Option<usize>,
     /// Set while the faults and actions of parallel steps begin, before their expectations.
     defers_checks: bool,
-    /// The expectations that passed before the cluster had finished reacting to faults, and so are
-    /// still being watched.
-    unconfirmed: Vec<Unconfirmed>,
     /// The expectations whose clock has started, and which the scenario has not reached.
     early: Vec<early::Early>,
     clock: early::ClockEvent,
@@ -191,11 +186,8 @@ struct Player<'p> {
     waited_until: Timestamp,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
-    /// The earliest end of the run, so that its timeline shows a failure that `look_ahead` has
-    /// found in advance on a copy of the lab.
-    shown_until: Timestamp,
-    /// Report rows that wait for evidence, such as that a fault has hit its targets.
-    awaited: Vec<(usize, evidence::Awaited)>,
+    /// The rows of faults that wait for evidence that they have hit their targets.
+    awaited: Vec<(usize, crate::session::Injection)>,
     /// The rows of faults and disruptive actions, with the times at which they began.
     disruptions: Vec<(usize, Timestamp)>,
     /// The operations that go on after their steps, each with its row.
@@ -225,12 +217,10 @@ impl<'p> Player<'p> {
             decided_limits: Vec::new(),
             unchecked_fault: None,
             defers_checks: false,
-            unconfirmed: Vec::new(),
             early: Vec::new(),
             clock: early::ClockEvent::default(),
             waited_until: Timestamp::ZERO,
             downtime: None,
-            shown_until: Timestamp::ZERO,
             awaited: Vec::new(),
             disruptions: Vec::new(),
             unawaited: Vec::new(),
@@ -265,9 +255,7 @@ impl<'p> Player<'p> {
             return;
         }
         let mut task = Task::serial(&lab.scenario);
-        if (lab.checks_when_settled || lab.start == Start::Settled)
-            && let Some(session) = self.target.session_mut()
-        {
+        if let Some(session) = self.target.session_mut() {
             session.note_start();
         }
         if lab.start == Start::Settled {
@@ -413,13 +401,11 @@ impl<'p> Player<'p> {
         self.always = watches;
     }
 
-    /// Polls all background checks: clients, `always` and unconfirmed expectations, operations,
-    /// downtime.
+    /// Polls all background checks: clients, `always` expectations, operations, downtime.
     fn watch_all(&mut self) {
         self.run_clients();
         self.watch_early();
         self.watch_always();
-        self.watch_unconfirmed();
         self.watch_unawaited();
         if let Some(downtime) = &mut self.downtime
             && let Some(world) = self.target.world()
@@ -432,7 +418,6 @@ impl<'p> Player<'p> {
     fn watch_deadline(&self) -> Option<Timestamp> {
         let downtime = self.downtime.as_ref();
         let others = [
-            self.unconfirmed_deadline(),
             self.unawaited_deadline(),
             downtime.and_then(|it| it.deadline(self.target.world()?)),
         ];

@@ -92,7 +92,7 @@ impl<'s> Scan<'s> {
             _ if !step.backends.includes(self.backend) => true,
             StepKind::Expect(all) => {
                 self.found
-                    .extend(all.iter().filter(|it| it.clock.start == ClockStart::Latest));
+                    .extend(all.iter().filter(|it| it.clock == ClockStart::Latest));
                 true
             }
             StepKind::Serial(steps)

@@ -18,10 +18,9 @@ pub(super) struct Shutdown {
 
 impl Shutdown {
     /// Creates the wait for the fault that has just been injected; `row` is its row in the report.
-    /// Returns `None` if the fault stopped no service, or if steps do not wait in the lab file's
-    /// schema version.
+    /// Returns `None` if the fault stopped no service.
     pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
-        let (session, world) = (player.target.session()?, player.target.world()?);
+        let world = player.target.world()?;
         let asked = |entry: &Entry| match entry.what {
             What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
             _ => None,
@@ -33,7 +32,7 @@ impl Shutdown {
             .take_while(|it| !is_step(it))
             .filter_map(asked)
             .collect();
-        (session.lab().waits_for_steps && !waits.is_empty()).then(|| Self {
+        (!waits.is_empty()).then(|| Self {
             underway: Underway::of_services(waits),
             row,
             until: world.now() + OPERATION_MAX,

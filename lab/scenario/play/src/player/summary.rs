@@ -150,7 +150,7 @@ impl Played {
         }
         let has_rule = lab.invariants.failover_max.is_some()
             || lab.workloads.iter().any(|it| !it.verify.is_empty());
-        let is_checked_at_end = lab.checks_when_settled && has_rule && !self.disruptions.is_empty();
+        let is_checked_at_end = has_rule && !self.disruptions.is_empty();
         if self.expectations(Verdict::Passed) == 0 && !is_checked_at_end {
             return Some("no expectation was checked".to_owned());
         }
@@ -171,7 +171,7 @@ impl Played {
     fn unmeasured(&self, lab: &Lab, failovers: &[Failover]) -> Option<String> {
         let rules = self.clients.iter().flat_map(Record::unchecked);
         let mut all = rules.chain(limits::unchecked(lab, failovers, &self.outages));
-        let Unchecked { invariant, why } = all.next().filter(|_| lab.needs_measurements)?;
+        let Unchecked { invariant, why } = all.next()?;
         Some(format!("`{invariant}` was not checked: {why}"))
     }
 

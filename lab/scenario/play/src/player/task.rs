@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use base::Timestamp;
-use file::model::{Action, DrillStep, Ending, Expectation, Mode, RandomFaults, Step, StepKind};
+use file::model::{Action, DrillStep, Ending, Expectation, RandomFaults, Step, StepKind};
 
 use super::Player;
 use super::action::{action_text, is_disruptive};
@@ -93,12 +93,15 @@ impl<'s> Task<'s> {
     fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
             Self::Starting(starting) => starting.poll(player),
-            Self::Waiting(step) if player.defers_checks && waits_for_faults(step, player) => false,
+            Self::Waiting(step)
+                if player.defers_checks && matches!(step.kind, StepKind::Expect(_)) =>
+            {
+                false
+            }
             Self::Waiting(step) if player.awaits_target(step) => false,
             Self::Waiting(step) if needs_read(step) && !player.clients_have_read() => false,
             Self::Waiting(step) => {
                 if changes_lab(step) {
-                    player.confirm_before_step();
                     player.end_client_limits_of_steps();
                 }
                 if !player.stop_after_failure() {
@@ -198,15 +201,6 @@ fn poll_parallel(tasks: &mut Vec<Task<'_>>, player: &mut Player<'_>) -> bool {
     tasks.is_empty()
 }
 
-/// Returns whether a step has expectations about the faults that begin beside it. Before `lab: 5`
-/// one without `within` is about its moment.
-fn waits_for_faults(step: &Step, player: &Player<'_>) -> bool {
-    let waits = |it: &Expectation| {
-        player.target.lab().checks_when_settled || it.timing.mode != Mode::Immediate
-    };
-    matches!(&step.kind, StepKind::Expect(all) if all.iter().any(waits))
-}
-
 /// Returns whether a step injects a fault or acts on the cluster.
 fn changes_lab(step: &Step) -> bool {
     matches!(
@@ -300,7 +294,8 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
                 return Task::Done;
             }
             player.inject(row, fault);
-            Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
+            let shutdown = Shutdown::of_fault(row, player).filter(|_| fault.waits);
+            shutdown.map_or(Task::Done, Task::Shutdown)
         }
         StepKind::Drill(part) => {
             player.restart_clock(player.rows.len().checked_sub(1));

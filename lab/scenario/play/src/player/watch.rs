@@ -7,7 +7,7 @@ mod states;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Claim, ClusterState, Expectation, Leftover, Mode, Timing};
+use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
 
 use super::caveat::Caveat;
 use super::evidence::CLIENT_POLL;
@@ -60,7 +60,7 @@ impl Watch {
         let Timing { within, mode, .. } = expectation.timing;
         let evidence = match mode {
             Mode::Settled => Evidence::Provisional(None),
-            Mode::SettledIf(_) | Mode::ConfirmedIf(_) => Evidence::Unchecked,
+            Mode::Recovery => Evidence::Unchecked,
             Mode::Once | Mode::Immediate => Evidence::Immediate,
         };
         let is_open = within.is_none() && matches!(mode, Mode::Settled | Mode::Once);
@@ -102,15 +102,6 @@ impl Watch {
         self
     }
 
-    /// Returns a copy of this watch that takes over its running command.
-    pub(super) fn hand_over(&mut self) -> Self {
-        Self {
-            expectation: self.expectation.clone(),
-            probe: self.probe.take(),
-            ..*self
-        }
-    }
-
     pub(super) fn expectation(&self) -> &Expectation {
         &self.expectation
     }
@@ -135,18 +126,9 @@ impl Watch {
             .checked_sub(self.first_by().since(since))
     }
 
-    /// Returns whether the expectation would have passed by now, had the cluster settled.
-    pub(super) fn only_awaits_settling(&self) -> bool {
-        matches!(self.evidence, Evidence::Provisional(Some(_)))
-    }
-
     /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
     pub(super) fn is_recovery(&self) -> bool {
-        self.expectation.timing.mode.leftover() == Some(Leftover::InRecovery)
-    }
-
-    pub(super) fn needs_clients(&self) -> bool {
-        matches!(self.claim(), Claim::Workload { .. })
+        self.expectation.timing.mode == Mode::Recovery
     }
 
     /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
@@ -339,12 +321,9 @@ impl Watch {
             self.history = History::CameTrue;
         }
         let is_first_check = self.evidence == Evidence::Unchecked;
-        if let Some(when) = self.expectation.timing.mode.leftover()
-            && !self.holds()
-            && (is_first_check || self.evidence == Evidence::Own)
+        if self.is_recovery() && !self.holds() && (is_first_check || self.evidence == Evidence::Own)
         {
-            self.evidence = match may_be_leftover(when, self.claim(), is_first_check, facts.target)
-            {
+            self.evidence = match may_be_leftover(self.claim(), is_first_check, facts.target) {
                 true => Evidence::Provisional(None),
                 false => Evidence::Own,
             };
@@ -364,7 +343,7 @@ impl Watch {
                 .unsettled_until(Rest::Settled)
                 .filter(|_| !stops_waiting);
         }
-        !self.only_awaits_settling()
+        !matches!(self.evidence, Evidence::Provisional(Some(_)))
     }
 
     fn explain(&self, found: String) -> String {
@@ -385,15 +364,14 @@ impl Watch {
         }
     }
 
-    /// Fails a command that has succeeded only after `within`, from schema version `lab: 3` on. The
-    /// last run starts at the end of `within`, and may take up to [`LAST_RUN`].
+    /// Fails a command that has succeeded only after `within`. The last run starts at the end of
+    /// `within`, and may take up to [`LAST_RUN`].
     fn check_in_time(&self, target: &dyn Target) -> Found {
         let (now, within) = (target.now(), self.expectation.timing.within);
         let is_late = now > self.first_by() + LAST_RUN + target.lateness();
         if let Some(within) = within
             && is_late
             && !self.holds()
-            && target.lab().needs_measurements
         {
             let took = (now.since(self.first_by()) + within).as_secs_f64();
             return Err(format!("the command succeeded only after {took:.1} s"));

@@ -452,8 +452,8 @@ macro_rules! named {
 /// Without `..` and `_`, so that a new kind of claim or a new field does not compile.
 #[rustfmt::skip]
 fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
-    // `heavy_loss` has no key, and cannot make an expectation false.
-    let Timing { within, always, held_for, mode, heavy_loss: _ } = expectation.timing;
+    // `needs_calm` has no key, and cannot make an expectation false.
+    let Timing { within, always, held_for, mode, needs_calm: _ } = expectation.timing;
     let claim = match &expectation.claim {
         Claim::Cluster { is, at } => named!("cluster": is, at),
         Claim::Group(GroupClaim { groups, is, node, site, owners, failovers }) =>

@@ -17,8 +17,8 @@ use crate::source::Span;
 use crate::spelling::{KEYS, letters};
 use crate::syntax::{Decoder, StepSpec};
 
-/// Validates a step that sets a property, if the step expects the cluster to accept it. From schema
-/// version `lab: 4`, the value may have any form that the property's lab file key accepts, such as
+/// Validates a step that sets a property, if the step expects the cluster to accept it. The value
+/// may have any form that the property's lab file key accepts, such as
 /// `2s`, and is converted to the number that Windows stores.
 pub(in crate::resolve) fn of_step(
     spec: &StepSpec,
@@ -59,11 +59,10 @@ pub(in crate::resolve) fn of_step(
             span("property"),
         );
     };
-    let (text, is_strict) = (value.to_string(), validator.decoder.validates_settings);
+    let text = value.to_string();
     let number = match first.form {
         Form::Text | Form::Texts => None,
-        _ if is_strict => value_of(owner, first, &text),
-        _ => text.parse().ok(),
+        _ => value_of(owner, first, &text),
     };
     // The value is accepted if it is valid in any release or resource type that the object may
     // have.
@@ -75,7 +74,7 @@ pub(in crate::resolve) fn of_step(
     {
         return validator.refuse_step((owner, first), number, &why, span("value"));
     }
-    if let Some(number) = number.filter(|_| is_strict) {
+    if let Some(number) = number {
         *value = Value::Text(number.to_string());
     }
     if rows

@@ -196,6 +196,7 @@ fn outages_without(lab: &Session, node: NodeId, all: &[Provider<'_>]) -> Vec<(St
         },
         heal_after: None,
         may_miss: true,
+        waits: true,
         outlasts_write: false,
     };
     let copy = copy_of(lab).and_then(|mut it| it.inject(&fault).is_ok().then_some(it));
