@@ -48,7 +48,7 @@ pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, Spare, Transport, real_cluster};
 pub use syntax::{parse_duration, span_text};
 pub use template::{is_name, is_network_name, is_object_name};
-pub use upgrade::SCHEMA_VERSION;
+pub use upgrade::{Fix, SCHEMA_VERSION, Unfixable, Upgrade};
 pub use variables::Overrides;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};
 
@@ -80,6 +80,8 @@ pub struct Checked {
     pub omitted: usize,
     /// The lab; `None` when there is an error.
     pub lab: Option<Lab>,
+    /// What has made it a file of today, if it is one of an earlier release.
+    pub upgrade: Option<Upgrade>,
 }
 
 impl Checked {
@@ -188,6 +190,7 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
         diagnostics,
         omitted,
         lab: None,
+        upgrade: None,
     }
 }
 
@@ -210,7 +213,10 @@ fn parse_whole(text: &str) -> Result<(Source, yaml::Node), String> {
     let root = root.map_err(|problem| words::show(source.clone(), vec![problem]))?;
     let mut sink = diagnostic::Sink::default();
     match include::merge_includes(&mut source, root, Home::Nowhere, &mut sink) {
-        Some(mut whole) => Ok((source, whole)),
+        Some(mut whole) => {
+            upgrade::upgrade(&source, &mut whole);
+            Ok((source, whole))
+        }
         None => Err(words::show(source, sink.finish().0)),
     }
 }
@@ -250,6 +256,7 @@ fn decode(whole: &yaml::Node, decoder: &mut Decoder<'_>) -> Option<LabFile> {
 }
 
 fn check_tree(source: Source, whole: &mut yaml::Node, is_changed: bool) -> Checked {
+    let upgrade = upgrade::upgrade(&source, whole);
     let mut decoder = Decoder::new(&source);
     let lab = decode(whole, &mut decoder).map(|file| {
         let mut lab = resolve::resolve(&file, &mut decoder);
@@ -267,5 +274,6 @@ fn check_tree(source: Source, whole: &mut yaml::Node, is_changed: bool) -> Check
         diagnostics,
         omitted,
         lab: lab.filter(|_| good),
+        upgrade,
     }
 }

@@ -155,6 +155,7 @@ impl Settings {
             diagnostics,
             omitted,
             lab: None,
+            upgrade: None,
         };
         (!checked.diagnostics.is_empty()).then(|| render::render(&checked, colour))
     }

@@ -31,6 +31,7 @@ pub(crate) fn check<S: Decode, T>(
         diagnostics,
         omitted,
         lab: None,
+        upgrade: None,
     };
     (checked, resolved.filter(|_| is_good))
 }

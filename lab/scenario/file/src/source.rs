@@ -78,6 +78,17 @@ impl Source {
         start
     }
 
+    /// Returns the name of each file, and the range of its text.
+    pub(crate) fn files(&self) -> impl DoubleEndedIterator<Item = (&str, std::ops::Range<usize>)> {
+        self.files.iter().enumerate().map(|(at, it)| {
+            let end = self
+                .files
+                .get(at + 1)
+                .map_or(self.text.len(), |next| next.start - 1);
+            (it.name.as_str(), it.start..end)
+        })
+    }
+
     /// Returns the file's name as the user gave it.
     #[must_use]
     pub fn name(&self) -> &str {

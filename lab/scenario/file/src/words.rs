@@ -190,6 +190,7 @@ pub(crate) fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
         diagnostics,
         omitted: 0,
         lab: None,
+        upgrade: None,
     };
     render::render(&checked, false)
 }

@@ -59,6 +59,9 @@ impl Document {
             crate::parse("the lab", (text.trim_end().to_owned() + "\n").as_bytes());
         let line = |at: Span| source.position(at.start).line;
         let root = root.map_err(|why| format!("line {}: {}", line(why.span), why.message))?;
+        if let Cow::Owned(newer) = crate::upgrade::upgraded_text(source.text(), &root) {
+            return Self::as_written(&newer);
+        }
         Ok(Self {
             source,
             original: root.clone(),
