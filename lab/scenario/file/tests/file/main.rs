@@ -7,3 +7,4 @@ mod include;
 mod keys;
 mod limits;
 mod model;
+mod upgrade;
