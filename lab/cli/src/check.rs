@@ -1,5 +1,7 @@
 //! `looksalive check`: parse and validate lab files.
 
+mod fix;
+
 use std::path::{Path, PathBuf};
 
 use base::counted;
@@ -31,6 +33,9 @@ pub(crate) struct Check {
     /// the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
+    /// Upgrade files of earlier releases to `lab: 6`, and keep their comments and layout
+    #[arg(long)]
+    fix: bool,
     /// Output format
     #[arg(long, value_enum)]
     format: Option<VerdictFormat>,
@@ -39,10 +44,15 @@ pub(crate) struct Check {
 impl Check {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let format = VerdictFormat::or_usual(self.format);
+        let mut refusals = fix::all(if self.fix { &self.files } else { &[] })?;
         let mut exit = Exit::Good;
         let mut documents = Vec::new();
         for path in &self.files {
-            let outcome = built_in::read(path, &self.variables).map(|it| self.on_backend(it));
+            let mut outcome = built_in::read(path, &self.variables).map(|it| self.on_backend(it));
+            if let (Ok(checked), Some(it)) = (&mut outcome, refusals.remove(path)) {
+                checked.refuse(None, it.why, &it.changes);
+                checked.upgrade = None;
+            }
             if !outcome.as_ref().is_ok_and(Checked::is_good) {
                 exit = Exit::Usage;
             }
@@ -266,6 +276,7 @@ fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>, advice: &[S
         .iter()
         .map(|one| diagnostic(one, checked))
         .collect();
+    let advice = [checked.upgrade_note().as_slice(), advice].concat();
     json!({
         "file": name, "verdict": verdict, "diagnostics": diagnostics, "omitted": checked.omitted,
         "advice": advice,

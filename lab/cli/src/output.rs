@@ -60,6 +60,9 @@ pub(crate) fn error_text(text: &str) {
 
 /// Writes the errors and warnings of a lab file to standard error.
 pub(crate) fn diagnostics(checked: &file::Checked) {
+    if let Some(note) = checked.upgrade_note() {
+        error(&format!("warning: {note}"));
+    }
     let width = terminal_size_of(io::stderr()).map(|(width, _)| width.0.into());
     error_text(&file::render::render_fitted(
         checked,

@@ -1,6 +1,7 @@
 //! The labs and the stored data of every release, from `fixtures/released`.
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value as Json;
@@ -13,6 +14,31 @@ fn json(arguments: &[&str]) -> Json {
     let output = looksalive(&[arguments, &["--format", "json"]].concat());
     let document = serde_json::from_slice(&output.stdout);
     document.unwrap_or_else(|_| panic!("{arguments:?}: {}", text(&output.stderr)))
+}
+
+/// Returns a lab without what depends on the layout of its text.
+fn meaning(path: &Path) -> String {
+    let mut lab = file::check_path(path).unwrap().lab.unwrap();
+    lab.text.clear();
+    let lines = format!("{lab:#?}");
+    let is_layout = |it: &&str| {
+        ["line: ", "column: ", "text: "]
+            .iter()
+            .any(|key| it.trim().starts_with(key))
+    };
+    lines.lines().filter(|it| !is_layout(it)).collect()
+}
+
+fn assert_fix_changes_nothing(path: &Path) {
+    let (before, fix) = (meaning(path), ["check", "--fix", path.to_str().unwrap()]);
+    let output = looksalive(&fix);
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    assert!(meaning(path) == before, "{path:?}");
+    let (fixed, again) = (fs::read(path).unwrap(), text(&looksalive(&fix).stderr));
+    assert!(
+        !again.contains("upgrade") && fs::read(path).unwrap() == fixed,
+        "{again}"
+    );
 }
 
 /// In the simulator every shipped lab passed, but for those whose clients need real processes.
@@ -31,20 +57,18 @@ fn labs_end_as_they_did(release: &str, count: usize) {
         let path = folder.path().join(lab);
         let report = json(&["run", path.to_str().unwrap(), "--backend", "sim"]);
         let key = format!("{release}\t{}\t", report["lab"].as_str().unwrap());
-        let corrected = Vec::from_iter(CORRECTED.lines().filter_map(|it| it.strip_prefix(&key)));
+        let corrected = CORRECTED.lines().find_map(|it| it.strip_prefix(&key));
+        let (verdict, line) = match corrected.and_then(|it| it.split('\t').next()) {
+            None if !lab.contains("/applications/") => ("passed", None),
+            None | Some("-") => ("inconclusive", None),
+            line => ("failed", line),
+        };
         let steps = report["steps"].as_array().unwrap().iter();
         let failed = steps.filter(|it| it["verdict"] == "failed");
-        assert_eq!(
-            Vec::from_iter(failed.map(|it| it["line"].to_string())),
-            corrected,
-            "{lab}"
-        );
-        let verdict = match corrected.as_slice() {
-            [] if lab.contains("/applications/") => "inconclusive",
-            [] => "passed",
-            _ => "failed",
-        };
+        let failed = Vec::from_iter(failed.map(|it| it["line"].to_string()));
+        assert_eq!(failed, line.as_slice(), "{lab}");
         assert_eq!(report["verdict"], verdict, "{lab}");
+        assert_fix_changes_nothing(&path);
     }
 }
 
@@ -76,6 +100,60 @@ fn labs_of_8316eec6() {
 #[test]
 fn labs_of_2b1821de() {
     labs_end_as_they_did("2b1821de", 70);
+}
+
+#[test]
+fn labs_of_1d8f1182() {
+    labs_end_as_they_did("1d8f1182", 78);
+}
+
+#[test]
+fn fix_keeps_the_encoding_and_spares_a_part_that_another_lab_needs_as_it_is() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name);
+    let utf16 = |text: &str| {
+        Vec::from_iter(
+            format!("\u{feff}{text}")
+                .encode_utf16()
+                .flat_map(u16::to_le_bytes),
+        )
+    };
+    let part = "networks: { lan: { subnet: 10.0.0.0/24 } }\nnodes: { n1: { networks: [lan] } }\n\
+                cluster: { name: C, address: 10.0.0.9 }\nscenario: [{ do: pause, node: n1 }]\n";
+    let old = utf16("lab: 2\r\nname: old # \u{e4}\r\ninclude: part.yaml\r\n");
+    fs::write(path("part.yaml"), part).unwrap();
+    fs::write(path("old.lab.yaml"), &old).unwrap();
+    fs::write(
+        path("new.lab.yaml"),
+        "lab: 6\nname: new\ninclude: part.yaml\n",
+    )
+    .unwrap();
+    let fix = || {
+        looksalive(&[
+            "check",
+            "--json",
+            "--fix",
+            path("old.lab.yaml").to_str().unwrap(),
+        ])
+    };
+    let refused = fix();
+    let why = text(&refused.stdout);
+    assert!(
+        why.contains("new.lab.yaml uses it too")
+            && why.contains("line 4: add `wait: false`")
+            && why.contains("add `times: "),
+        "{why}"
+    );
+    assert_eq!(refused.status.code(), Some(64));
+    assert_eq!(fs::read(path("old.lab.yaml")).unwrap(), old);
+    fs::remove_file(path("new.lab.yaml")).unwrap();
+    assert!(fix().status.success());
+    let new = "lab: 6\r\nname: old # \u{e4}\r\ninclude: part.yaml\r\ntimes: { boot: 20s }\r\n";
+    assert_eq!(fs::read(path("old.lab.yaml")).unwrap(), utf16(new));
+    assert_eq!(
+        fs::read_to_string(path("part.yaml")).unwrap(),
+        part.replace("n1 }]", "n1, wait: false }]")
+    );
 }
 
 #[test]

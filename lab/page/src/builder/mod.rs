@@ -187,7 +187,15 @@ fn diagnostics(checked: &Checked) -> Vec<Diagnostic> {
             hint: it.hint.clone(),
         }
     };
-    checked.diagnostics.iter().map(located).collect()
+    let upgrade = checked.upgrade_note().map(|message| Diagnostic {
+        line: 1,
+        column: 1,
+        error: false,
+        message,
+        hint: None,
+    });
+    let found = checked.diagnostics.iter().map(located);
+    upgrade.into_iter().chain(found).collect()
 }
 
 /// A lab file that is being edited.

@@ -63,6 +63,18 @@ pub fn decode_unicode(bytes: &[u8]) -> (String, Option<Malformed>) {
     (text, Some(malformed))
 }
 
+/// Encodes a text as the file `old` of UTF-8 or UTF-16 was, with its byte order mark.
+#[must_use]
+pub fn encode_like(text: &str, old: &[u8]) -> Vec<u8> {
+    let mark = Encoding::for_bom(old).map_or("", |_| "\u{feff}");
+    let units = mark.encode_utf16().chain(text.encode_utf16());
+    match utf16_of(old) {
+        Some(it) if it == UTF_16LE => units.flat_map(u16::to_le_bytes).collect(),
+        Some(_) => units.flat_map(u16::to_be_bytes).collect(),
+        None => [mark, text].concat().into_bytes(),
+    }
+}
+
 /// Converts a stream of UTF-16 to UTF-8. Any other stream is passed on as it is, so that its
 /// reader can decide for each line.
 #[expect(missing_debug_implementations, reason = "the decoder has none")]

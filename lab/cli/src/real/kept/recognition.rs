@@ -8,6 +8,7 @@ use std::os::unix::net::{SocketAddr, UnixListener};
 use std::time::{Duration, Instant};
 
 use administration::access::client::{self, Found};
+use file::edit::Document;
 use file::model::Lab;
 use lab::kept::{Record, Settings, State};
 
@@ -95,7 +96,12 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
     lab::kept::description(&folder(found))?;
     let mut changes = changed_settings(up, lab, backend, &record.settings);
     let before = std::fs::read_to_string(found.folder.lab_file())?;
-    changes.extend(changed_lines(&before, &lab.text));
+    // An old file and its upgrade are the same lab.
+    let [before, now] = [&before, &lab.text].map(|it| Document::as_written(it).map(|it| it.text()));
+    changes.extend(changed_lines(
+        &before.map_err(anyhow::Error::msg)?,
+        &now.map_err(anyhow::Error::msg)?,
+    ));
     if !changes.is_empty() {
         refuse(found, &changes);
         return Ok(Some(Exit::Usage));
