@@ -25,4 +25,4 @@ scenario:
   - name: the-watchdog-ends-it
     expect: { node: n2, is: down, within: 1m }
   - fault: { node: n3, do: power-off }
-    run: 2s
+    expect: { node: n3, is: down, once: true, within: 1m }
