@@ -6,7 +6,8 @@ use std::sync::OnceLock;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use base::NodeId;
+use base::restype::Runner;
+use base::{NodeId, ResourceState};
 use bottom::txlog::FileName;
 use durable::seal::Seal;
 use play::{Backend, machines};
@@ -18,6 +19,9 @@ use crate::kept::{self, Record, State};
 
 /// How long the cluster services may take to stop, in real time.
 const STOP_MAX: Duration = Duration::from_secs(120);
+/// How long a stop waits for network names, and how long none of them must have been starting.
+const NAMES_MAX: Duration = Duration::from_secs(10);
+const CALM: Duration = Duration::from_millis(250);
 const POLL: Duration = Duration::from_millis(50);
 
 /// The file in a node's folder with its release, if that is not the one of the lab file.
@@ -115,9 +119,29 @@ impl Live {
         }
     }
 
+    /// Lets network names finish their start. One that is stopped between creating its computer
+    /// object and storing that in the cluster database never comes online again.
+    fn await_names(&mut self) {
+        let (mut calm_since, until) = (Instant::now(), Instant::now() + NAMES_MAX);
+        while self.plan.directory.is_some() && calm_since.elapsed() < CALM && Instant::now() < until
+        {
+            self.run(self.now() + POLL * self.clock.speed());
+            let is_network = |id| {
+                let resource = self.plan.model.resources.get(id);
+                resource.is_some_and(|it| it.kind().runner() == Runner::Network)
+            };
+            let snapshots = self.awake().iter().filter_map(|it| self.snapshot(it));
+            let mut states = snapshots.flat_map(|it| &it.running);
+            if states.any(|(id, state)| *state == ResourceState::OnlinePending && is_network(id)) {
+                calm_since = Instant::now();
+            }
+        }
+    }
+
     /// Shuts all machines down: first their cluster services, as Stop-Cluster does, and then their
     /// own commands. Dropping the lab ends the rest.
     pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
+        self.await_names();
         let mut warnings = Vec::new();
         let until = Instant::now() + STOP_MAX;
         // A service that loses quorum is started again, so the request is repeated.
