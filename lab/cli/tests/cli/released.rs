@@ -56,7 +56,10 @@ fn labs_end_as_they_did(release: &str, count: usize) {
     for lab in depth::sample(10, labs) {
         let path = folder.path().join(lab);
         let report = json(&["run", path.to_str().unwrap(), "--backend", "sim"]);
-        let key = format!("{release}\t{}\t", report["lab"].as_str().unwrap());
+        let name = lab
+            .trim_start_matches("topologies/")
+            .trim_end_matches(".lab.yaml");
+        let key = format!("{release}\t{name}\t");
         let corrected = CORRECTED.lines().find_map(|it| it.strip_prefix(&key));
         let (verdict, line) = match corrected.and_then(|it| it.split('\t').next()) {
             None if !lab.contains("/applications/") => ("passed", None),
