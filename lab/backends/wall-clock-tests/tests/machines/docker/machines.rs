@@ -8,14 +8,14 @@ use serde_json::json;
 use crate::bench::{Bench, shown_group, shown_node};
 use crate::docker::engine;
 
-pub(crate) fn containers_have_one_privilege_and_no_network() {
+pub(crate) fn containers_have_only_network_privileges_and_no_network() {
     let bench = Bench::new("docker");
     let uid = bench.up();
     for name in engine::containers(&uid) {
         let found = engine::inspect(&name);
         let host = &found["HostConfig"];
         assert_eq!(host["Privileged"], false);
-        assert_eq!(host["CapAdd"], json!(["NET_ADMIN"]));
+        assert_eq!(host["CapAdd"], json!(["NET_ADMIN", "NET_RAW"]));
         assert_eq!(host["CapDrop"], json!(["ALL"]));
         assert_eq!(host["NetworkMode"], "none");
         assert_eq!(found["Config"]["Labels"]["looksalive.lab"], uid.as_str());
@@ -86,7 +86,8 @@ scenario:
   - fault: { node: owner-of(app), do: power-off }
   - expect: { group: app, is: online, node: changed, within: 90s }
   - { do: heal }
-  - expect: { node: all, is: up, within: 90s }
+  # In the simulator a boot takes 90 s.
+  - expect: { node: all, is: up, within: 2m }
   - { do: move, group: app, to: n1 }
   - expect: { group: app, is: online, node: n1, within: 90s }
   - fault: { node: n1, do: pause }

@@ -59,8 +59,8 @@ const TESTS: [Test; 17] = [
         clean::two_labs_are_up_side_by_side,
     ),
     (
-        "containers_have_one_privilege_and_no_network",
-        machines::containers_have_one_privilege_and_no_network,
+        "containers_have_only_network_privileges_and_no_network",
+        machines::containers_have_only_network_privileges_and_no_network,
     ),
     (
         "containers_with_adapters_have_their_addresses_and_lose_them_with_their_power",
