@@ -42,6 +42,8 @@ const PARTITION: &str = "
   - expect: { log: group app is Online, node: n1, within: 3m }
   - run: 1s
 ";
+/// An overlap is only a finding until the lost node must have stopped.
+const OVERLAP: &str = "  - run: 30s\n";
 /// A cluster never settles while a node fails to notice that it is alone.
 const POWER_OFF: &str = "
   - fault: { node: n3, do: power-off }
@@ -65,7 +67,7 @@ const ESCAPED: &str = "  - expect: { exec: test -e escaped, node: n3, within: 3m
 pub(crate) fn trials() -> Vec<Trial> {
     let tests: [(&str, fn()); 6] = [
         ("single-owner finds a node that keeps its roles", || {
-            finds("single-owner", &run("never-halts", &[PARTITION]));
+            finds("single-owner", &run("never-halts", &[PARTITION, OVERLAP]));
         }),
         ("single-owner finds a process that outlives Offline", || {
             let text = format!("{LAB}{ESCAPED}{MOVE}");
