@@ -25,9 +25,12 @@ pub(super) fn all(paths: &[PathBuf]) -> anyhow::Result<BTreeMap<&PathBuf, Refusa
     let files = paths
         .iter()
         .filter_map(|it| Some((it, built_in::file_of(it)?)));
-    let mut files = Vec::from_iter(files.filter(|it| it.1.is_file()));
-    // A lab goes before those that include it, while they still have its version.
-    files.sort_by_cached_key(|it| Some(load(&it.1)?.lab?.included.len()));
+    let mut files = Vec::from_iter(files.filter(|(_, path)| path.is_file()));
+    // A lab goes before those that include it, while they still have its version. Each is loaded
+    // again at its turn, because the fixes before it may have changed what it includes.
+    if files.len() > 1 {
+        files.sort_by_cached_key(|(_, path)| Some(load(path)?.lab?.included.len()));
+    }
     let mut refusals = BTreeMap::new();
     for (given, path) in files {
         if let Some(checked) = load(&path) {
@@ -56,9 +59,11 @@ fn fix(path: &Path, checked: &Checked) -> anyhow::Result<Option<Refusal>> {
             (Err(Unfixable::Layout), _) => {
                 "its layout would be lost; make these changes by hand".to_owned()
             }
-            (Err(Unfixable::Variable), _) => {
-                "a change depends on a variable; make the right ones by hand".to_owned()
-            }
+            (Err(Unfixable::Variable(at)), _) => format!(
+                "the changes depend on the variable in line {}; make those that fit its values by \
+                 hand, as \"Old lab files\" in the manual says",
+                at.line
+            ),
         };
         let changes = fixes.iter().flat_map(|it| {
             it.changes
@@ -100,6 +105,7 @@ fn other_user(part: &Path, lab: &Path, checked: &Checked) -> Option<PathBuf> {
         it.own_old_version()
             .is_some_and(|it| Some(it) == checked.own_old_version())
     };
+    // By its text, because a part of a lab cannot be loaded alone.
     others.find(|other| {
         let includes = |it: &[u8]| encoding::decode(it).0.lines().any(|it| names(it, name));
         fs::read(other).is_ok_and(|it| includes(&it))

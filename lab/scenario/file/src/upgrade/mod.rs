@@ -11,6 +11,7 @@ mod tree;
 use std::borrow::Cow;
 
 use crate::diagnostic::{Diagnostic, Sink};
+use crate::position::Position;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
 use crate::syntax::{Decoder, LabFile};
@@ -26,6 +27,8 @@ pub struct Upgrade {
     from: u32,
     /// Each with the span of the mapping or word that it changes. The first sets the version.
     edits: Vec<(Span, Edit)>,
+    /// A value with a variable, for whose other values the edits would differ.
+    deciding_variable: Option<Span>,
 }
 
 /// A change of a mapping, whose entries it names by the spans of their keys, or of a word.
@@ -45,10 +48,7 @@ enum Edit {
 
 /// Upgrades the merged tree of a lab; `None` unless it is of an earlier release.
 pub(crate) fn upgrade(source: &Source, root: &mut Node) -> Option<Upgrade> {
-    let number = root.child("lab")?;
-    if number.is_text(&SCHEMA_VERSION.to_string()) {
-        return None;
-    }
+    let number = other_version(root)?;
     // The edits depend on what the words mean, which only resolving tells.
     let mut trial = Trial::of(source, root)?;
     let from = trial.file.lab.as_ref()?.value.0;
@@ -71,8 +71,19 @@ pub(crate) fn upgrade(source: &Source, root: &mut Node) -> Option<Upgrade> {
         }
     }
     edits.extend(rewrites::of_lab(from, source, root, &trial));
+    let deciding_variable = rewrites::deciding_variable(from, root);
     tree::apply(&edits, root);
-    Some(Upgrade { from, edits })
+    Some(Upgrade {
+        from,
+        edits,
+        deciding_variable,
+    })
+}
+
+/// Returns the value of `lab:`, unless it is today's.
+fn other_version(root: &Node) -> Option<&Node> {
+    let number = root.child("lab")?;
+    (!number.is_text(&SCHEMA_VERSION.to_string())).then_some(number)
 }
 
 /// An old file, resolved as if it were one of today.
@@ -103,8 +114,7 @@ impl Trial {
 
 /// Returns the text of a valid lab without `include` as one of today, and any other text as it is.
 pub(crate) fn upgraded_text<'t>(text: &'t str, root: &Node) -> Cow<'t, str> {
-    let newest = SCHEMA_VERSION.to_string();
-    if root.child("lab").is_none_or(|it| it.is_text(&newest)) {
+    if other_version(root).is_none() {
         return Cow::Borrowed(text);
     }
     let checked = crate::check("the lab", text.as_bytes());
@@ -141,8 +151,8 @@ pub struct Fix {
 pub enum Unfixable {
     /// The changes cannot be made without losing its layout.
     Layout,
-    /// A change is right only for some values of a variable.
-    Variable,
+    /// The right changes depend on the value of the variable at this place.
+    Variable(Position),
 }
 
 impl Checked {
@@ -162,7 +172,7 @@ impl Checked {
     /// Returns the version of an upgraded file, unless that comes from a file that it includes.
     #[must_use]
     pub fn own_old_version(&self) -> Option<u32> {
-        let Upgrade { from, edits } = self.upgrade.as_ref()?;
+        let Upgrade { from, edits, .. } = self.upgrade.as_ref()?;
         matches!(edits.first()?.1, Edit::Replace(_)).then_some(*from)
     }
 
@@ -170,13 +180,17 @@ impl Checked {
     #[must_use]
     pub fn fixes(&self) -> Vec<Fix> {
         let all = self.upgrade.iter().flat_map(|it| &it.edits);
+        let variable = self.upgrade.as_ref().and_then(|it| it.deciding_variable);
         let fix = |(name, range): (&str, std::ops::Range<usize>)| {
             let mut edits = Vec::from_iter(all.clone().filter(|it| range.contains(&it.0.start)));
             edits.sort_by_key(|it| it.0.start);
             (!edits.is_empty()).then(|| Fix {
                 file: name.to_owned(),
                 changes: edits.iter().map(|it| self.describe(it)).collect(),
-                text: text::rewritten(&self.source, range, &edits),
+                text: match variable {
+                    Some(span) => Err(Unfixable::Variable(self.source.position(span.start))),
+                    None => text::rewritten(&self.source, range, &edits),
+                },
             })
         };
         self.source.files().rev().filter_map(fix).collect()

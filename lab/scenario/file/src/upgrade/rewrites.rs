@@ -24,6 +24,29 @@ const NESTED: [&str; 7] = [
     "steps", "serial", "parallel", "repeat", "for-each", "random", "drill",
 ];
 
+/// The keys whose values decide whether an expectation is about a brief state.
+const STATES: [&str; 6] = ["is", "cluster", "witness", "holder", "resolves", "exit"];
+
+/// Finds a value with a variable that decides whether its step, fault or expectation is edited. The
+/// edits are then right only for the values that the variable has now.
+pub(super) fn deciding_variable(version: u32, root: &Node) -> Option<Span> {
+    let mut found = None;
+    root.walk(&mut |node| {
+        let entries = node.entries();
+        let mut keys = entries.iter().map(|(key, _)| &key.text);
+        let awaits = version < 5 && keys.any(|key| key.eq_ignore_ascii_case("within"));
+        for (key, value) in entries {
+            let key = key.text.to_lowercase();
+            let decides =
+                (awaits && STATES.contains(&key.as_str())) || (version < 3 && key == "do");
+            if decides && value.text().is_some_and(|text| text.contains("${")) {
+                found.get_or_insert(value.span);
+            }
+        }
+    });
+    found
+}
+
 /// Before `lab: 3`, `SQL[01-03]` stood for SQL1 to SQL3. `ranges` are the words that have zeros.
 pub(super) fn without_zeros(version: u32, root: &Node, ranges: &[Span]) -> Vec<(Span, Edit)> {
     let ranges = BTreeSet::from_iter(ranges.iter().filter(|_| version < 3).map(|it| it.start));
@@ -170,40 +193,47 @@ impl<'t> Edits<'t> {
     /// `within` did not wait for the cluster if it awaited a passing state, or a bad one that no
     /// repair was about to end.
     fn await_passing_states(&mut self, lab: &Lab) {
-        let (mut follows_repair, mut heals_in) = (false, None::<Duration>);
+        let mut follows_repair = false;
+        let mut heals_in = None::<Duration>;
         for step in flatten(&lab.scenario) {
+            let mut takes = Duration::ZERO;
             match &step.kind {
-                StepKind::Fault(it) => {
-                    (follows_repair, heals_in) = (it.kind.is_repair(), it.heal_after)
+                StepKind::Fault(fault) => {
+                    follows_repair = fault.kind.is_repair();
+                    heals_in = fault.heal_after;
                 }
-                StepKind::Do(it, _) => {
-                    let starts = matches!(it.operation(), Some(Operation::StartNodes { .. }));
-                    follows_repair = starts || *it == Action::Heal;
+                StepKind::Do(action, _) => {
+                    let starts = matches!(action.operation(), Some(Operation::StartNodes { .. }));
+                    follows_repair = starts || *action == Action::Heal;
                 }
-                StepKind::Run(time) => {
-                    follows_repair |= heals_in.is_some_and(|it| it <= *time);
-                    heals_in = heals_in
-                        .and_then(|it| it.checked_sub(*time))
-                        .filter(|it| !it.is_zero());
-                }
+                StepKind::Run(time) => takes = *time,
                 StepKind::Expect(all) => {
-                    for Expectation {
-                        position,
-                        timing,
-                        claim,
-                        ..
-                    } in all
-                    {
-                        let awaits = timing.mode == Mode::Settled && timing.within.is_some();
-                        let is_brief = is_passing(claim) || (is_bad(claim) && !follows_repair);
-                        if awaits && timing.held_for.is_none() && is_brief {
-                            self.add(self.find(&self.mappings, *position), "once", "true");
-                        }
+                    for expectation in all {
+                        takes = takes.max(self.await_if_brief(expectation, follows_repair));
                     }
                 }
                 _ => {}
             }
+            follows_repair |= heals_in.is_some_and(|left| left <= takes);
+            heals_in = heals_in
+                .filter(|left| *left > takes)
+                .map(|left| left - takes);
         }
+    }
+
+    /// Adds `once` to an expectation of a brief state. Returns how long it may take while a timed
+    /// fault lasts: a brief state comes before the repair, and any other may wait for it.
+    fn await_if_brief(&mut self, expectation: &Expectation, follows_repair: bool) -> Duration {
+        let Expectation { timing, claim, .. } = expectation;
+        let held_for = timing.held_for.unwrap_or_default();
+        if !is_passing(claim) && (follows_repair || !is_bad(claim)) {
+            return held_for + timing.within.unwrap_or_default();
+        }
+        if timing.mode == Mode::Settled && timing.within.is_some() && timing.held_for.is_none() {
+            let node = self.find(&self.mappings, expectation.position);
+            self.add(node, "once", "true");
+        }
+        held_for
     }
 
     /// The command of an image did not run.

@@ -9,11 +9,6 @@ use crate::edit::text::{Replacement, replaced};
 use crate::source::{Source, Span};
 use crate::yaml::{self, Key, Node, Value};
 
-/// The keys whose values decide whether a step, fault or expectation is edited.
-const DECIDING: [&str; 7] = [
-    "do", "is", "cluster", "witness", "holder", "resolves", "exit",
-];
-
 /// Returns the new text of the file at `range`.
 pub(super) fn rewritten(
     source: &Source,
@@ -24,17 +19,7 @@ pub(super) fn rewritten(
     let mut root = parse(source.text().get(range.clone()).unwrap_or_default())?;
     root.shift(range.start);
     let mut nodes = BTreeMap::new();
-    root.walk(&mut |it| nodes.extend([((it.span.start, it.span.end), it)]));
-    let edited = edits.iter().filter(|it| !matches!(it.1, Edit::Swap { .. }));
-    let mut entries = edited
-        .filter_map(|it| nodes.get(&(it.0.start, it.0.end)))
-        .flat_map(|it| it.entries());
-    if entries.any(|(key, value)| {
-        DECIDING.contains(&key.text.to_lowercase().as_str())
-            && value.text().is_some_and(|it| it.contains("${"))
-    }) {
-        return Err(Unfixable::Variable);
-    }
+    root.walk(&mut |it| nodes.extend([(it.span, it)]));
     let new = edited_text(source, range, edits, &nodes).ok_or(Unfixable::Layout)?;
     tree::apply(edits.iter().copied(), &mut root);
     is_same(&root, &parse(&new)?)
@@ -46,7 +31,7 @@ fn edited_text(
     source: &Source,
     range: Range<usize>,
     edits: &[&(Span, Edit)],
-    nodes: &BTreeMap<(usize, usize), &Node>,
+    nodes: &BTreeMap<Span, &Node>,
 ) -> Option<String> {
     let text = source.text();
     let newline = if text.get(range.clone())?.contains("\r\n") {
@@ -65,7 +50,7 @@ fn edited_text(
             }
             Edit::Replace(new) => vec![(span.start..span.end, new.clone())],
             _ => {
-                let node = nodes.get(&(span.start, span.end))?;
+                let node = nodes.get(span)?;
                 Mapping::of(node, source)?.change(edit, newline, &mut pending)?
             }
         };

@@ -7,25 +7,18 @@ use super::Edit;
 use crate::source::{Source, Span};
 use crate::yaml::{self, Key, Node, Value};
 
-type Edits<'e> = BTreeMap<(usize, usize), Vec<&'e Edit>>;
+type Edits<'e> = BTreeMap<Span, Vec<&'e Edit>>;
 
 pub(super) fn apply<'e>(edits: impl IntoIterator<Item = &'e (Span, Edit)>, root: &mut Node) {
     let mut by_span = Edits::new();
     for (span, edit) in edits {
-        by_span
-            .entry((span.start, span.end))
-            .or_default()
-            .push(edit);
+        by_span.entry(*span).or_default().push(edit);
     }
     visit(root, &by_span);
 }
 
 fn at<'e>(span: Span, edits: &'e Edits<'e>) -> impl Iterator<Item = &'e Edit> {
-    edits
-        .get(&(span.start, span.end))
-        .into_iter()
-        .flatten()
-        .copied()
+    edits.get(&span).into_iter().flatten().copied()
 }
 
 /// The parser bounds the recursion depth.

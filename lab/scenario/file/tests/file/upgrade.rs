@@ -111,6 +111,18 @@ fn a_bad_state_may_pass_unless_a_repair_should_end_it() {
 }
 
 #[test]
+fn a_timed_fault_may_heal_during_an_expectation() {
+    let steps = "- fault: { node: n1, do: power-off, for: 1m }
+- expect: { node: n1, is: down, within: 2m<|, once: true> }
+- expect: { node: n2, is: up, within: 30s }
+- expect: { role: g, is: failed, within: 5s<|, once: true> }
+- expect: { node: n2, is: up, for: 30s }
+- expect: { node: n1, is: down, within: 5s }
+";
+    assert_steps(4, steps);
+}
+
+#[test]
 fn actions_and_shutdowns_return_at_once() {
     let steps = "- do: move # to any
   role: g<|\n  wait: false>
@@ -246,15 +258,19 @@ fn each_change_goes_into_the_file_that_holds_its_node() {
 fn a_change_that_depends_on_a_variable_is_left_to_the_author() {
     let fix = |expectation: &str| {
         let steps = format!("scenario: [fault: {{ node: n1, do: reboot }}, expect: {expectation}]");
-        let vars = "vars: { state: { default: down }, time: { default: 1m } }";
+        let vars =
+            "vars: { state: { default: down }, usual: { default: up }, time: { default: 1m } }";
         load(&format!("lab: 4\n{vars}\n{CLUSTER}{steps}"))
             .fixes()
             .remove(0)
             .text
     };
-    assert_eq!(
-        fix("{ node: n1, is: '${var.state}', within: 1m }"),
-        Err(Unfixable::Variable)
-    );
+    // The second needs no change as it stands, but does for `down`.
+    for variable in ["state", "usual"] {
+        let fixed = fix(&format!(
+            "{{ node: n1, is: '${{var.{variable}}}', within: 1m }}"
+        ));
+        assert!(matches!(fixed, Err(Unfixable::Variable(at)) if at.line == 10));
+    }
     assert!(fix("{ node: n1, is: down, within: '${var.time}' }").is_ok());
 }
