@@ -40,7 +40,10 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
                 subject.map_err(|why| why.to_string().replace('\n', " ")),
             )
         }
-        None => (names(logs, &of_labs)?, cluster_of_lab(&labs)),
+        None => (
+            names(logs, &of_labs)?,
+            cluster_of_lab(&labs, &mut logs.notes),
+        ),
     };
     logs.notes.push(match &found {
         Ok(_) if logs.is_gathered => format!("The cluster is as {names} describes it."),
@@ -71,12 +74,15 @@ fn names(logs: &Logs, indices: &[usize]) -> Option<String> {
     (!names.is_empty()).then(|| import::some_of(&names))
 }
 
-fn cluster_of_lab(labs: &[Input]) -> Result<Subject, String> {
+fn cluster_of_lab(labs: &[Input], notes: &mut Vec<String>) -> Result<Subject, String> {
     let [input] = labs else {
         return Err("there are several lab files; name only one".to_owned());
     };
-    let lab = file::check(&input.name, &input.bytes).lab;
-    let lab = lab.ok_or("`looksalive check` says what is wrong with it")?;
+    let checked = file::check(&input.name, &input.bytes);
+    notes.extend(checked.upgrade_note().map(|note| note + "."));
+    let lab = checked
+        .lab
+        .ok_or("`looksalive check` says what is wrong with it")?;
     Subject::of_lab(&lab).map_err(|why| why.to_string())
 }
 

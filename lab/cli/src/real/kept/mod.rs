@@ -99,6 +99,10 @@ impl Start {
             let Starting { wait, timeout, .. } = self.starting;
             return daemon::resume(folder(&lab), wait.then_some(timeout));
         }
+        // A file that cannot be read is reported as damage by the start.
+        if let Ok(text) = std::fs::read(lab.folder.lab_file()) {
+            output::upgrade_note(&file::check(&lab.name, &text));
+        }
         self.starting.ensure_runs(&lab)
     }
 }
