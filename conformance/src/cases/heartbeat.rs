@@ -37,11 +37,9 @@ fn silence(trial: &mut Trial<'_>, gone: &str) -> Result<Detections, Stop> {
 }
 
 fn missed(trial: &mut Trial<'_>, took: &Detections, node: &str, after: u64) -> Result<(), Stop> {
-    let (least, most) = took.get(node).copied().unwrap_or_default();
+    let took = took.get(node).copied().unwrap_or_default();
     let bounds = (secs(after.saturating_sub(1)), secs(after + 1));
-    // The latest possible time that is not beyond the bound, if there is one.
-    let took = most.min(bounds.1).max(least);
-    trial.between(&format!("missing the silent node on {node}"), took, bounds)
+    trial.roughly_between(&format!("missing the silent node on {node}"), took, bounds)
 }
 
 fn other_subnets_are_given_longer_from_2016_on() -> Case {
