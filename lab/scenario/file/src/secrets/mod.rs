@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use commands::{cut_at_arguments, program_of, without_arguments};
 pub use masks::Masks;
 
-use crate::source::Source;
-use crate::yaml::{self, Node, Value};
+use crate::source::{Source, Span};
+use crate::yaml::{self, Node};
 
 /// What stands in place of a secret. It is valid as any text or name of a lab file.
 pub const HIDDEN: &str = "HIDDEN";
@@ -103,33 +103,23 @@ fn declared(root: &Node) -> Vec<&Node> {
 }
 
 fn entries(node: &Node) -> impl Iterator<Item = (&str, &Node)> {
-    let entries = match &node.value {
-        Value::Map(entries) => entries.as_slice(),
-        _ => &[],
-    };
-    entries.iter().map(|(key, node)| (key.text.as_str(), node))
+    let entries = node.entries().iter();
+    entries.map(|(key, node)| (key.text.as_str(), node))
 }
 
 /// Returns the entries of all mappings in a tree.
 fn entries_below(root: &Node) -> impl Iterator<Item = (&str, &Node)> {
-    let mut open = vec![root];
-    let nodes = std::iter::from_fn(move || {
-        let node = open.pop()?;
-        open.extend(entries(node).map(|it| it.1));
-        if let Value::List(items) = &node.value {
-            open.extend(items);
-        }
-        Some(node)
-    });
-    nodes.flat_map(entries)
+    let mut all = Vec::new();
+    root.walk(&mut |node| all.extend(entries(node)));
+    all.into_iter()
 }
 
 /// Replaces scalars of a text. All that follows one stays on its line.
 fn replaced<'n>(text: &str, scalars: impl Iterator<Item = (&'n Node, String)>) -> String {
     // An alias has the span of its anchor, so a scalar can come several times.
-    let scalars = BTreeMap::from_iter(scalars.map(|(it, by)| ((it.span.start, it.span.end), by)));
+    let scalars = BTreeMap::from_iter(scalars.map(|(it, by)| (it.span, by)));
     let (mut changed, mut done) = (String::new(), 0);
-    for ((start, end), by) in scalars {
+    for (Span { start, end }, by) in scalars {
         let Some((before, old)) = text.get(done..start).zip(text.get(start..end)) else {
             continue;
         };
