@@ -13,11 +13,14 @@ use file::model::{Claim, ClockStart, Expectation, Mode, Timing};
 
 use super::Player;
 use super::early::Early;
-use super::evidence::CLIENT_POLL;
 use super::facts::{Facts, check_pause};
 use crate::claims::Found;
 use crate::report::Verdict;
 use crate::settling::Rest;
+
+/// The interval at which clients are polled, because the backend does not report their replies as a
+/// change of the lab.
+pub(super) const CLIENT_POLL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Scope {

@@ -12,9 +12,6 @@ use crate::session::Injection;
 
 /// The longest wait for evidence after the scenario; a machine may take that long to shut down.
 const CLOSING_MAX: Duration = SHUTDOWN_TIMEOUT.saturating_add(Duration::from_secs(10));
-/// The interval at which clients are polled, because the backend does not report their replies as a
-/// change of the lab.
-pub(super) const CLIENT_POLL: Duration = Duration::from_millis(100);
 
 impl Player<'_> {
     /// Passes the row of an injected fault provisionally, until its targets are confirmed as hit.

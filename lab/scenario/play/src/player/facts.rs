@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{GroupId, Timestamp};
 use file::model::Claim;
 
-use super::evidence::CLIENT_POLL;
+use super::client_limit::CLIENT_POLL;
 use super::polled;
 use crate::Target;
 use crate::claims::{self, Found, Mismatch, Truth};

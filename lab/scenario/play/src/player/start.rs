@@ -5,7 +5,7 @@ use std::time::Duration;
 use base::Timestamp;
 
 use super::Player;
-use super::evidence::CLIENT_POLL;
+use super::client_limit::CLIENT_POLL;
 use crate::settling::Rest;
 
 /// How long a settled cluster gets to serve its clients. A client that is never served makes the

@@ -10,7 +10,7 @@ use base::{GroupId, Timestamp};
 use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
 
 use super::caveat::Caveat;
-use super::evidence::CLIENT_POLL;
+use super::client_limit::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
 use super::facts::Facts;
 use super::leftover::may_be_leftover;

@@ -91,9 +91,16 @@ struct Role {
 }
 
 impl Failovers {
-    fn of(roles: impl IntoIterator<Item = GroupId>, plan: &Plan) -> Self {
+    /// `server` is the resource that a modelled client asks.
+    fn of(
+        roles: impl IntoIterator<Item = GroupId>,
+        server: Option<ResourceId>,
+        plan: &Plan,
+    ) -> Self {
+        let settings = server.and_then(|it| plan.model.resources.get(&it));
         let role = |id| Role {
             programs: roles::programs(plan, id),
+            model: server.filter(|_| settings.is_some_and(|it| it.group == id)),
             ..Role::default()
         };
         Self {
@@ -120,17 +127,12 @@ impl Failovers {
     ) -> Option<Timestamp> {
         // A step has created a resource, which may be the server, so read the log again.
         if plan.model.resources.len() > self.resources {
+            let target = workload.target.as_ref();
+            let server = target.and_then(|(group, name)| plan.names.resource(group, name));
             *self = Self {
                 rounds: std::mem::take(&mut self.rounds),
-                ..Self::of(roles::of(workload, plan), plan)
+                ..Self::of(roles::of(workload, plan), server, plan)
             };
-            if let Some((group, name)) = &workload.target {
-                let target = plan.names.resource(group, name);
-                let group = target.and_then(|it| plan.model.resources.get(&it));
-                if let Some(role) = group.and_then(|it| self.roles.get_mut(&it.group)) {
-                    role.model = target;
-                }
-            }
         }
         self.read(entries, plan)
     }

@@ -119,7 +119,7 @@ impl Run {
     }
 
     fn failovers(&self) -> Failovers {
-        let mut failovers = Failovers::of([self.role], &self.plan);
+        let mut failovers = Failovers::of([self.role], None, &self.plan);
         failovers.read(&self.entries, &self.plan);
         failovers
     }
