@@ -23,7 +23,7 @@ pub enum Services {
     },
     /// Some are not online, or give a client no answer.
     Down {
-        /// Their names.
+        /// Their names; none if the cluster has no quorum and its roles are not known.
         names: Vec<String>,
         /// Those of them whose clients still get answers.
         answering: Vec<String>,
@@ -32,7 +32,7 @@ pub enum Services {
     },
     /// There is no contact with the cluster.
     Unknown {
-        /// The services of which no client gets an answer either.
+        /// The services of which no client gets an answer either; none if they are not known.
         names: Vec<String>,
         /// The error of the last poll.
         why: String,
@@ -72,19 +72,18 @@ impl Services {
         };
         let down = services.iter().filter(is_down).map(|it| it.0);
         let mut down = Vec::from_iter(down.chain(&clients.silent).cloned());
-        if services.is_empty() && !matches!(look, Ok(Some(_))) {
-            down.push("all roles".to_owned());
-        }
         down.sort();
         down.dedup();
+        // Without a list of services, only a report can tell that they run.
+        let is_blind = services.is_empty() && !matches!(look, Ok(Some(_)));
         match (down.first(), look) {
-            (None, _) => Self::Answer { without_client },
+            (None, _) if !is_blind => Self::Answer { without_client },
             (_, Err(why)) => Self::Unknown {
                 names: down,
                 why: Secrets::of(file)
                     .hide(&format!("there is no contact with the cluster: {why}")),
             },
-            (Some(first), Ok(look)) => {
+            (first, Ok(look)) => {
                 // A role may be down only because another has failed.
                 let roles = look.into_iter().flat_map(|it| &it.groups);
                 let mut failed = roles.filter(|it| it.state == State::Failed);
@@ -92,7 +91,7 @@ impl Services {
                 let role = failed.find(|it| is_cause(&it.name));
                 let mut failures = look.into_iter().flat_map(|it| &it.failures);
                 let has_failed_stop = failures.any(|it| it.task == Task::Stop);
-                let remedy = match look.map(|it| role.or(it.group(first))) {
+                let remedy = match look.map(|it| role.or_else(|| it.group(first?))) {
                     None => Remedy::StartNode,
                     Some(None) => Remedy::List,
                     Some(Some(it)) => match it.state {
@@ -143,13 +142,32 @@ impl fmt::Display for Services {
                     true => format!("{it} (says the cluster; its clients still get answers)"),
                     false => it.clone(),
                 };
-                let names = Vec::from_iter(names.iter().map(name)).join(", ");
+                let names = listed(&Vec::from_iter(names.iter().map(name)));
                 format!("DOWN now: {names}; try next, on a node: {next}")
             }
             Self::Unknown { names, why } => {
-                format!("UNKNOWN: the state of {}, because {why}", names.join(", "))
+                format!("UNKNOWN: the state of {}, because {why}", listed(names))
             }
         };
         f.write_str(&line.replace(char::is_control, " "))
     }
+}
+
+fn listed(names: &[String]) -> String {
+    match names {
+        [] => "all roles".to_owned(),
+        _ => names.join(", "),
+    }
+}
+
+#[test]
+fn the_reason_for_lost_contact_has_no_secret() {
+    let file = RealCluster::by_remoting(None, Vec::new());
+    let error = Error::Hindered("cannot log on with password=hunter2".to_owned());
+    let services = Services::of(&BTreeMap::new(), Err(&error), &Answers::default(), &file);
+    let json = serde_json::to_string(&services).unwrap();
+    assert!(
+        json.contains("cannot log on") && !json.contains("hunter2"),
+        "{json}"
+    );
 }

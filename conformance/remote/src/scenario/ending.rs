@@ -58,11 +58,12 @@ impl RealTarget<'_> {
     /// Enters into the ledger that these roles have to be restored, whatever becomes of them.
     pub(super) fn owe_restoration(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), Error> {
         let mut entries = self.binding.restoration(roles, &self.translator.started);
-        let is_list = |it: &RemoteOperation| matches!(it, RemoteOperation::Found(_));
-        if !self.guarded.owed()?.iter().any(is_list) {
+        if !self.planned.has_listed_services {
             entries.push(RemoteOperation::Found(self.binding.services()));
         }
-        self.guarded.owe(&entries)
+        self.guarded.owe(&entries)?;
+        self.planned.has_listed_services = true;
+        Ok(())
     }
 
     /// Enters into the ledger how the steps have left these roles, and cancels the entries of the

@@ -86,7 +86,12 @@ impl Supervised<'_, '_> {
         self.target.jobs.cancel();
         self.target.progress.timed.clear();
         let end = self.target.now + COMMAND_MAX;
-        while self.target.is_busy(end) {
+        loop {
+            // No step is waited for any more, also not one that a tick has just begun.
+            self.target.progress.underway.clear();
+            if !self.target.is_busy(end) {
+                break;
+            }
             self.tick();
         }
         self.target.jobs.abandon(&mut self.target.guarded.cluster);
@@ -173,8 +178,7 @@ impl Supervisor for Supervised<'_, '_> {
 }
 
 impl RealTarget<'_> {
-    fn is_busy(&mut self, end: Timestamp) -> bool {
-        self.progress.underway.clear();
+    fn is_busy(&self, end: Timestamp) -> bool {
         let mut awaited = self.progress.awaited.iter();
         let is_busy = !self.jobs.is_idle() || awaited.any(|it| it.is_for_restart());
         let expected = self.binding.plan.all().difference(self.planned.leaving);

@@ -25,8 +25,7 @@ const AFTERMATH: Duration = Duration::from_secs(10);
 /// What the steps so far explain.
 #[derive(Debug, Default)]
 pub(super) struct Planned {
-    /// Whether the cluster has yet to become calm after a step, and whether that was a fault.
-    is_open: bool,
+    /// Whether the cluster has yet to become calm after a fault.
     pub(super) has_fault: bool,
     /// The earliest time at which the cluster counts as calm.
     held_until: Timestamp,
@@ -52,6 +51,8 @@ pub(super) struct Planned {
     drifted: BTreeSet<GroupId>,
     /// The last state of each service while the cluster had quorum.
     with_quorum: BTreeMap<GroupId, RoleState>,
+    /// Whether the ledger has the list of services.
+    pub(super) has_listed_services: bool,
     /// The roles that somebody else has changed.
     pub(super) foreign: BTreeSet<GroupId>,
     /// When somebody else was first seen to have changed a role or node.
@@ -110,8 +111,13 @@ impl Planned {
         self.leaving.difference(self.returned)
     }
 
+    /// Returns whether the cluster has yet to become calm after a step.
+    fn is_open(&self) -> bool {
+        self.steps_until == Timestamp::NEVER
+    }
+
     fn open(&mut self, concerns_all_clients: bool) {
-        (self.is_open, self.steps_until) = (true, Timestamp::NEVER);
+        self.steps_until = Timestamp::NEVER;
         if concerns_all_clients {
             self.clients_until = Timestamp::NEVER;
         }
@@ -246,7 +252,7 @@ impl RealTarget<'_> {
 
     /// Ends the explanations of the steps so far, if the cluster has finished reacting to them.
     pub(super) fn close_if_calm(&mut self) {
-        if !self.planned.is_open || self.undoing.is_some() || !self.is_calm() {
+        if !self.planned.is_open() || self.undoing.is_some() || !self.is_calm() {
             return;
         }
         let (binding, look, planned) = (self.binding, &self.seen.last, &mut self.planned);
@@ -280,7 +286,7 @@ impl RealTarget<'_> {
         {
             *until = self.seen.at.min(*until);
         }
-        (planned.is_open, planned.has_fault) = (false, false);
+        planned.has_fault = false;
         self.outages.forget_faults();
         if let Err(why) = self.note_calm_in_ledger(&roles) {
             self.raise(Mismatch::Unknown(why.into()), true);
