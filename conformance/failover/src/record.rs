@@ -206,10 +206,6 @@ impl RecordedStep {
             .chain(lost)
             .collect()
     }
-
-    fn is_open(&self) -> bool {
-        matches!(self.step.verdict, Verdict::Failed | Verdict::Inconclusive)
-    }
 }
 
 /// Adds the cluster's own errors to the step that has failed.
@@ -344,7 +340,7 @@ impl Record {
         let open = self
             .steps
             .iter()
-            .filter(|it| it.is_open())
+            .filter(|it| it.step.verdict.is_problem())
             .min_by_key(|it| it.step.verdict != Verdict::Failed);
         let open = open.map(|it| {
             format!(

@@ -10,7 +10,7 @@ use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{Lab, Seed};
 use import::Location;
 use play::Backend;
-use play::report::{Step, Verdict};
+use play::report::Step;
 use play::serving;
 use play::workload::CachedName;
 use sim::{Options, Session, World};
@@ -263,9 +263,7 @@ fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
 }
 
 fn troubles(steps: &[Step], world: &World) -> Vec<String> {
-    let failed = steps
-        .iter()
-        .filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
+    let failed = steps.iter().filter(|it| it.verdict.is_problem());
     let failed = failed.map(|it| {
         format!(
             "`{:.60}`: {}",

@@ -45,6 +45,12 @@ pub enum Verdict {
 }
 
 impl Verdict {
+    /// Returns whether it keeps a run from passing.
+    #[must_use]
+    pub fn is_problem(self) -> bool {
+        matches!(self, Self::Failed | Self::Inconclusive)
+    }
+
     /// Returns the label for text output.
     #[must_use]
     pub fn label(self) -> &'static str {

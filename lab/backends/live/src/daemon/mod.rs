@@ -14,7 +14,6 @@ use admin::{Request, Response, Status};
 use administration::Server;
 use base::Timestamp;
 use file::model::Lab;
-use play::report::Verdict;
 use play::{Backend, Session};
 
 use crate::Live;
@@ -193,8 +192,7 @@ impl Daemon {
             return Ok(());
         }
         let steps = play::prepare(&mut self.session).into_iter();
-        let failed =
-            steps.filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
+        let failed = steps.filter(|it| it.verdict.is_problem());
         match Vec::from_iter(
             failed.map(|it| format!("{}: {}", it.text, it.detail.unwrap_or_default())),
         ) {

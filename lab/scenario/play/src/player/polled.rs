@@ -8,7 +8,7 @@ use super::action::{action_text, is_disruptive};
 use super::ending::CLOSING_POLL;
 use super::facts::Facts;
 use crate::claims::{Mismatch, Truth};
-use crate::report::{self, StepType, Verdict};
+use crate::report::{StepType, Verdict};
 use crate::session::groups_of;
 use crate::workload::Record;
 
@@ -119,9 +119,8 @@ impl Player<'_> {
             self.run_clients();
             checks.retain_mut(|check| !check.close(self));
         }
-        let is_open =
-            |it: &report::Step| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
-        let (has_passed, clients) = (!self.rows.iter().any(is_open), &mut self.clients);
+        let has_passed = !self.rows.iter().any(|row| row.verdict.is_problem());
+        let clients = &mut self.clients;
         let mut marked_at = self.target.mark().at;
         self.target.roll_back(has_passed, &mut |target| {
             if std::mem::replace(&mut marked_at, target.mark().at) != marked_at {
