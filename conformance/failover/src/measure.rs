@@ -5,8 +5,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
+use play::millis::Millis;
 use play::report::writes::FailoverRef;
-use play::report::{Millis, Step, StepType, WorkloadSeen};
+use play::report::{Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
 
 use crate::record::Impact;

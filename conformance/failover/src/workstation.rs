@@ -14,8 +14,8 @@ use base::{NodeId, Timestamp};
 use file::RealCluster;
 use file::model::{Lab, ResourceKind, Workload, WorkloadCommands, WorkloadKind};
 use play::Workstation;
+use play::backend::Look;
 use play::shell::{Command, CommandId, End, Finished, Shell};
-use play::workload::Look;
 use surroundings::net::Station;
 
 use share::ShareFile;

@@ -3,7 +3,7 @@
 
 use play::Backend;
 use play::report::RunReport;
-use play::story::summary::{self, Line};
+use play::summary::{self, Line};
 use serde::Serialize;
 
 use crate::recording::Frame;

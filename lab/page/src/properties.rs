@@ -7,8 +7,8 @@ use base::{Generation, GroupId, NetworkId, ResourceId};
 use middle::database::Hive;
 use plan::Plan;
 use play::Backend;
+use play::description::value_text;
 use play::observation::authority;
-use play::session::text;
 use top::api::property::{NONE, Stored};
 use top::api::{Object, private};
 
@@ -117,7 +117,12 @@ impl Source<'_> {
             .properties(self.release)
             .filter(|it| it.writable && it.name != "Name" && !object.only_keeps(it.name));
         let mut values: Values = shown
-            .map(|it| (it.name, text(&it.value(self.hive, &key, self.release))))
+            .map(|it| {
+                (
+                    it.name,
+                    value_text(&it.value(self.hive, &key, self.release)),
+                )
+            })
             .collect();
         match object {
             Object::Group { group } => self.complete_group(*group, &mut values),
@@ -155,13 +160,15 @@ impl Source<'_> {
         let label = settings.type_name().to_owned();
         let of_type = Object::Type { label };
         for property in of_type.properties(self.release) {
-            let value = text(&property.value(self.hive, &of_type.key(), self.release));
+            let value = value_text(&property.value(self.hive, &of_type.key(), self.release));
             inherit(values, property.name, &format!("{value} (of its type)"));
         }
         let key = format!("{key}\\{}", private::SUBKEY);
         for property in private::properties(settings.kind(), self.release) {
             if let Some(value) = self.hive.value(&key, property.name) {
-                values.entry(property.name).or_insert_with(|| text(value));
+                values
+                    .entry(property.name)
+                    .or_insert_with(|| value_text(value));
             }
         }
         if let Some(network) = values.get_mut("Network")

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use base::Timestamp;
 use file::model::{Lab, Level};
 use play::log::{Entry, What, WorldEvent};
-use play::report::{Event, RunReport, StepType};
+use play::report::{RunReport, StepType};
 use play::story::{Sentence, Story, Topic};
+use play::words::Event;
 use play::{Backend, Session, words};
 use serde::Serialize;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use base::Timestamp;
 use file::model::{Workload, WorkloadCommands};
 use play::Workstation;
+use play::backend::Look;
 use play::shell::{Command, CommandId, End, Finished, Shell};
-use play::workload::Look;
 use surroundings::net::Station;
 
 use crate::cluster::Simulated;

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
+use play::backend::Look;
 use play::claims::Mismatch;
-use play::workload::Look;
 
 use super::RealTarget;
 use crate::roles::RoleKind;

@@ -287,7 +287,7 @@ impl Target for RealTarget<'_> {
         })
     }
 
-    fn note_client(&mut self, name: &str, roles: &BTreeSet<GroupId>, look: play::workload::Look) {
+    fn note_client(&mut self, name: &str, roles: &BTreeSet<GroupId>, look: play::backend::Look) {
         self.clients.note(name, roles, look, self.now);
     }
 

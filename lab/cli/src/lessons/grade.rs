@@ -9,7 +9,8 @@ use file::Position;
 use file::model::Lab;
 use page::course;
 use page::task::{self, Outcome};
-use play::{Answered, Asking, Attempt, Pupil};
+use play::report::Answered;
+use play::{Asking, Attempt, Pupil};
 use serde::Serialize;
 use sim::Options;
 

@@ -7,7 +7,8 @@ use std::path::Path;
 use anyhow::Context;
 use file::model::{Keep, Lab, ReportFormat};
 use play::cluster_log::windows_file;
-use play::report::crash::{CrashState, Images};
+use play::crash::Images;
+use play::report::crash::CrashState;
 use play::report::{RunLog, RunReport, Verdict};
 use serde::Serialize;
 

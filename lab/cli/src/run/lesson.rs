@@ -9,8 +9,8 @@ use std::io::{self, BufRead, IsTerminal};
 use file::Position;
 use file::model::{About, Lab, Step as LabStep, StepKind};
 use page::task::{self, Outcome};
-use play::report::{RunReport, Step};
-use play::{Answered, Asking, Attempt, Pupil};
+use play::report::{Answered, RunReport, Step};
+use play::{Asking, Attempt, Pupil};
 
 use crate::output;
 

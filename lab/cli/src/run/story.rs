@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use play::report::{RunReport, Verdict};
 use play::story::Topic;
-use play::story::summary::{Line, Row, shorten};
+use play::summary::{Line, Row, shorten};
 
 /// Returns the short report.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {

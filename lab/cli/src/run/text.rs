@@ -2,8 +2,10 @@
 
 use std::fmt::Write;
 
-use play::report::{Event, Failover, Millis, RunReport, Step, StepType, Verdict, WorkloadSeen};
+use play::millis::Millis;
+use play::report::{Failover, RunReport, Step, StepType, Verdict, WorkloadSeen};
 use play::story::Topic;
+use play::words::Event;
 
 /// How many program failures are shown: the first one and the most recent ones.
 const CAUSES_MAX: usize = 4;

@@ -4,7 +4,8 @@
 use std::path::Path;
 
 use file::model::Lab;
-use play::report::{FailureKind, Millis, RunReport, Verdict};
+use play::millis::Millis;
+use play::report::{FailureKind, RunReport, Verdict};
 use sim::swarm::{Failure, Outcome};
 
 use super::Attack;

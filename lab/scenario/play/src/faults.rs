@@ -5,37 +5,20 @@
 
 mod contents;
 
-use std::collections::BTreeSet;
 use std::mem::discriminant;
-use std::sync::Arc;
 
-use base::{DiskId, EntryName, EntryScript, EntryScripts, NodeId, NodeSet, PaxosTag, ResourceId};
-use middle::database::Hive;
+use base::{EntryName, EntryScript, EntryScripts, NodeId, NodeSet, ResourceId};
 use middle::settings::Witness;
 use plan::Plan;
-use surroundings::contents::Corruption;
 use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::restype::Runner;
 
-use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, log_failure};
+use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, apply, log_failure};
+use crate::io_hold::update_paths;
 use crate::log::WorldEvent;
-use crate::{io_hold, machines};
-
-/// The state needed to heal the active faults.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ActiveFaults {
-    last_id: u64,
-    machines: Vec<(FaultId, MachineFault, NodeId)>,
-    /// Faults of disks and shares that end when their resource is started again.
-    until_restart: Vec<(FaultId, ResourceId)>,
-    /// The resources that faults have targeted so far; no other resource can be broken.
-    pub(crate) named: BTreeSet<ResourceId>,
-    /// The disk contents that faults have overwritten.
-    corruptions: Vec<(FaultId, DiskId, Corruption)>,
-    /// A backup of the newest cluster database, taken before a fault damaged a node's copy.
-    pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
-}
+use crate::lookup::disk_of;
+use crate::machines;
 
 /// Returns a new id for faults that are about to be injected. All faults with one id heal together.
 pub fn next_id(lab: &mut dyn Backend) -> FaultId {
@@ -138,21 +121,6 @@ pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
         lab.state_mut().shares.heal(id);
         update_paths(lab);
     }
-}
-
-/// Ends the sessions with arrays and with the witness share that have lost their path. Call it
-/// after a change of power, processes, networks or disk paths.
-pub fn update_paths(lab: &mut dyn Backend) {
-    io_hold::update(lab);
-    apply(lab, FaultCommand::UpdatePaths);
-    let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
-    state.shares.refresh(now, awake, &state.networks);
-}
-
-/// Sends a command whose failure is only logged.
-pub fn apply(lab: &mut dyn Backend, command: FaultCommand<'_>) {
-    let result = lab.apply(command);
-    log_failure(lab, result);
 }
 
 fn change_networks(lab: &mut dyn Backend, command: FaultCommand<'_>) {
@@ -352,12 +320,6 @@ pub fn scripts_of_service(lab: &LabState, node: NodeId) -> EntryScripts {
         }
     }
     scripts
-}
-
-/// Returns the disk of a disk resource.
-#[must_use]
-pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
-    plan.model.resources.get(&resource)?.parameters.disk()
 }
 
 /// Returns whether a resource runs in a resource host process. All do, except disks and the

@@ -5,86 +5,12 @@
 //! back. That the check of the reservation waits like other I/O is inferred. The backends keep the
 //! commands, and the disk driver decides what is repeated afterwards.
 
-use std::collections::BTreeMap;
-
-use base::{DiskId, NodeId, Timestamp};
 use file::model::HoldTimer;
 
-use crate::backend::{Backend, MachineCommand};
+use crate::Due;
+use crate::backend::{self, Backend, FaultCommand, MachineCommand, apply};
 use crate::checkers::Change;
-use crate::log::WorldEvent;
-use crate::machines::{self, Due};
-
-/// A change in a node's hold of a disk's I/O.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HoldEvent {
-    /// The I/O waits, at most for this timer.
-    Began(HoldTimer),
-    /// The disk is back in time.
-    Resumed,
-    /// The timer has expired, and the I/O fails.
-    Expired,
-    /// The machine has lost power.
-    Dropped,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
-    Held { until: Timestamp },
-    Removed,
-}
-
-/// The disks that are out of reach of a node, on arrays whose I/O is held.
-#[derive(Clone, Debug, Default)]
-pub struct IoHolds {
-    states: BTreeMap<(NodeId, DiskId), State>,
-}
-
-impl IoHolds {
-    /// Returns whether a node's commands to a disk wait.
-    #[inline]
-    #[must_use]
-    pub fn has(&self, node: NodeId, disk: DiskId) -> bool {
-        matches!(self.states.get(&(node, disk)), Some(State::Held { .. }))
-    }
-
-    /// Returns whether a disk is still out of a node's reach after the end of its hold.
-    #[must_use]
-    pub fn has_expired(&self, node: NodeId, disk: DiskId) -> bool {
-        self.states.get(&(node, disk)) == Some(&State::Removed)
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.states.is_empty()
-    }
-
-    /// Applies the timer that runs now, if any. A machine that is off or boots has no I/O to hold.
-    fn update(
-        &mut self,
-        key: (NodeId, DiskId),
-        timer: Option<HoldTimer>,
-        is_up: bool,
-        now: Timestamp,
-    ) -> Option<HoldEvent> {
-        let Some(timer) = timer else {
-            return (self.states.remove(&key)? != State::Removed).then_some(HoldEvent::Resumed);
-        };
-        let (state, event) = match self.states.get(&key) {
-            None if is_up && !timer.time.is_zero() => {
-                let until = now + timer.time;
-                (State::Held { until }, Some(HoldEvent::Began(timer)))
-            }
-            None => (State::Removed, None),
-            Some(State::Held { .. }) if !is_up => (State::Removed, Some(HoldEvent::Dropped)),
-            Some(State::Held { until }) if *until <= now => {
-                (State::Removed, Some(HoldEvent::Expired))
-            }
-            Some(_) => return None,
-        };
-        self.states.insert(key, state);
-        event
-    }
-}
+use crate::log::{HoldEvent, WorldEvent};
 
 /// Begins and ends holds after a change of paths or power, and when a timer is due.
 pub(crate) fn update(lab: &mut dyn Backend) {
@@ -111,9 +37,18 @@ pub(crate) fn update(lab: &mut dyn Backend) {
             && !scheduled.contains(&time)
         {
             scheduled.push(time);
-            machines::control(lab, node, MachineCommand::Schedule(time, Due::IoHold));
+            backend::control(lab, node, MachineCommand::Schedule(time, Due::IoHold));
         }
         lab.record(WorldEvent::IoHold(node, disk, event));
         lab.check(&Change::IoHold { node, disk, event });
     }
+}
+
+/// Ends the sessions with arrays and with the witness share that have lost their path. Call it
+/// after a change of power, processes, networks or disk paths.
+pub fn update_paths(lab: &mut dyn Backend) {
+    update(lab);
+    apply(lab, FaultCommand::UpdatePaths);
+    let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
+    state.shares.refresh(now, awake, &state.networks);
 }

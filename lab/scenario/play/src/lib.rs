@@ -18,9 +18,11 @@ mod fault_domains;
 pub mod faults;
 pub mod io_hold;
 pub mod log;
+pub mod lookup;
 mod machine_state;
 pub mod machines;
 pub mod memory;
+pub mod millis;
 pub mod observation;
 pub mod operation;
 mod player;
@@ -36,25 +38,25 @@ pub mod shell;
 pub mod state_dump;
 pub mod statistics;
 pub mod story;
+pub mod summary;
 mod target;
 pub mod words;
 pub mod workload;
 
-pub use applications::{Applications, LostFile, OwnFiles, PowerLoss};
+pub use applications::{Applications, LostFile, OwnFiles, PowerLoss, ProgramFailure};
 pub use assumed::assumed_part;
-pub use backend::{Asked, Backend, LabState, MachineSeen, Stop, Unable};
-pub use machine_state::MachineState;
-pub use machines::Due;
+pub use backend::{Backend, LabState, MachineSeen, Stop, Unable};
+pub use machine_state::{Due, MachineState};
 pub use node::NodeSnapshot;
 pub use player::{
-    Act, Acts, Answered, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Outage, Played,
-    Pupil, Watcher, ahead, is_disruptive, picture, play_in, play_lesson, play_on, play_until,
-    play_watched, play_with, prepare, status_messages,
+    Act, Acts, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Outage, Played, Pupil,
+    Watcher, ahead, picture, play_in, play_lesson, play_on, play_until, play_watched, play_with,
+    prepare,
 };
 pub use products::update_products;
 pub use session::Session;
 pub use settling::Rest;
-pub use target::{Emulated, Target, Workstation};
+pub use target::{Target, Workstation};
 pub use top::api::AdminCommand;
 pub use top::eventlog::EventRecord;
 pub use top::rcm::is_elsewhere;

@@ -1,10 +1,11 @@
 //! The log of a run: the nodes' notices (structured log events) and the lab's own events.
 
-use base::{DiskId, EntryResult, HaltReason, NodeId, Notice, Timestamp};
+use std::collections::BTreeMap;
+
+use base::{DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, StateChangeCause, Timestamp};
+use file::model::HoldTimer;
 use surroundings::{Fault, FaultId};
 use top::api::AdminCommand;
-
-use crate::io_hold::HoldEvent;
 
 /// An event that the lab itself logs, as opposed to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -167,4 +168,52 @@ impl Log {
         }
         self.entries.push(Entry { at, what });
     }
+}
+
+/// Iterates over the moves of groups between nodes, each with its index in the log.
+pub(crate) fn moves(
+    entries: &[Entry],
+) -> impl Iterator<Item = (usize, GroupId, (NodeId, NodeId), StateChangeCause)> {
+    let mut owners: BTreeMap<GroupId, NodeId> = BTreeMap::new();
+    let entries = entries.iter().enumerate();
+    entries.filter_map(move |(place, entry)| {
+        let What::Notice(
+            _,
+            Notice::GroupMoved {
+                group,
+                from,
+                to,
+                cause,
+            },
+        ) = &entry.what
+        else {
+            return None;
+        };
+        // A move may be logged more than once. A group that starts with a new cluster has not
+        // moved.
+        let is_new = owners.insert(*group, *to) != Some(*to);
+        let from = from.filter(|from| is_new && from != to)?;
+        Some((place, *group, (from, *to), *cause))
+    })
+}
+
+/// Returns how often a group has failed over.
+pub(crate) fn failover_count(entries: &[Entry], of: GroupId) -> u32 {
+    let all = moves(entries);
+    let own =
+        all.filter(|(_, group, _, cause)| *group == of && *cause == StateChangeCause::Failover);
+    own.fold(0, |count, _| count + 1)
+}
+
+/// A change in a node's hold of a disk's I/O.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HoldEvent {
+    /// The I/O waits, at most for this timer.
+    Began(HoldTimer),
+    /// The disk is back in time.
+    Resumed,
+    /// The timer has expired, and the I/O fails.
+    Expired,
+    /// The machine has lost power.
+    Dropped,
 }

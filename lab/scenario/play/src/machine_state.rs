@@ -6,8 +6,6 @@ use base::{Generation, NodeId, NodeSet, StartMode, Timestamp};
 use plan::Member;
 use surroundings::RunState;
 
-use crate::machines::Due;
-
 /// The power and service state of a node's machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MachineState {
@@ -132,4 +130,32 @@ impl MachineState {
         self.start_request = self.start_request.wrapping_add(1);
         self.start_request
     }
+}
+
+/// A delayed action of a machine. It is ignored if it has been cancelled by then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Due {
+    /// Start the cluster service.
+    Start {
+        /// The number of the request; a later one cancels it.
+        start_request: u32,
+    },
+    /// Power off a machine whose graceful shutdown has timed out.
+    ForceOff {
+        /// The number of the request; a later one cancels it.
+        start_request: u32,
+    },
+    /// Apply HangRecoveryAction, because ClusSvcHangTimeout has expired.
+    HungTooLong {
+        /// The incarnation (run) of the cluster service that hangs.
+        incarnation: u32,
+    },
+    /// Start the machines that wait for this one, because its cluster service has not started in
+    /// time.
+    NotHealthy,
+    /// Wake up for a timer of the lab's models of SQL Server, Hyper-V and Storage Spaces Direct;
+    /// see [`crate::update_products`]. It does not matter for which machine this is scheduled.
+    Products,
+    /// End the holds of I/O that have expired, on all machines.
+    IoHold,
 }

@@ -10,44 +10,16 @@ use middle::database::Hive;
 use surroundings::RunState;
 use top::api::{HangPolicy, HangRecovery};
 
-use crate::backend::{Backend, MachineCommand, Unable, log_failure};
+use crate::backend::{Backend, MachineCommand, Unable, control, log_failure};
 use crate::checkers::{Change, Ended};
-use crate::faults::update_paths;
+use crate::io_hold::update_paths;
 use crate::log::WorldEvent;
-use crate::machine_state::MachineState;
+use crate::machine_state::{Due, MachineState};
 
 /// How long a machine that shuts down gracefully waits for the cluster service.
 pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
 /// The shortest delay before a failed start of the service is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
-
-/// A delayed action of a machine. It is ignored if it has been cancelled by then.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Due {
-    /// Start the cluster service.
-    Start {
-        /// The number of the request; a later one cancels it.
-        start_request: u32,
-    },
-    /// Power off a machine whose graceful shutdown has timed out.
-    ForceOff {
-        /// The number of the request; a later one cancels it.
-        start_request: u32,
-    },
-    /// Apply HangRecoveryAction, because ClusSvcHangTimeout has expired.
-    HungTooLong {
-        /// The incarnation (run) of the cluster service that hangs.
-        incarnation: u32,
-    },
-    /// Start the machines that wait for this one, because its cluster service has not started in
-    /// time.
-    NotHealthy,
-    /// Wake up for a timer of the lab's models of SQL Server, Hyper-V and Storage Spaces Direct;
-    /// see [`crate::update_products`]. It does not matter for which machine this is scheduled.
-    Products,
-    /// End the holds of I/O that have expired, on all machines.
-    IoHold,
-}
 
 /// Returns a node's machine if it satisfies `wanted`.
 fn machine_if(
@@ -58,12 +30,6 @@ fn machine_if(
     lab.state_mut()
         .machine_mut(node)
         .filter(|machine| wanted(machine))
-}
-
-/// Sends a command whose failure is only logged.
-pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineCommand<'_>) {
-    let result = lab.control(node, command);
-    log_failure(lab, result);
 }
 
 /// Cuts the power of a node's machine.

@@ -17,7 +17,6 @@ use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
 use crate::checkers::is_active;
-use crate::serving;
 
 /// The observed state of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -273,7 +272,7 @@ fn see_resource(
     for snapshot in snapshots {
         let believed = snapshot.running.get(&resource).copied().unwrap_or_default();
         let runs = really.contains(snapshot.node);
-        let works = runs && !serving::has_failed(world, snapshot.node, resource);
+        let works = runs && !has_failed(world, snapshot.node, resource);
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
             // The node reports it as offline, but it really runs.
@@ -387,4 +386,24 @@ pub fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
         _ => return world.outside.runs(resource),
     };
     holder.into_iter().collect()
+}
+
+/// Returns whether a resource has stopped working on a node in a way that fails its health check.
+pub(crate) fn has_failed(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
+    if world.is_broken(node, resource) || world.outside.products().is_failing(node, resource) {
+        return true;
+    }
+    let settings = world.plan.model.resources.get(&resource);
+    match settings.map(|it| &it.parameters) {
+        Some(ResourceParameters::PhysicalDisk { disk, .. }) => {
+            !world.serves(node, *disk) && !world.io_holds.has(node, *disk)
+        }
+        Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => !world
+            .share()
+            .is_some_and(|share| share.reaches(node, &world.networks)),
+        Some(ResourceParameters::IpAddress { network, .. }) => {
+            !world.networks.is_linked(node.into(), *network)
+        }
+        _ => false,
+    }
 }

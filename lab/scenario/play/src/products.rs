@@ -5,10 +5,9 @@ use base::{NodeId, Notice, Timestamp};
 use surroundings::products::{Effects, Inputs, Products};
 use surroundings::storage::Rule;
 
-use crate::backend::{Backend, MachineCommand};
+use crate::backend::{self, Backend, MachineCommand};
 use crate::checkers::{Change, is_active};
-use crate::machines::{self, Due};
-use crate::{faults, requests};
+use crate::{Due, io_hold, requests};
 
 /// Updates the product models if the lab has changed or a timer is due. A backend calls it before
 /// time passes and after each of its actions.
@@ -34,11 +33,11 @@ fn update(world: &mut dyn Backend) {
     *world.state_mut().outside.products_mut() = products;
     if let Some(disks) = effects.detached {
         world.state_mut().disk_paths.set_detached(disks);
-        faults::update_paths(world);
+        io_hold::update_paths(world);
     }
     if let Some(sources) = effects.sources {
         world.state_mut().disk_paths.set_sources(sources);
-        faults::update_paths(world);
+        io_hold::update_paths(world);
     }
     for (node, resource, event) in effects.events {
         let (now, notice) = (world.now(), Notice::OfProduct { resource, event });
@@ -83,7 +82,7 @@ fn wake_at(world: &mut dyn Backend, deadline: Option<Timestamp>) {
         .filter(|(at, _)| armed.is_none_or(|it| *at < it))
     {
         world.state_mut().products_wake_at = Some(at);
-        machines::control(
+        backend::control(
             world,
             node,
             MachineCommand::Schedule(at.since(now), Due::Products),

@@ -11,10 +11,10 @@ use surroundings::{Fault, RunState};
 use top::api::AdminCommand;
 use top::rcm::model::Model;
 
-use crate::backend::FaultCommand;
+use crate::backend::{self, FaultCommand};
 use crate::log::{What, WorldEvent};
 use crate::observation::{NodeSeen, Observation};
-use crate::{Backend, Session, faults, machines};
+use crate::{Backend, Session, faults, lookup, machines};
 
 /// The longest duration of a recovery.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -103,7 +103,7 @@ impl Recovery {
     fn restart_arrays(&mut self, world: &mut dyn Backend, given_up: &[ResourceId]) {
         let failed = given_up
             .iter()
-            .filter_map(|it| faults::disk_of(&world.plan, *it));
+            .filter_map(|it| lookup::disk_of(&world.plan, *it));
         let failed: BTreeSet<DiskId> = failed.collect();
         let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
         let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
@@ -115,7 +115,7 @@ impl Recovery {
             BTreeSet::new()
         };
         for array in arrays {
-            faults::apply(world, FaultCommand::CycleArray(array));
+            backend::apply(world, FaultCommand::CycleArray(array));
         }
     }
 }

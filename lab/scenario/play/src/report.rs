@@ -6,26 +6,24 @@
 pub mod crash;
 mod exempted;
 mod findings;
-mod overload;
-mod programs;
 pub mod ranges;
 mod run_log;
 mod settings;
 mod step;
-mod target;
 pub mod writes;
 
-use base::{Generation, Timestamp};
+use base::Generation;
 use serde::{Deserialize, Serialize};
+
+use crate::ProgramFailure;
+use crate::backend::Overload;
+use crate::millis::Millis;
 
 pub use exempted::Exempted;
 pub use findings::Finding;
-pub use overload::Overload;
-pub use programs::ProgramFailure;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
-pub use step::{Step, StepType};
-pub use target::Target;
+pub use step::{Answered, Step, StepType};
 
 /// The version of the JSON document.
 pub const VERSION: u32 = 1;
@@ -60,46 +58,6 @@ impl Verdict {
             Self::Inconclusive => "inconclusive",
             Self::NotApplicable => "not applicable",
         }
-    }
-}
-
-/// Milliseconds of virtual time.
-#[derive(Clone, Copy, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Millis(pub f64);
-
-impl From<Timestamp> for Millis {
-    fn from(at: Timestamp) -> Self {
-        Self::of_nanos(at.0)
-    }
-}
-
-impl From<std::time::Duration> for Millis {
-    fn from(span: std::time::Duration) -> Self {
-        Self::of_nanos(u64::try_from(span.as_nanos()).unwrap_or(u64::MAX))
-    }
-}
-
-impl Millis {
-    /// Converts it to a `Duration`; zero if it is negative.
-    #[must_use]
-    pub fn duration(self) -> std::time::Duration {
-        std::time::Duration::try_from_secs_f64(self.seconds()).unwrap_or_default()
-    }
-
-    /// Converts a duration, unless it is zero.
-    pub(crate) fn nonzero(span: std::time::Duration) -> Option<Self> {
-        (!span.is_zero()).then(|| span.into())
-    }
-
-    /// Converts it to seconds.
-    pub(crate) fn seconds(self) -> f64 {
-        self.0 / 1_000.0
-    }
-
-    #[allow(clippy::cast_precision_loss, reason = "microseconds of centuries fit")]
-    fn of_nanos(nanos: u64) -> Self {
-        Self((nanos / 1_000) as f64 / 1e3)
     }
 }
 
@@ -258,21 +216,6 @@ pub struct Unchecked {
     pub why: String,
 }
 
-/// One line of the timeline.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Event {
-    /// The time of the lab.
-    pub at: Millis,
-    /// The node that logged it; absent for events of the lab and the scenario.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub node: Option<String>,
-    /// The id in the Windows event log, if it has one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub id: Option<u16>,
-    /// The description for people.
-    pub text: String,
-}
-
 /// The kind of a run's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -423,4 +366,14 @@ fn generation_label<S: serde::Serializer>(
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(generation.label())
+}
+
+impl RunReport {
+    /// Returns the overload of a run that did not pass.
+    #[must_use]
+    pub fn overload_warning(&self) -> Option<&Overload> {
+        self.overload
+            .as_ref()
+            .filter(|_| self.verdict != Verdict::Passed)
+    }
 }

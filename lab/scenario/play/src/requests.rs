@@ -3,7 +3,8 @@
 use base::{NodeId, RequestId};
 use top::api::AdminCommand;
 
-use crate::backend::{Asked, Backend};
+use crate::backend::Backend;
+use crate::checkers::Asked;
 use crate::log::WorldEvent;
 
 /// Sends a request to a node, and logs it. Without a running service there, no reply ever comes.

@@ -17,8 +17,8 @@ use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
 use crate::checkers::is_active;
-use crate::faults::disk_of;
-use crate::observation::really_on;
+use crate::lookup::{data_disks, disk_of};
+use crate::observation::{has_failed, really_on};
 
 /// A description of why clients get no answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -170,26 +170,6 @@ fn disk_outage(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Optio
     Some(format!("{name} has lost {disk} on {on}"))
 }
 
-/// Returns whether a resource has stopped working on a node in a way that fails its health check.
-pub(crate) fn has_failed(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
-    if world.is_broken(node, resource) || world.outside.products().is_failing(node, resource) {
-        return true;
-    }
-    let settings = world.plan.model.resources.get(&resource);
-    match settings.map(|it| &it.parameters) {
-        Some(ResourceParameters::PhysicalDisk { disk, .. }) => {
-            !world.serves(node, *disk) && !world.io_holds.has(node, *disk)
-        }
-        Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => !world
-            .share()
-            .is_some_and(|share| share.reaches(node, &world.networks)),
-        Some(ResourceParameters::IpAddress { network, .. }) => {
-            !world.networks.is_linked(node.into(), *network)
-        }
-        _ => false,
-    }
-}
-
 /// Returns whether the resource's own I/O is stuck on a node, or that of a disk with its data.
 fn is_stuck(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
     let mut stuck = world.scripts.stuck_on(node).peekable();
@@ -247,17 +227,6 @@ fn is_gone(world: &dyn Backend, node: NodeId, disk: DiskId) -> bool {
         }
         Some(_) => false,
     }
-}
-
-/// Returns the disks that a resource depends on, and the volume of a virtual machine.
-pub(crate) fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId> {
-    let providers = plan.model.providers_of(resource, |_| true).into_iter();
-    let volume = plan
-        .products
-        .machines
-        .get(&resource)
-        .and_then(|it| it.volume);
-    providers.filter_map(|it| disk_of(plan, it)).chain(volume)
 }
 
 /// Returns the network that the guest of a virtual machine is on, if the lab names it.

@@ -9,6 +9,7 @@ mod create;
 mod describe;
 mod directory;
 mod fault;
+mod hooks;
 mod injection;
 mod lookup;
 mod operation;
@@ -27,10 +28,13 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
-pub use ask::{Of, Told, page_text, text};
+pub use act::is_disruptive;
+pub use ask::{Of, Told, page_text};
 use base::{GroupId, NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
 pub use describe::Inquiry;
 use file::model::Lab;
+use hooks::Hooks;
+pub use hooks::{SessionCopy, SessionHooks};
 pub use injection::Injection;
 pub use random::{Drawing, Drawn};
 pub(crate) use select::{groups_from, groups_of};
@@ -126,6 +130,7 @@ pub struct Session<W: ?Sized = dyn Backend> {
     uncleared: NodeSet,
     /// The nodes that an administrator has started with ForceQuorum.
     forced: NodeSet,
+    hooks: Hooks,
     world: W,
 }
 
@@ -143,7 +148,7 @@ impl<W: Backend> DerefMut for Session<W> {
     }
 }
 
-impl<W: Backend> Session<W> {
+impl<W: SessionHooks> Session<W> {
     /// Creates a session on a backend that was built from the lab; `seed` drives random selectors.
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
@@ -159,7 +164,7 @@ impl<W: Backend> Session<W> {
             is_mark_current: false,
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
-
+            hooks: Hooks::of::<W>(),
             tried: Vec::new(),
             uncleared: NodeSet::EMPTY,
             forced: NodeSet::EMPTY,
@@ -246,7 +251,7 @@ impl Session {
     /// Returns a copy of this session that runs on `world`, which is a copy of this session's
     /// backend.
     #[must_use]
-    pub fn with_backend<W: Backend>(&self, world: W) -> Session<W> {
+    pub fn with_backend<W: SessionHooks>(&self, world: W) -> Session<W> {
         Session {
             lab: self.lab.clone(),
             context: OnceCell::new(),
@@ -261,6 +266,7 @@ impl Session {
             tried: self.tried.clone(),
             uncleared: self.uncleared,
             forced: self.forced,
+            hooks: Hooks::of::<W>(),
             world,
         }
     }
@@ -270,7 +276,7 @@ impl Session {
         // The log grows with the run, so lend it to the copy instead of cloning it.
         let mut log = std::mem::replace(&mut self.world.state_mut().log, Log::new(true));
         let count = log.entries().len();
-        let result = self.world.copy_session(self).map(|copy| {
+        let result = self.copy().map(|copy| {
             let mut copy: Box<Self> = copy;
             std::mem::swap(&mut log, &mut copy.world.state_mut().log);
             let result = play(&mut copy);

@@ -5,14 +5,13 @@
 //! give no sentence, and appear only in the run's timeline.
 
 mod disks;
-mod nodes;
+pub(crate) mod nodes;
 mod placement;
 mod products;
 mod roles;
-mod subjects;
-pub mod summary;
+pub(crate) mod subjects;
 mod votes;
-mod waits;
+pub(crate) mod waits;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,7 +26,7 @@ use crate::log::{Entry, What, WorldEvent};
 use crate::words::{command_text, fault_text, stations_text};
 
 /// A sentence that repeats within this time is suppressed.
-const ECHO: Duration = Duration::from_secs(5);
+pub(crate) const ECHO: Duration = Duration::from_secs(5);
 
 /// The subject area of a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -7,13 +7,12 @@ use base::{GroupId, Timestamp};
 use file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
 use surroundings::net::Station;
 
-use crate::backend::{Backend, Stop, Unable};
-use crate::claims::{ClusterView, Mismatch, Truth};
+use crate::backend::{Backend, Look, Stop, Unable};
+use crate::claims::{ClusterView, Emulated, Mismatch, Truth};
 use crate::operation::{Outcome, Underway};
 use crate::session::{Session, Unfit};
 use crate::settling::{Reaction, Rest};
 use crate::shell::Shell;
-use crate::workload::Look;
 
 /// A cluster that the player can observe, disturb, operate and wait for.
 ///
@@ -160,10 +159,6 @@ impl dyn Target + '_ {
             .map_or("its end".to_owned(), |it| operation.waits_for(it))
     }
 }
-
-/// The lab of a session, on any backend, as a target.
-#[derive(Debug)]
-pub struct Emulated<'a>(pub &'a mut Session);
 
 impl Target for Emulated<'_> {
     fn name(&self) -> &'static str {

@@ -28,7 +28,7 @@ mod tests;
 
 use std::time::Duration;
 
-use base::{NetworkId, ResourceId, ResourceState, Timestamp};
+use base::{ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
 use failovers::Failovers;
@@ -44,45 +44,12 @@ pub use resolver::CachedName;
 use sql::SqlClient;
 use surroundings::net::Station;
 
-use top::rcm::ResourceParameters;
-
 use crate::backend::Backend;
+use crate::backend::Client;
 use crate::log::{What, WorldEvent};
 use crate::observation::Observer;
 use crate::report::writes::Writes;
 use crate::report::{Broken, Unchecked};
-
-/// One probe of a client: its time, and whether it was answered.
-pub type Look = (Timestamp, bool);
-
-/// A client that probes an IP address, with its names resolved to ids.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Client {
-    /// Its definition in the lab file.
-    pub workload: Workload,
-    /// The machine that it runs on.
-    pub station: Station,
-    /// The IP Address resource that it probes.
-    pub resource: ResourceId,
-    /// The network and the address of that resource.
-    pub target: (NetworkId, String),
-}
-
-impl Client {
-    /// Creates the client of a workload; `None` if the target is not an IP Address of the plan.
-    fn of(workload: &Workload, station: Station, target: ResourceId, plan: &Plan) -> Option<Self> {
-        let parameters = &plan.model.resources.get(&target)?.parameters;
-        let ResourceParameters::IpAddress { network, address } = parameters else {
-            return None;
-        };
-        Some(Self {
-            workload: workload.clone(),
-            station,
-            resource: target,
-            target: (*network, address.clone()),
-        })
-    }
-}
 
 /// The implementation of a client, by the kind of its workload.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, Timestamp};
 use play::report::Finding as Overlap;
-use play::story::summary::longest_wait;
+use play::summary::longest_wait;
 use play::{Backend, Rest, Stop};
 use sim::Session;
 use top::api::AdminReply;

@@ -179,7 +179,7 @@ impl Follower {
         let new = entries.get(self.sent..).unwrap_or_default();
         self.sent = entries.len();
         let is_connected = new.iter().filter(|it| !it.is_routine()).all(|entry| {
-            let play::report::Event { at, node, id, text } = words::event(entry, &world.plan.names);
+            let play::words::Event { at, node, id, text } = words::event(entry, &world.plan.names);
             let event = Event {
                 at: at.0,
                 node,

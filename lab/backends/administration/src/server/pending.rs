@@ -8,7 +8,7 @@ use admin::{Kind, ObjectEntry, Operation, Refusal, Response};
 use base::Timestamp;
 use play::operation::{Outcome, Underway};
 use play::session::{self, Unfit};
-use play::{Session, requests};
+use play::{Session, description, requests};
 use top::api::{AdminReply, Entry, Object};
 
 use super::respond;
@@ -183,12 +183,12 @@ fn response(reply: &AdminReply) -> Response {
             value: session::page_text(bytes),
         },
         AdminReply::Value { value } => Response::Value {
-            value: session::text(value),
+            value: description::value_text(value),
         },
         AdminReply::Properties { values } => Response::Properties {
             properties: values
                 .iter()
-                .map(|(name, it)| (name.clone(), session::text(it)))
+                .map(|(name, it)| (name.clone(), description::value_text(it)))
                 .collect(),
         },
         AdminReply::Objects { entries } => Response::Objects {

@@ -243,7 +243,7 @@ fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
 /// Describes a resource that is not online; `None` for one that is.
 fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
     let state = seen.resources.get(&id)?.state()?;
-    let status = play::status_messages(lab.log.entries(), &lab.plan, id);
+    let status = play::words::status_messages(lab.log.entries(), &lab.plan, id);
     let status: String = status.iter().map(|it| format!("; {it}")).collect();
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }

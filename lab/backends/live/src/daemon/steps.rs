@@ -6,27 +6,28 @@ use std::any::Any;
 use admin::{Request, Response};
 use base::Timestamp;
 use play::Session;
+use play::session::SessionHooks;
 
 use crate::Live;
 
-/// Accepts new requests and answers those that are ready; returns the time at which it must be
-/// called again, if any. See [`play::backend::RequestServer`].
-pub(crate) fn serve(session: &mut Session) -> Option<Timestamp> {
-    let mut server = live(session)?.step_requests().take()?;
-    while let Some(call) = live(session).and_then(Live::next_call) {
-        match call.request {
-            Request::Snapshot | Request::Cluster { .. } | Request::ClusterLog { .. } => {
-                server.accept(session, call)
+impl SessionHooks for Live {
+    fn serve(session: &mut Session) -> Option<Timestamp> {
+        let mut server = live(session)?.step_requests().take()?;
+        while let Some(call) = live(session).and_then(Live::next_call) {
+            match call.request {
+                Request::Snapshot | Request::Cluster { .. } | Request::ClusterLog { .. } => {
+                    server.accept(session, call)
+                }
+                _ => call.respond(Response::refused(
+                    "a lab that plays a scenario answers only cluster.exe",
+                )),
             }
-            _ => call.respond(Response::refused(
-                "a lab that plays a scenario answers only cluster.exe",
-            )),
         }
+        server.poll(session);
+        let due = server.due(session.world().now());
+        *live(session)?.step_requests() = Some(server);
+        due
     }
-    server.poll(session);
-    let due = server.due(session.world().now());
-    *live(session)?.step_requests() = Some(server);
-    due
 }
 
 fn live(session: &mut Session) -> Option<&mut Live> {

@@ -4,8 +4,7 @@ use std::time::Duration;
 use std::time::SystemTime;
 
 use base::{DiskId, NodeId, ResourceId, Timestamp};
-use play::Applications;
-use play::report::ProgramFailure;
+use play::{Applications, ProgramFailure};
 use rhs::outside::Failure;
 
 use super::Live;

@@ -7,12 +7,11 @@ use std::ops::Deref;
 use std::os::unix::fs::FileExt;
 
 use base::{DiskId, NodeId, RequestId, ResourceId, Timestamp};
-use play::backend::{FaultCommand, MachineCommand};
+use play::backend::{Client, FaultCommand, Look, MachineCommand};
 use play::checkers::Change;
 use play::crash::CrashDisks;
 use play::log::WorldEvent;
 use play::shell::Shell;
-use play::workload::{Client, Look};
 use play::{Backend, LabState, MachineSeen, Stop, Unable, words};
 use rhs::registry::Registry;
 use surroundings::names::Clocks;
@@ -34,13 +33,6 @@ impl Deref for Live {
 impl Backend for Live {
     fn state_mut(&mut self) -> &mut LabState {
         &mut self.state
-    }
-
-    fn request_server(&self) -> Option<play::backend::RequestServer> {
-        self.commands
-            .requests
-            .as_ref()
-            .map(|_| crate::daemon::steps::serve as _)
     }
 
     fn now(&self) -> Timestamp {
@@ -207,7 +199,7 @@ impl Backend for Live {
         self.own_disks.shutting_down.insert(station);
     }
 
-    fn overload(&self) -> Option<play::report::Overload> {
+    fn overload(&self) -> Option<play::backend::Overload> {
         self.load.overload()
     }
 

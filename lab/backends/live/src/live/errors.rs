@@ -2,7 +2,7 @@
 //! describes, so the run does not pass.
 
 use play::Backend;
-use play::report::Millis;
+use play::millis::Millis;
 use surroundings::net::Station;
 
 use super::Live;

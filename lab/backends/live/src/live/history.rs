@@ -11,7 +11,7 @@ use base::{DiskId, NodeId, NodeSet, Notice, ResourceId, Timestamp};
 use node::NodeSnapshot;
 use play::LabState;
 use play::checkers::{Change, Ended, Scene};
-use play::io_hold::HoldEvent;
+use play::log::HoldEvent;
 use surroundings::outside::Outside;
 use top::rcm::ResourceParameters;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{NodeId, Timestamp};
 use play::backend::MachineCommand;
 use play::log::WorldEvent;
-use play::{Backend, Due, MachineState, Unable, faults, machines};
+use play::{Backend, Due, MachineState, Unable, io_hold, machines};
 use rhs::registry::Registry;
 
 use super::Live;
@@ -48,7 +48,7 @@ impl Live {
                 self.state.snapshots[node.index()] = None;
                 self.forget_hosts(node);
                 self.state.shares.close(node);
-                faults::update_paths(self);
+                io_hold::update_paths(self);
             }
             MachineCommand::Pause { service_only } => self.set_paused(node, true, service_only)?,
             MachineCommand::Resume { service_only } => {
@@ -182,7 +182,7 @@ impl Live {
         if !self.state.scripts.resources().is_empty() {
             self.tell_faults(node);
         }
-        faults::update_paths(self);
+        io_hold::update_paths(self);
         Ok(())
     }
 

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use base::DiskId;
 use file::model::CacheLoss;
 use plan::Plan;
-use play::{Backend, faults};
+use play::{Backend, io_hold};
 use rhs::family;
 use scsi::Lun;
 use serde_json::{Value, json};
@@ -333,7 +333,7 @@ impl Live {
         }
         self.applied_lun_faults.clear();
         self.note_step(&format!("array {name} has power again"));
-        faults::update_paths(self);
+        io_hold::update_paths(self);
     }
 }
 

@@ -4,7 +4,7 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use play::report::crash::FilePart;
+use play::crash::FilePart;
 use runtime::mounts::linux_partition;
 
 use super::disk::Disk;

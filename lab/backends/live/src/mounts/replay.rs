@@ -7,8 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use base::{DiskId, Timestamp};
-use play::crash::{DiskEvent, DiskState, Recording};
-use play::report::crash::FilePart;
+use play::crash::{DiskEvent, DiskState, FilePart, Recording};
 use runtime::mounts::linux_partition;
 
 use super::extents::Extents;

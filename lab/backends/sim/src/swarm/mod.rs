@@ -26,7 +26,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use file::model::Lab;
-use play::report::{FailureKind, Millis};
+use play::millis::Millis;
+use play::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use crate::world::Options;

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use file::edit::{Document, lasting_expectations, without_scenario};
 use file::model::Operation;
-use play::report::{FailureKind, Millis, RunReport, StepType, Verdict};
+use play::millis::Millis;
+use play::report::{FailureKind, RunReport, StepType, Verdict};
 
 use super::text::{run_step, tried_steps};
 use super::{Act, Failure, SwarmPlan};

@@ -149,7 +149,8 @@ impl<E, R: FnMut(&[usize]) -> Result<Trial, E>> Search<R> {
 
 #[cfg(test)]
 mod tests {
-    use play::report::{FailureKind, Millis};
+    use play::millis::Millis;
+    use play::report::FailureKind;
 
     use super::*;
 

@@ -1,5 +1,6 @@
 //! Implements the interface through which scenarios drive a lab (`Backend`) for the simulator.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::time::Duration;
@@ -10,6 +11,7 @@ use node::Event;
 use play::backend::{FaultCommand, MachineCommand};
 use play::checkers::Change;
 use play::log::WorldEvent;
+use play::session::{SessionCopy, SessionHooks};
 use play::{Backend, LabState, MachineSeen, Session, Stop, Unable, memory};
 use surroundings::files::{FileAnswer, FileIo};
 use surroundings::names::Clocks;
@@ -155,10 +157,6 @@ impl Backend for World {
         share.ok_or_else(|| self.unable("tell how much memory this process has used"))
     }
 
-    fn copy_session(&self, session: &Session) -> Option<Box<Session<dyn Backend + Send>>> {
-        Some(Box::new(session.with_backend(self.clone())))
-    }
-
     fn file_io(
         &mut self,
         share: ResourceId,
@@ -166,5 +164,12 @@ impl Backend for World {
         io: FileIo,
     ) -> Result<Option<FileAnswer>, Unable> {
         Ok(self.serve_file(share, at, io))
+    }
+}
+
+impl SessionHooks for World {
+    fn copy(session: &Session) -> Option<SessionCopy> {
+        let world: &Self = (session.world() as &dyn Any).downcast_ref()?;
+        Some(Box::new(session.with_backend(world.clone())))
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use base::{HostId, NodeId};
 use node::Event;
 use play::checkers::Change;
-use play::{Backend, faults};
+use play::{Backend, io_hold};
 use surroundings::contents::Contents;
 use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};
@@ -101,7 +101,7 @@ impl World {
                 },
             );
         }
-        faults::update_paths(self);
+        io_hold::update_paths(self);
     }
 
     fn plan_steps(&mut self, node: NodeId, host: HostId, steps: Vec<(Duration, Later)>) {

@@ -9,7 +9,7 @@ use surroundings::script::{Behaviour, Scope};
 use surroundings::{Check, FaultId, net};
 use top::restype::CheckpointKey;
 
-use crate::machines::Due;
+use crate::Due;
 
 /// A command for a node's machine. The caller updates the [`crate::MachineState`].
 #[derive(Clone, Copy, Debug)]

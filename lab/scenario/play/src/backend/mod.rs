@@ -4,7 +4,11 @@
 //! nothing: [`crate::machines`], [`crate::faults`] and [`crate::requests`] have the rules, and
 //! [`LabState`] has the state that they share.
 
+mod client;
 mod commands;
+mod fault_target;
+mod holds;
+mod overload;
 mod state;
 
 use std::any::Any;
@@ -19,19 +23,20 @@ use middle::settings::Witness;
 use surroundings::files::{FileAnswer, FileIo};
 use surroundings::names::Clocks;
 use surroundings::net::Station;
-use top::api::{AdminCommand, AdminReply};
+use top::api::AdminCommand;
 use top::restype::CheckpointKey;
 
 use crate::Applications;
 use crate::checkers::Change;
 use crate::crash::CrashDisks;
 use crate::log::WorldEvent;
-use crate::report::Overload;
-use crate::session::Session;
 use crate::shell::Shell;
-use crate::workload::{Client, Look};
 
+pub use client::{Client, Look};
 pub use commands::{FaultCommand, MachineCommand};
+pub use fault_target::FaultTarget;
+pub use holds::IoHolds;
+pub use overload::Overload;
 pub use state::{BackendInfo, LabState};
 
 /// The error for a fault or command that a backend cannot execute.
@@ -42,19 +47,6 @@ pub struct Unable {
     pub backend: &'static str,
     /// A description of the action that failed.
     pub what: String,
-}
-
-/// An administrator's request and its reply.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Asked {
-    /// When it was made.
-    pub at: Timestamp,
-    /// The node that got the request.
-    pub node: NodeId,
-    /// The command that was sent.
-    pub command: AdminCommand,
-    /// The answer, if one has come.
-    pub reply: Option<AdminReply>,
 }
 
 /// The reason why [`Backend::run_to_change`] returned.
@@ -84,10 +76,6 @@ pub struct MachineSeen {
     pub cluster_state: Option<NodeClusterState>,
 }
 
-/// A function that answers waiting administration requests, and returns the time at which it must
-/// be called again even if nothing changes.
-pub type RequestServer = fn(&mut crate::Session) -> Option<Timestamp>;
-
 /// Runs a lab. A backend dereferences to the state that all backends have.
 ///
 /// A backend takes its observations from the real source, such as the kernel's process list, and
@@ -103,11 +91,6 @@ pub trait Backend: Any + Deref<Target = LabState> {
     fn clocks(&self) -> Clocks;
     /// Lets time pass until something observable changes, at most to `limit`.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop;
-    /// Returns the function that answers the administration requests which a scenario's shell
-    /// commands send, if any such command has run.
-    fn request_server(&self) -> Option<RequestServer> {
-        None
-    }
 
     /// Executes a command on a node's machine.
     ///
@@ -174,11 +157,6 @@ pub trait Backend: Any + Deref<Target = LabState> {
         _io: FileIo,
     ) -> Result<Option<FileAnswer>, Unable> {
         Err(self.unable("write to shares as a client"))
-    }
-    /// Returns a copy of the session that owns this backend; `None` if the backend cannot be
-    /// copied.
-    fn copy_session(&self, _session: &Session) -> Option<Box<Session<dyn Backend + Send>>> {
-        None
     }
     /// Returns the shell that runs commands on machines. A backend has a shell if
     /// [`Self::applications`] returns `Some`.
@@ -254,4 +232,16 @@ impl fmt::Debug for dyn Backend {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.info.name)
     }
+}
+
+/// Sends a command whose failure is only logged.
+pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineCommand<'_>) {
+    let result = lab.control(node, command);
+    log_failure(lab, result);
+}
+
+/// Sends a command whose failure is only logged.
+pub fn apply(lab: &mut dyn Backend, command: FaultCommand<'_>) {
+    let result = lab.apply(command);
+    log_failure(lab, result);
 }

@@ -1,14 +1,18 @@
 //! The state that all backends (the simulator, or real processes) share, and queries on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
+use base::{
+    DiskId, Generation, NodeId, NodeSet, Notice, PaxosTag, RequestId, ResourceId, Timestamp,
+};
 use file::model::AssumedTimes;
+use middle::database::Hive;
 use middle::settings::{Witness, functional_level};
 use node::NodeSnapshot;
 use plan::Plan;
-use surroundings::RunState;
+use surroundings::contents::Corruption;
 use surroundings::names::Names;
 use surroundings::net::Networks;
 use surroundings::outside::Outside;
@@ -16,14 +20,15 @@ use surroundings::script::Scripts;
 use surroundings::share::{Share, Shares};
 use surroundings::storage::DiskPaths;
 use surroundings::tap::Tap;
+use surroundings::{FaultId, MachineFault, RunState};
 use top::api::AdminCommand;
 
-use super::{Asked, Unable};
+use super::Unable;
 use crate::MachineState;
-use crate::checkers::{Change, Checkers, Scene, is_active};
-use crate::faults::{ActiveFaults, disk_of};
-use crate::io_hold::IoHolds;
+use crate::backend::IoHolds;
+use crate::checkers::{Asked, Change, Checkers, Scene, is_active};
 use crate::log::Log;
+use crate::lookup::disk_of;
 
 /// The boot of a machine that is a process or container, and so could start at once.
 const PROCESS_BOOT: Duration = Duration::from_secs(2);
@@ -266,4 +271,19 @@ impl LabState {
         };
         self.checkers.see(&scene, change);
     }
+}
+
+/// The state needed to heal the active faults.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ActiveFaults {
+    pub(crate) last_id: u64,
+    pub(crate) machines: Vec<(FaultId, MachineFault, NodeId)>,
+    /// Faults of disks and shares that end when their resource is started again.
+    pub(crate) until_restart: Vec<(FaultId, ResourceId)>,
+    /// The resources that faults have targeted so far; no other resource can be broken.
+    pub(crate) named: BTreeSet<ResourceId>,
+    /// The disk contents that faults have overwritten.
+    pub(crate) corruptions: Vec<(FaultId, DiskId, Corruption)>,
+    /// A backup of the newest cluster database, taken before a fault damaged a node's copy.
+    pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
 }

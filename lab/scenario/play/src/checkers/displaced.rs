@@ -7,7 +7,7 @@ use base::{DiskId, NodeId, NodeSet, Timestamp};
 use middle::settings::{Settings, Witness};
 
 use super::{Change, Scene};
-use crate::io_hold::HoldEvent;
+use crate::log::HoldEvent;
 
 /// The holds of I/O, and the disks that have changed hands during one.
 #[derive(Clone, Debug, Default)]

@@ -11,7 +11,7 @@ use base::{NodeId, NodeSet, ResourceId};
 use super::deadlines::Deadlines;
 use super::grace::Grace;
 use super::{Change, Exempt, Reason, Scene};
-use crate::serving::data_disks;
+use crate::lookup::data_disks;
 
 /// A resource, address or name that is active on several nodes at once.
 #[derive(Clone, Debug)]

@@ -42,6 +42,20 @@ mod exclusive;
 mod grace;
 mod overlaps;
 mod pauses;
+
+/// An administrator's request and its reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Asked {
+    /// When it was made.
+    pub at: Timestamp,
+    /// The node that got the request.
+    pub node: NodeId,
+    /// The command that was sent.
+    pub command: AdminCommand,
+    /// The answer, if one has come.
+    pub reply: Option<AdminReply>,
+}
+
 #[cfg(test)]
 mod testing;
 
@@ -57,9 +71,8 @@ use dyn_clone::DynClone;
 use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::outside::{Outside, RunChange};
-use top::api::AdminReply;
+use top::api::{AdminCommand, AdminReply};
 
-use crate::backend::Asked;
 use overlaps::Overlaps;
 pub use overlaps::{Exempt, Overlap, Reason};
 
@@ -139,7 +152,7 @@ pub enum Change<'a> {
         /// Which disk.
         disk: DiskId,
         /// The change.
-        event: crate::io_hold::HoldEvent,
+        event: crate::log::HoldEvent,
     },
     /// A node's write to the file system of a cluster shared volume succeeded.
     FileSystemWritten {

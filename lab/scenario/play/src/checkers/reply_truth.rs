@@ -71,7 +71,7 @@ impl ReplyTruth {
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
         // The replies do not reveal the order of two concurrent requests for one node, so neither
         // request is checked.
-        let open = |(other, asked): (&RequestId, &crate::backend::Asked)| {
+        let open = |(other, asked): (&RequestId, &crate::checkers::Asked)| {
             *other != request
                 && asked.reply.is_none()
                 && subject(&asked.command).is_some_and(|(it, _)| it == node)
@@ -97,7 +97,7 @@ impl ReplyTruth {
 }
 
 fn check(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
-    let other = |(request, asked): (&RequestId, &crate::backend::Asked)| {
+    let other = |(request, asked): (&RequestId, &crate::checkers::Asked)| {
         *request != promise.request
             && asked.at + EFFECT_MAX >= promise.made
             && subject(&asked.command).is_some_and(|(node, _)| node == promise.node)

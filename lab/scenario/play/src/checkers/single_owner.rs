@@ -46,8 +46,8 @@ mod tests {
     use super::super::Reason;
     use super::super::testing::{Harness, active, node, resource, tag};
     use super::*;
-    use crate::io_hold::HoldEvent;
-    use crate::serving::data_disks;
+    use crate::log::HoldEvent;
+    use crate::lookup::data_disks;
 
     /// Sets up a split cluster: node 1 has quorum by votes, nodes 2 and 3 by ForceQuorum.
     fn two_sides() -> Harness<SingleOwner> {

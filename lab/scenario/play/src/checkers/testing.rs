@@ -18,7 +18,7 @@ use top::api::{AdminCommand, AdminReply};
 use top::rcm::ResourceParameters;
 
 use super::{Change, Checker, Ended, Reason, Scene};
-use crate::backend::Asked;
+use crate::checkers::Asked;
 
 /// A cluster with one resource of each kind that checkers distinguish.
 const LAB: &str = "

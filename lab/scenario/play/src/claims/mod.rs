@@ -9,8 +9,8 @@ mod view;
 use base::{GroupId, GroupState, NodeSet};
 use file::model::{Bounds, Claim, Selector};
 
-use crate::report::Verdict;
 use crate::session::Unfit;
+pub use emulated::Emulated;
 pub use view::{ClusterView, Membership, NodeView, Observed};
 
 /// The reason why a claim is not known to be true.
@@ -22,16 +22,6 @@ pub enum Mismatch {
     /// Something that it needs was not observed.
     #[error("{0}")]
     Unknown(String),
-}
-
-impl Mismatch {
-    /// Returns the verdict of an expectation that ends with it.
-    pub(crate) fn verdict(&self) -> Verdict {
-        match self {
-            Self::False(_) => Verdict::Failed,
-            Self::Unknown(_) => Verdict::Inconclusive,
-        }
-    }
 }
 
 /// The value of a claim; `Ok` if it is true.

@@ -10,6 +10,7 @@ mod guid;
 mod objects;
 mod products;
 mod storage;
+mod value;
 
 use std::collections::BTreeMap;
 
@@ -25,6 +26,7 @@ use crate::backend::Backend;
 pub use guid::guid;
 pub(crate) use storage::share_path;
 pub use storage::volume_path;
+pub use value::value_text;
 
 /// The members' descriptions of the cluster's objects.
 #[derive(Debug)]

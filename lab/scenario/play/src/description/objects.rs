@@ -31,7 +31,7 @@ fn property<'d>(described: &'d Described, name: &str) -> Option<&'d middle::data
 }
 
 fn text(described: &Described, name: &str) -> String {
-    property(described, name).map_or_else(String::new, crate::session::text)
+    property(described, name).map_or_else(String::new, crate::description::value_text)
 }
 
 fn owner(names: &Names, described: &Described) -> Option<String> {

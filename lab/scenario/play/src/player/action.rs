@@ -59,30 +59,6 @@ pub(super) fn action_text(step: &Step, action: &Action, ending: Ending) -> Strin
     }
 }
 
-/// Returns whether an action stops or moves something that clients use.
-#[must_use]
-pub fn is_disruptive(action: &Action) -> bool {
-    if let Action::Replication { change, .. } = action {
-        return matches!(change, ReplicationChange::Force(_));
-    }
-    matches!(
-        action.operation(),
-        Some(
-            Operation::MoveGroup { .. }
-                | Operation::OfflineGroup { .. }
-                | Operation::OfflineResource { .. }
-                | Operation::FailResource { .. }
-                | Operation::DrainNode { .. }
-                | Operation::ResumeNode { failback: true, .. }
-                | Operation::StopNodes { .. }
-                | Operation::EvictNodes { .. }
-                | Operation::UpgradeNodes { .. }
-                | Operation::MigrateVirtualMachine { .. }
-                | Operation::FailOverAvailabilityGroup { .. }
-        )
-    )
-}
-
 /// Formats an operation. `key` is the key for a role: `role` or `group`.
 fn operation_text(operation: &Operation, key: &str) -> String {
     let words = group_text(operation, key).or_else(|| resource_text(operation, key));

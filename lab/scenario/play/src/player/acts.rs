@@ -7,8 +7,9 @@ use file::model::{Step, StepKind};
 
 use super::task::{Task, begin};
 use super::{Nobody, Player, Watcher};
+use crate::Session;
+use crate::claims::Emulated;
 use crate::report::Verdict;
-use crate::{Emulated, Session};
 
 /// A manual fault or action at a given time.
 #[derive(Clone, Debug)]

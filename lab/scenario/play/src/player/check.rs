@@ -7,6 +7,7 @@ use file::span_text;
 use super::Player;
 use super::caveat::Caveat;
 use super::early::{Early, Progress};
+use super::rows::verdict_of;
 use super::watch::Watch;
 use crate::claims::Truth;
 use crate::report::{StepType, Verdict};
@@ -155,7 +156,7 @@ impl Check {
             }
             Err(found) => {
                 let why = format!("{found}{}", self.clock_note);
-                player.decide(self.row, found.verdict(), Some(why));
+                player.decide(self.row, verdict_of(&found), Some(why));
             }
         }
     }

@@ -4,6 +4,7 @@
 //! The role's disks stay online, and each state is mounted over them. The cluster itself starts and
 //! stops the programs, so they get their users, environment and health checks as in a failover.
 
+mod points;
 mod reading;
 mod server;
 mod source;

@@ -6,8 +6,9 @@ use std::time::Duration;
 use base::Timestamp;
 
 use super::Player;
+use crate::backend::FaultTarget;
 use crate::machines::SHUTDOWN_TIMEOUT;
-use crate::report::{Target, Verdict};
+use crate::report::Verdict;
 use crate::session::Injection;
 
 /// The longest wait for evidence after the scenario; a machine may take that long to shut down.
@@ -27,7 +28,7 @@ impl Player<'_> {
     /// gets `verdict` if a target was not hit.
     pub(super) fn list_targets(&mut self, row: usize, verdict: Verdict, injection: &Injection) {
         let targets = injection.targets();
-        if let Some(misses) = Target::misses(&targets) {
+        if let Some(misses) = FaultTarget::misses(&targets) {
             self.decide(row, verdict, Some(misses));
         }
         if let Some(row) = self.rows.get_mut(row) {

@@ -8,8 +8,8 @@ use super::caveat::{Caveat, NEVER_SETTLES};
 use super::facts::Facts;
 use super::summary::is_wanted;
 use super::watch::Watch;
-use crate::Emulated;
-use crate::report::Millis;
+use crate::claims::Emulated;
+use crate::millis::Millis;
 use crate::session::Session;
 
 /// Expectations that are checked concurrently.

@@ -13,43 +13,9 @@ use plan::Plan;
 use top::rcm::model::ResourceSettings;
 
 use crate::assumed;
-use crate::log::{Entry, What};
-use crate::report::{Failover, Millis, Phases};
-
-/// Iterates over the moves of groups between nodes, each with its index in the log.
-fn moves(
-    entries: &[Entry],
-) -> impl Iterator<Item = (usize, GroupId, (NodeId, NodeId), StateChangeCause)> {
-    let mut owners: BTreeMap<GroupId, NodeId> = BTreeMap::new();
-    let entries = entries.iter().enumerate();
-    entries.filter_map(move |(place, entry)| {
-        let What::Notice(
-            _,
-            Notice::GroupMoved {
-                group,
-                from,
-                to,
-                cause,
-            },
-        ) = &entry.what
-        else {
-            return None;
-        };
-        // A move may be logged more than once. A group that starts with a new cluster has not
-        // moved.
-        let is_new = owners.insert(*group, *to) != Some(*to);
-        let from = from.filter(|from| is_new && from != to)?;
-        Some((place, *group, (from, *to), *cause))
-    })
-}
-
-/// Returns how often a group has failed over.
-pub(crate) fn count(entries: &[Entry], of: GroupId) -> u32 {
-    let all = moves(entries);
-    let own =
-        all.filter(|(_, group, _, cause)| *group == of && *cause == StateChangeCause::Failover);
-    own.fold(0, |count, _| count + 1)
-}
+use crate::log::{Entry, What, moves};
+use crate::millis::Millis;
+use crate::report::{Failover, Phases};
 
 /// Returns the phases and durations of each move of a group.
 pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {

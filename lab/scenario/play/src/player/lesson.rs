@@ -3,12 +3,12 @@
 use base::NodeId;
 use file::Position;
 use file::model::{Answer, Ending, Question, Selector, Step, StepKind};
-use serde::Serialize;
 use surroundings::RunState;
 
 use super::action::action_text;
 use super::{Player, grading};
 use crate::observation::NodeSeen;
+use crate::report::Answered;
 use crate::session::{Session, Unfit};
 
 /// The student who answers the questions while a lab is played.
@@ -62,22 +62,6 @@ pub struct Asking<'q> {
     pub hint: Option<&'q str>,
     /// The current state as lines of text: each node with its groups, and the votes.
     pub picture: Vec<String>,
-}
-
-/// A graded question.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Answered {
-    /// The right answer.
-    pub answer: String,
-    /// The student's answer.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub given: Option<String>,
-    /// Whether the student's answer is right; absent if none was given.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub right: Option<bool>,
-    /// The answer could not be interpreted, so a person has to grade it; `right` is false then.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub undecided: bool,
 }
 
 /// Returns the faults, actions and waits of these steps in the lab file's syntax.

@@ -4,7 +4,8 @@ use file::model::Lab;
 
 use super::downtime::{Outage, RESOLUTION};
 use crate::backend::Backend;
-use crate::report::{Broken, Failover, Millis, Unchecked};
+use crate::millis::Millis;
+use crate::report::{Broken, Failover, Unchecked};
 use crate::statistics::percentile;
 
 /// Returns the exceeded limits. `outages` are the role outages longer than the failover limit.

@@ -39,7 +39,6 @@ mod limits;
 
 mod sequence;
 mod shutdown;
-mod status;
 mod summary;
 mod task;
 mod watch;
@@ -49,24 +48,22 @@ use std::time::Duration;
 use base::Timestamp;
 use file::model::{Claim, Lab, Start};
 
+use crate::Target;
 use crate::backend::{Backend, Stop, Unable};
+use crate::claims::Emulated;
 use crate::operation::Underway;
 use crate::report::crash::CrashState;
 use crate::report::{RunReport, Step};
 use crate::session::Session;
 use crate::workload::Record;
-use crate::{Emulated, Target};
 
-pub use action::is_disruptive;
 use acts::ManualActs;
 pub use acts::{Act, Acts, play_until};
 use check::Check;
 pub use downtime::{Downtime, Outage};
 pub use expecting::Expecting;
 use facts::Facts;
-pub(crate) use failover::count as failover_count;
-pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
-pub use status::messages as status_messages;
+pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
 pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
@@ -319,10 +316,7 @@ impl<'p> Player<'p> {
     /// Lets time pass until something changes, at most to `limit`, running the clients meanwhile.
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         loop {
-            let request = self
-                .target
-                .session_mut()
-                .and_then(|it| it.world().request_server()?(it));
+            let request = self.target.session_mut().and_then(Session::serve_requests);
             let due = self
                 .clients
                 .iter()

@@ -4,12 +4,13 @@ use base::GroupState;
 use file::model::{Action, Claim, Step, StepKind};
 
 use super::Player;
-use super::action::{action_text, is_disruptive};
+use super::action::action_text;
 use super::ending::CLOSING_POLL;
 use super::facts::Facts;
+use super::rows::verdict_of;
 use crate::claims::{Mismatch, Truth};
 use crate::report::{StepType, Verdict};
-use crate::session::groups_of;
+use crate::session::{groups_of, is_disruptive};
 use crate::workload::Record;
 
 /// The value of a claim that came true between the polls before and after its deadline.
@@ -143,7 +144,7 @@ impl Player<'_> {
         let Err(why) = result else {
             return self.decide(row, Verdict::Passed, None);
         };
-        self.decide(row, why.verdict(), Some(why.to_string()));
+        self.decide(row, verdict_of(&why), Some(why.to_string()));
         // No step follows one whose effect on a real cluster is unknown.
         self.first_failure.get_or_insert(row);
     }

@@ -3,6 +3,7 @@
 use file::position::Position;
 
 use super::Player;
+use crate::claims::Mismatch;
 use crate::report::{Step, StepType, Verdict};
 
 impl Player<'_> {
@@ -100,5 +101,13 @@ impl Player<'_> {
         };
         row.warning = Some(format!("it {result}, so the steps after it were not run"));
         true
+    }
+}
+
+/// Returns the verdict of an expectation that ends with a mismatch.
+pub(super) fn verdict_of(mismatch: &Mismatch) -> Verdict {
+    match mismatch {
+        Mismatch::False(_) => Verdict::Failed,
+        Mismatch::Unknown(_) => Verdict::Inconclusive,
     }
 }

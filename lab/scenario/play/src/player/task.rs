@@ -6,7 +6,7 @@ use base::Timestamp;
 use file::model::{Action, DrillStep, Ending, Expectation, RandomFaults, Step, StepKind};
 
 use super::Player;
-use super::action::{action_text, is_disruptive};
+use super::action::action_text;
 use super::answers::Answers;
 use super::asked::Asked;
 use super::check::Check;
@@ -18,7 +18,7 @@ use super::sequence::Sequence;
 use super::shutdown::Shutdown;
 use super::start::Starting;
 use crate::report::{StepType, Verdict};
-use crate::session::{Drawing, Unfit};
+use crate::session::{Drawing, Unfit, is_disruptive};
 
 /// A step under way.
 pub(super) enum Task<'s> {

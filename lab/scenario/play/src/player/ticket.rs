@@ -13,11 +13,13 @@ use base::Timestamp;
 use file::model::{Lab, Start, Step, StepKind, Ticket};
 
 use super::{Acts, Downtime, Nobody, Player, Watcher};
+use crate::Session;
+use crate::claims::Emulated;
 use crate::log::{What, WorldEvent};
 use crate::report::{self, Verdict};
+use crate::session::SessionCopy;
 use crate::words::fault_text;
 use crate::workload::Record;
-use crate::{Backend, Emulated, Session};
 use grading::Standard;
 use service::Identity;
 
@@ -32,11 +34,9 @@ pub struct OpenTicket {
     /// The ticket's deadline, until it has come.
     deadline: Option<Timestamp>,
     /// A copy of the lab as it was at the deadline.
-    at_deadline: Option<Shared<Stored>>,
+    at_deadline: Option<Shared<SessionCopy>>,
 }
 
-/// A copy of a lab that is kept. The page continues a ticket on any of its threads.
-type Stored = Box<Session<dyn Backend + Send>>;
 /// What the copies of a ticket have in common. A session cannot be read by two threads at once.
 type Shared<T> = Arc<Mutex<T>>;
 
@@ -46,7 +46,7 @@ fn locked<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
 
 /// The lab as the student has found it.
 struct Origin {
-    broken: Stored,
+    broken: SessionCopy,
     /// The resources that it had before or after the set-up.
     known: Vec<Identity>,
     /// Played when the first grade is asked for.
@@ -83,7 +83,7 @@ impl OpenTicket {
         }
         known.extend(Identity::all(&session.world().plan));
         let origin = Origin {
-            broken: store(session).ok_or("a ticket needs the simulator")?,
+            broken: session.copy().ok_or("a ticket needs the simulator")?,
             known,
             standard: OnceCell::new(),
         };
@@ -105,7 +105,7 @@ impl OpenTicket {
         self.downtime.check(session.world());
         let now = session.world().now();
         if self.deadline.take_if(|it| *it <= now).is_some() {
-            self.at_deadline = store(session).map(Mutex::new).map(Arc::new);
+            self.at_deadline = session.copy().map(Mutex::new).map(Arc::new);
         }
     }
 
@@ -231,12 +231,8 @@ fn circumstances(copy: &Session, known: usize) -> String {
     format!("{quorum}{}", fault.unwrap_or_default())
 }
 
-fn store(session: &Session) -> Option<Stored> {
-    session.world().copy_session(session)
-}
-
 fn copy_of(session: &Session) -> Option<Box<Session>> {
-    Some(store(session)?)
+    Some(session.copy()?)
 }
 
 fn losses(clients: Vec<Record>, session: &mut Session) -> Vec<String> {

@@ -2,14 +2,14 @@
 //! from.
 
 use std::fmt::{self, Debug, Display, Formatter};
+use std::fs;
 use std::path::Path;
-use std::sync::Arc;
-use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use super::Millis;
 use super::ranges::Ranges;
+use crate::crash::{FilePart, Images};
+use crate::millis::Millis;
 
 /// The version of a saved state.
 pub(crate) const VERSION: u32 = 1;
@@ -52,17 +52,6 @@ pub struct Unflushed {
     pub files: Option<Vec<FilePart>>,
 }
 
-/// The part of a file that a write to the disk has covered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FilePart {
-    /// The file's path on the machine.
-    pub path: String,
-    /// The offsets of the first and the last byte. Files are written in whole pages.
-    pub bytes: (u64, u64),
-    /// Those of the bytes that reached the disk; absent if all are lost.
-    pub kept: Option<(u64, u64)>,
-}
-
 /// The data that a workload must find on a crash state. The workload writes one number at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expected {
@@ -74,25 +63,6 @@ pub struct Expected {
     pub possible: Ranges,
     /// The numbers that no client had a reason to send twice, so they must not be duplicated.
     pub unique: Ranges,
-}
-
-/// A function that writes the images of a crash state's disks into a folder. It can be called after
-/// the lab has ended.
-#[derive(Clone)]
-pub struct Images(pub Arc<SaveImages>);
-
-type SaveImages = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
-
-impl Debug for Images {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        f.write_str("Images")
-    }
-}
-
-impl PartialEq for Images {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-    }
 }
 
 impl CrashState {

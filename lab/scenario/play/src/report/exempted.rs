@@ -3,8 +3,9 @@
 
 use serde::Serialize;
 
-use super::{Millis, RunReport};
+use super::RunReport;
 use crate::checkers::Reason;
+use crate::millis::Millis;
 
 /// An overlap that an invariant forbids, but that was exempt.
 #[derive(Clone, Debug, PartialEq, Serialize)]

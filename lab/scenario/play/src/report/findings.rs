@@ -6,9 +6,9 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::Millis;
 use crate::backend::Backend;
 use crate::checkers::{Overlap, Reason};
+use crate::millis::Millis;
 
 /// A period in which a node still ran something that another node had already taken over.
 #[derive(Clone, Debug, PartialEq, Serialize)]

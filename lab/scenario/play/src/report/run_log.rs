@@ -3,19 +3,19 @@
 use base::WallTime;
 use plan::Plan;
 
-use super::{Event, Millis, RunReport};
 use crate::backend::Backend;
 use crate::down::{self, Down, History};
 use crate::log::Entry;
-use crate::story::summary::{self, Line};
+use crate::millis::Millis;
 use crate::story::{Sentence, Story};
+use crate::words::Event;
 use crate::{cluster_log, words};
 
 /// Everything that was logged in a run.
 #[derive(Clone, Debug)]
 pub struct RunLog {
-    plan: Plan,
-    entries: Vec<Entry>,
+    pub(crate) plan: Plan,
+    pub(crate) entries: Vec<Entry>,
     start: WallTime,
     /// The nodes and roles that were down at the end.
     pub(crate) down: Vec<Down>,
@@ -49,7 +49,7 @@ impl RunLog {
     }
 
     /// Iterates over the story's sentences, each with the index and the time of its log entry.
-    fn indexed_sentences(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
+    pub(crate) fn indexed_sentences(&self) -> impl Iterator<Item = (usize, Millis, Sentence)> {
         let mut story = Story::default();
         let entries = self.entries.iter().enumerate();
         entries
@@ -66,16 +66,6 @@ impl RunLog {
     #[must_use]
     pub fn cluster_log_files(&self) -> Vec<(String, String)> {
         cluster_log::files_of_all(&self.plan, &self.entries, self.start)
-    }
-}
-
-impl RunReport {
-    /// Returns the summary: the most important lines of the run's story.
-    #[must_use]
-    pub fn summary(&self) -> Vec<Line> {
-        let log = &self.log;
-        let story = log.indexed_sentences().map(|(place, _, it)| (place, it));
-        summary::of(&log.entries, story.collect(), &log.plan, self)
     }
 }
 

@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
-use super::{Millis, Target, Verdict};
+use super::Verdict;
+use crate::backend::FaultTarget;
+use crate::millis::Millis;
 
 const ROLLBACK: &str = "rollback";
 
@@ -77,13 +79,13 @@ pub struct Step {
     pub warning: Option<String>,
     /// The objects that a fault should hit, each with whether it was hit.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub targets: Vec<Target>,
+    pub targets: Vec<FaultTarget>,
     /// Whether it was skipped because the lab file restricts it to other backends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub for_other_backends: bool,
     /// The graded answer, if the step is a question.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub answer: Option<crate::player::Answered>,
+    pub answer: Option<crate::report::Answered>,
 }
 
 impl Step {
@@ -171,4 +173,20 @@ impl Step {
     pub fn is_whole_round(&self) -> bool {
         self.round.is_some() && self.text.is_empty()
     }
+}
+
+/// A graded question.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Answered {
+    /// The right answer.
+    pub answer: String,
+    /// The student's answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub given: Option<String>,
+    /// Whether the student's answer is right; absent if none was given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub right: Option<bool>,
+    /// The answer could not be interpreted, so a person has to grade it; `right` is false then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub undecided: bool,
 }

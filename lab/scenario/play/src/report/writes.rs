@@ -5,8 +5,8 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 
-use super::Millis;
 use super::ranges::{Ranges, SHOWN_MAX};
+use crate::millis::Millis;
 
 /// The write counts of a workload. Counts that need the final read, which follows the scenario, are
 /// `None` if that read did not take place.

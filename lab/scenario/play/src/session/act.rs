@@ -1,7 +1,7 @@
 //! Converts a lab file's actions to operations of the administration API, resolving selectors.
 
 use admin::{Kind, Operation};
-use file::model::{Action, Selector};
+use file::model::{Action, ReplicationChange, Selector};
 use surroundings::RunState;
 use top::restype::{CheckpointKey, CheckpointKind};
 
@@ -23,7 +23,7 @@ impl Session {
         ) = action.operation()
         {
             self.mark_move(group);
-        } else if crate::player::is_disruptive(action) {
+        } else if crate::session::is_disruptive(action) {
             self.mark.moved_from = self.owners();
         }
         let operations = match action {
@@ -122,4 +122,28 @@ impl Session {
         }
         Ok(())
     }
+}
+
+/// Returns whether an action stops or moves something that clients use.
+#[must_use]
+pub fn is_disruptive(action: &Action) -> bool {
+    if let Action::Replication { change, .. } = action {
+        return matches!(change, ReplicationChange::Force(_));
+    }
+    matches!(
+        action.operation(),
+        Some(
+            Operation::MoveGroup { .. }
+                | Operation::OfflineGroup { .. }
+                | Operation::OfflineResource { .. }
+                | Operation::FailResource { .. }
+                | Operation::DrainNode { .. }
+                | Operation::ResumeNode { failback: true, .. }
+                | Operation::StopNodes { .. }
+                | Operation::EvictNodes { .. }
+                | Operation::UpgradeNodes { .. }
+                | Operation::MigrateVirtualMachine { .. }
+                | Operation::FailOverAvailabilityGroup { .. }
+        )
+    )
 }

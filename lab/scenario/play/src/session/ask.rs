@@ -13,6 +13,7 @@ use surroundings::{Fault, MachineFault};
 use top::api::{AdminCommand, AdminReply, Entry, Object};
 
 use super::{Session, Unfit};
+use crate::description::value_text;
 use crate::faults;
 use crate::requests;
 use crate::shell::{Command, End};
@@ -138,7 +139,9 @@ impl Session {
         let request = self.request(command)?;
         let told = self.await_reply(request);
         Ok(match self.answer(request) {
-            Some(AdminReply::Data { bytes }) => Told::Value(text(&Value::Binary(bytes.clone()))),
+            Some(AdminReply::Data { bytes }) => {
+                Told::Value(value_text(&Value::Binary(bytes.clone())))
+            }
             _ => told,
         })
     }
@@ -230,7 +233,9 @@ impl Session {
             &std::sync::Arc<str>,
             &std::sync::Arc<BTreeMap<String, Value>>,
         )| {
-            let values = values.iter().map(|(name, it)| (name.clone(), text(it)));
+            let values = values
+                .iter()
+                .map(|(name, it)| (name.clone(), value_text(it)));
             (key.to_string(), values.collect())
         };
         Some(snapshot.hive.keys().iter().map(shown).collect())
@@ -240,7 +245,7 @@ impl Session {
         self.run_until(TIMEOUT, |session| session.answer(request).is_some());
         match self.answer(request) {
             None => Told::Silence,
-            Some(AdminReply::Value { value }) => Told::Value(text(value)),
+            Some(AdminReply::Value { value }) => Told::Value(value_text(value)),
             Some(AdminReply::Data { bytes }) => Told::Value(page_text(bytes)),
             Some(AdminReply::Objects { entries }) => {
                 let line = |it: &Entry| format!("{}: {}", it.name, it.state);
@@ -288,16 +293,4 @@ pub fn page_text(bytes: &[u8]) -> String {
     let end = bytes.iter().rposition(|byte| *byte != 0);
     let end = end.map_or(0, |last| last + 1);
     String::from_utf8_lossy(bytes.get(..end).unwrap_or_default()).into_owned()
-}
-
-/// Formats a value of the cluster database as text.
-#[must_use]
-pub fn text(value: &Value) -> String {
-    match value {
-        Value::Dword(number) => number.to_string(),
-        Value::Qword(number) => number.to_string(),
-        Value::Text(text) => text.clone(),
-        Value::Texts(texts) => texts.join(","),
-        Value::Binary(bytes) => hex::encode(bytes),
-    }
 }

@@ -17,8 +17,7 @@ use surroundings::Fault;
 use surroundings::script::{Behaviour, Scope};
 
 use super::fault::Made;
-use crate::backend::Backend;
-use crate::report::Target;
+use crate::backend::{Backend, FaultTarget};
 
 /// The result for one target, with a description of its observed state.
 #[derive(Clone, Debug)]
@@ -120,8 +119,8 @@ impl Injection {
 
     /// Returns the targets for the report; an undecided one counts as not hit.
     #[must_use]
-    pub fn targets(&self) -> Vec<Target> {
-        let target = |((name, _), finding): &(Named, Finding)| Target {
+    pub fn targets(&self) -> Vec<FaultTarget> {
+        let target = |((name, _), finding): &(Named, Finding)| FaultTarget {
             name: name.clone(),
             hit: matches!(finding, Finding::Hit(_)),
             observed: match (finding, &self.unconfirmed) {
@@ -138,7 +137,7 @@ impl Injection {
     pub fn misses(&self) -> Option<String> {
         let all = self.targets().into_iter().zip(&self.targets);
         let missed = all.filter(|(_, (_, finding))| matches!(finding, Finding::Missed(_)));
-        Target::misses(&missed.map(|(target, _)| target).collect::<Vec<_>>())
+        FaultTarget::misses(&missed.map(|(target, _)| target).collect::<Vec<_>>())
     }
 }
 

@@ -14,11 +14,10 @@ use top::rcm::model::ResourceSettings;
 
 use super::{QUIET, SETTLING_MAX};
 use crate::backend::Backend;
-use crate::io_hold::HoldEvent;
-use crate::log::{Entry, What, WorldEvent};
+use crate::log::{Entry, HoldEvent, What, WorldEvent};
 use crate::machines::hang_policy;
-use crate::observation::really_on;
-use crate::serving::{has_failed, is_reported_online};
+use crate::observation::{has_failed, really_on};
+use crate::serving::is_reported_online;
 
 /// The evidence that a fault was detected before its detection time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,7 +14,7 @@ use crate::log::{Entry, What, WorldEvent};
 use crate::words::world_text;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Nodes {
+pub(crate) struct Nodes {
     /// The latest fault of each machine, which explains why its service ends or it goes off.
     faults: BTreeMap<NodeId, MachineFault>,
     /// The start time of each running cluster service.
@@ -36,7 +36,7 @@ pub(super) struct Nodes {
 
 impl Nodes {
     /// Updates the state from an entry; call it before building the entry's sentence.
-    pub(super) fn note(&mut self, entry: &Entry) {
+    pub(crate) fn note(&mut self, entry: &Entry) {
         match entry.what {
             // A fault of a machine that is off changes nothing.
             What::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
@@ -103,7 +103,7 @@ impl Nodes {
     }
 
     /// Returns the plural verb phrase for the way in which a machine goes off.
-    pub(super) fn how_they_go_off(&self, node: NodeId) -> &'static str {
+    pub(crate) fn how_they_go_off(&self, node: NodeId) -> &'static str {
         match self.faults.get(&node) {
             Some(MachineFault::PowerOff) => " lose power",
             Some(MachineFault::ShutDown) => " are shut down",

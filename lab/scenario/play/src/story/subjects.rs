@@ -13,7 +13,7 @@ const MACHINES: &str = "virtual machines";
 
 /// An object of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Subject {
+pub(crate) enum Subject {
     Node(NodeId),
     Group(GroupId),
     Resource(ResourceId),
@@ -30,13 +30,13 @@ impl Subject {
         }
     }
 
-    pub(super) fn is_machine(self, plan: &Plan) -> bool {
+    pub(crate) fn is_machine(self, plan: &Plan) -> bool {
         self.noun(plan) == MACHINES
     }
 
     /// Returns the plural noun for the subject's kind. Only subjects with the same noun share a
     /// line.
-    pub(super) fn noun(self, plan: &Plan) -> &'static str {
+    pub(crate) fn noun(self, plan: &Plan) -> &'static str {
         let of_kind = |kind: ResourceKind| match kind {
             _ if kind.is_machine() => Some(MACHINES),
             _ if kind.is_replicated() => Some("availability groups"),
@@ -60,7 +60,7 @@ impl Subject {
 
 /// Returns the phrase that names these sorted subjects. If their list is too long for that phrase,
 /// the phrase only counts them and the list is returned separately.
-pub(super) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String>) {
+pub(crate) fn named(subjects: &[Subject], plan: &Plan) -> (String, Option<String>) {
     let list = listed(subjects.iter().map(|it| it.name(plan)));
     let is_short = list.chars().count() <= LIST_LENGTH_MAX;
     let noun = subjects.first().map_or("", |it| it.noun(plan));

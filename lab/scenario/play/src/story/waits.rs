@@ -21,7 +21,7 @@ use super::nodes::Nodes;
 use super::subjects::Subject;
 use crate::log::{Entry, What, WorldEvent};
 
-pub(super) use reasons::{Limit, Reason};
+pub(crate) use reasons::{Limit, Reason};
 
 /// Waits longer than this are reported. The margin leaves out timers of 5 s that fire a little
 /// late.
@@ -29,7 +29,7 @@ const LONG: Duration = Duration::from_millis(5_050);
 
 /// The way in which a wait has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(crate) enum Ending {
     /// It reached its time limit.
     Expired,
     /// Something else ended it before its limit.
@@ -49,12 +49,12 @@ impl Ending {
 
 /// A wait of more than 5 s.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Wait {
-    pub(super) subject: Subject,
-    pub(super) reason: Reason,
-    pub(super) ending: Ending,
-    pub(super) span: Duration,
-    pub(super) until: Timestamp,
+pub(crate) struct Wait {
+    pub(crate) subject: Subject,
+    pub(crate) reason: Reason,
+    pub(crate) ending: Ending,
+    pub(crate) span: Duration,
+    pub(crate) until: Timestamp,
 }
 
 /// The kind of a wait, which distinguishes the concurrent waits of one subject.
@@ -201,7 +201,7 @@ impl Timers {
 
 /// Finds the long waits in a log, entry by entry.
 #[derive(Debug, Default)]
-pub(super) struct Waits {
+pub(crate) struct Waits {
     timers: Timers,
     groups: groups::Groups,
     resources: resources::Resources,
@@ -213,7 +213,7 @@ pub(super) struct Waits {
 impl Waits {
     /// Returns the long waits that have ended up to and including an entry. Call `Nodes::note` with
     /// the entry first.
-    pub(super) fn observe(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
+    pub(crate) fn observe(&mut self, entry: &Entry, nodes: &Nodes, plan: &Plan) -> Vec<Wait> {
         let timers = &mut self.timers;
         timers.advance(entry.at);
         match &entry.what {
@@ -246,7 +246,7 @@ impl Waits {
     }
 
     /// Returns the long waits that are left when the run ends.
-    pub(super) fn finish(mut self, end: Timestamp) -> Vec<Wait> {
+    pub(crate) fn finish(mut self, end: Timestamp) -> Vec<Wait> {
         self.timers.advance(end);
         self.timers.end_all(Ending::Open, |_| true);
         self.timers.ended

@@ -3,17 +3,19 @@
 mod command;
 mod fault;
 mod property;
+mod status;
 
 use plan::Names;
+use serde::Serialize;
 
-use crate::io_hold::HoldEvent;
-use crate::log::{Entry, What, WorldEvent};
-use crate::report::Event;
+use crate::log::{Entry, HoldEvent, What, WorldEvent};
+use crate::millis::Millis;
 
 pub use command::command_text;
 pub use fault::fault_text;
 pub(crate) use fault::stations_text;
 pub use property::{PropertyText, properties};
+pub use status::status_messages;
 pub use top::eventlog::notice_text;
 
 /// Changes of wording since earlier versions, as (marker, current, earlier): a line that contains
@@ -121,4 +123,19 @@ pub fn world_text(event: &WorldEvent, names: &Names) -> String {
         }
         WorldEvent::Step(text) => text.clone(),
     }
+}
+
+/// One line of the timeline.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Event {
+    /// The time of the lab.
+    pub at: Millis,
+    /// The node that logged it; absent for events of the lab and the scenario.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    /// The id in the Windows event log, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<u16>,
+    /// The description for people.
+    pub text: String,
 }

@@ -14,9 +14,9 @@ use surroundings::net::Station;
 use top::api::{AdminCommand, AdminReply, Object};
 use top::restype::{ResourceKind, Runner};
 
+use super::Findings;
 use super::history::{Call, History};
-use super::{Findings, Look};
-use crate::backend::Backend;
+use crate::backend::{Backend, Look};
 use crate::requests;
 
 /// How long the tool waits for an answer.

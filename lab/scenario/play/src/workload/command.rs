@@ -20,7 +20,7 @@ use base::Timestamp;
 use file::model::{WRITE_NUMBER, WorkloadCommands};
 use surroundings::net::Station;
 
-use super::Look;
+use crate::backend::Look;
 use crate::shell::{self, Command, CommandId, Finished, Shell};
 use crate::statistics::median;
 

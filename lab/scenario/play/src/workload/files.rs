@@ -9,8 +9,8 @@ use file::model::{Verify, Workload};
 use surroundings::files::{FileIo, SLOTS};
 
 use super::path::Path;
-use super::{Findings, Look, replicated};
-use crate::backend::Backend;
+use super::{Findings, replicated};
+use crate::backend::{Backend, Look};
 
 /// A client of a share.
 #[derive(Clone, Debug)]

@@ -3,8 +3,9 @@
 use base::Timestamp;
 use file::model::{Verify, Workload};
 
+use crate::millis::Millis;
+use crate::report::Broken;
 use crate::report::writes::{AnomalySeen, Writes};
-use crate::report::{Broken, Millis};
 
 /// Returns the rules that a workload's numbered writes break. `end` is the end of the run.
 pub(super) fn of_writes(writes: &Writes, workload: &Workload, end: Timestamp) -> Vec<Broken> {

@@ -7,10 +7,11 @@ use std::time::Duration;
 use base::Timestamp;
 use file::model::Workload;
 
-use super::{Look, Obstacle, Record, Worker};
+use super::{Obstacle, Record, Worker};
 use crate::assumed::assumed_part;
-use crate::backend::Backend;
-use crate::report::{Millis, Outage, WorkloadSeen};
+use crate::backend::{Backend, Look};
+use crate::millis::Millis;
+use crate::report::{Outage, WorkloadSeen};
 
 /// How often the reason for an outage is looked up, which costs more than a request.
 const OBSTACLE_EVERY: Duration = Duration::from_secs(3);

@@ -12,10 +12,10 @@ use plan::Plan;
 use surroundings::net::Station;
 use top::rcm::ResourceParameters;
 
+use super::replicated;
 use super::resolver::Resolver;
 use super::route::{ByName, Route, Server, address_of, server_at};
-use super::{Look, replicated};
-use crate::backend::Backend;
+use crate::backend::{Backend, Look};
 use crate::serving;
 pub(crate) use obstacle::Obstacle;
 

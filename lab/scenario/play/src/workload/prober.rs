@@ -1,8 +1,7 @@
 //! A client that only asks whether its target answers: `ping`, `connect` and `connect-by-name`.
 
 use super::path::Path;
-use super::{Client, Look};
-use crate::backend::Backend;
+use crate::backend::{Backend, Client, Look};
 
 /// A client that probes an address, a name or a guest.
 #[derive(Clone, Debug)]

@@ -9,10 +9,10 @@ use surroundings::storage::Rule;
 
 use super::lost::{Lost, Suspects};
 use super::path::Path;
-use super::{Look, replicated};
-use crate::backend::Backend;
+use super::replicated;
+use crate::backend::{Backend, Look};
+use crate::lookup;
 use crate::report::writes::{LostWrites, Writes};
-use crate::serving;
 
 /// A client of SQL Server. Each write is acknowledged at once, or not stored at all.
 #[derive(Clone, Debug)]
@@ -50,7 +50,7 @@ impl SqlClient {
             self.commits.push(group.commit(node, at)?);
             return Some(Duration::ZERO);
         }
-        let disks = || serving::data_disks(&backend.plan, self.server);
+        let disks = || lookup::data_disks(&backend.plan, self.server);
         if disks().any(|it| paths.has(Rule::Full(it)) || paths.has(Rule::all_blocks_bad(it))) {
             return None;
         }

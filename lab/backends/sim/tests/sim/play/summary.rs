@@ -2,7 +2,7 @@
 
 use play::report::RunReport;
 use play::story::Topic;
-use play::story::summary::{Line, Row, shorten};
+use play::summary::{Line, Row, shorten};
 use sim::{Options, play};
 
 const WEB: &str = "roles: { web: { PreferredOwners: [n1],

@@ -15,7 +15,7 @@ use super::{Found, Mismatch, Truth, asked, contains, text};
 use crate::backend::Backend;
 use crate::observation::authority;
 use crate::session::Session;
-use crate::{Emulated, words};
+use crate::words;
 
 struct Inspector<'a> {
     session: &'a mut Session,
@@ -150,3 +150,7 @@ impl Inspector<'_> {
 fn member(world: &dyn Backend) -> Result<&NodeSnapshot, String> {
     authority(world).ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
 }
+
+/// The lab of a session, on any backend, as a target.
+#[derive(Debug)]
+pub struct Emulated<'a>(pub &'a mut Session);

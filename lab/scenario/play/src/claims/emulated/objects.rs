@@ -9,8 +9,7 @@ use surroundings::RunState;
 use surroundings::net::Station;
 
 use super::{Inspector, member};
-use crate::Emulated;
-use crate::claims::{Found, asked, text};
+use crate::claims::{Emulated, Found, asked, text};
 
 impl Inspector<'_> {
     pub(super) fn volume(

@@ -10,11 +10,12 @@ use surroundings::RunState;
 
 use super::{Inspector, member};
 use crate::backend::Backend;
-use crate::claims::{ClusterView, Membership, Mismatch, NodeView, Observed, Truth};
+use crate::claims::{ClusterView, Emulated, Membership, Mismatch, NodeView, Observed, Truth};
+use crate::log::failover_count;
 use crate::observation::{GroupSeen, authority};
-use crate::player::{failover_count, status_messages};
+use crate::serving;
 use crate::session::{Mark, Unfit};
-use crate::{Emulated, serving};
+use crate::words::status_messages;
 
 impl ClusterView for Emulated<'_> {
     fn plan(&self) -> &Plan {

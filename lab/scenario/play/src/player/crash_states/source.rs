@@ -10,10 +10,12 @@ use file::model::CrashStates;
 use super::server::Server;
 use super::world_of;
 use crate::backend::Backend;
-use crate::crash::{self, CrashDisks, DiskState, Recording};
+use crate::crash::{CrashDisks, DiskState, Recording};
+use crate::millis::Millis;
 use crate::player::Player;
+use crate::player::crash_states::points;
+use crate::report::Verdict;
 use crate::report::crash::{CrashState, Unflushed, VERSION};
-use crate::report::{Millis, Verdict};
 use crate::workload::Record;
 
 /// This many flushes of the first start are tested even by a drill with fewer states.
@@ -166,7 +168,7 @@ impl<'s> Source<'s> {
         }
         latest.checkpoint = player.drill.checkpoint.clone();
         let mut states = BTreeSet::from_iter(
-            crash::choose(latest, &times, count, player.seed)
+            points::choose(latest, &times, count, player.seed)
                 .into_iter()
                 .map(|it| (place, it)),
         );
@@ -177,11 +179,11 @@ impl<'s> Source<'s> {
         if latest.time.start > served
             && let Some(recovered) = times.iter().find(|it| **it > latest.time.start)
         {
-            let (recovery, _) = crash::of_start(latest, *recovered, count, player.seed);
+            let (recovery, _) = points::of_start(latest, *recovered, count, player.seed);
             states.extend(recovery.into_iter().map(|it| (place, it)));
         }
         let most = count.max(FIRST_FLUSHES_MIN);
-        let (first, flushes) = crash::of_start(&self.recordings[0], served, most, player.seed);
+        let (first, flushes) = points::of_start(&self.recordings[0], served, most, player.seed);
         states.extend(first.into_iter().map(|it| (0, it)));
         self.start_states = states.len() - drawn;
         self.untested_flushes = flushes.saturating_sub(most);

@@ -12,7 +12,8 @@ use file::Position;
 use file::model::{Fault, FaultKind, NodeFault, Selector, Step};
 
 use super::service::{Identity, Provider, Service, roles};
-use super::{Stored, copy_of, play, store};
+use super::{copy_of, play};
+use crate::session::SessionCopy;
 use crate::settling::Rest;
 use crate::{Session, serving};
 
@@ -24,7 +25,7 @@ const QUIET: Duration = Duration::from_secs(300);
 
 /// What the author's repair achieves.
 pub(super) struct Standard {
-    repaired: Stored,
+    repaired: SessionCopy,
     services: Vec<Service>,
     /// The services that some loss of a node takes down even so.
     fragile: OnceCell<Vec<String>>,
@@ -38,7 +39,7 @@ impl Standard {
         known: &[Identity],
         seed: u64,
     ) -> Option<Self> {
-        let mut stored = store(broken)?;
+        let mut stored = broken.copy()?;
         let repaired: &mut Session = &mut *stored;
         play(repaired, repair, seed, true);
         settle(repaired);

@@ -10,8 +10,8 @@ use top::rcm::model::{CORE_GROUP, Failback, GroupSettings};
 
 use super::Ending::{Early, Expired};
 use super::{Ending, Key, Slot, Timers, reasons};
-use crate::faults::disk_of;
 use crate::log::WorldEvent;
+use crate::lookup::disk_of;
 use crate::story::subjects::Subject;
 
 /// The property of a group that overrides ResiliencyDefaultPeriod, unless it is 0.

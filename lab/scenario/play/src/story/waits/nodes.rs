@@ -15,9 +15,8 @@ use top::api::AdminCommand;
 
 use super::Ending::{Early, Expired};
 use super::{Ending, Key, Reason, Slot, Timers, reasons};
-use crate::faults::disk_of;
-use crate::io_hold::HoldEvent;
-use crate::log::WorldEvent;
+use crate::log::{HoldEvent, WorldEvent};
+use crate::lookup::disk_of;
 use crate::story::nodes::Nodes;
 use crate::story::subjects::Subject;
 

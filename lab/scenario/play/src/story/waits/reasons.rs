@@ -4,7 +4,7 @@ use middle::settings::Distance;
 
 /// The setting that determines the length of a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::story) enum Limit {
+pub(crate) enum Limit {
     /// A property of Windows, or a key of lab files.
     Property(&'static str),
     /// No property applies; the text describes the limit.
@@ -13,10 +13,10 @@ pub(in crate::story) enum Limit {
 
 /// The description of a wait: the words before and after its subject, and its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::story) struct Reason {
-    pub(in crate::story) before: &'static str,
-    pub(in crate::story) after: &'static str,
-    pub(in crate::story) limit: Limit,
+pub(crate) struct Reason {
+    pub(crate) before: &'static str,
+    pub(crate) after: &'static str,
+    pub(crate) limit: Limit,
 }
 
 impl Reason {

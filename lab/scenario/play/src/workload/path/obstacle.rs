@@ -9,7 +9,7 @@ use super::super::replicated;
 use super::super::route::{Route, resource_at, server_at};
 use super::{Path, serves};
 use crate::backend::Backend;
-use crate::serving::data_disks;
+use crate::lookup::data_disks;
 
 /// The reason why a request gets no answer in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

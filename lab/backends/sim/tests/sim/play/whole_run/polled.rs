@@ -5,12 +5,12 @@ use std::time::Duration;
 use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState, Timestamp};
 use file::model::{Lab, Selector, Step, StepKind};
 use plan::Plan;
-use play::claims::{ClusterView, Membership, NodeView, Observed, Truth};
+use play::claims::{ClusterView, Emulated, Membership, NodeView, Observed, Truth};
 use play::observation::GroupSeen;
 use play::operation::Underway;
 use play::report::Verdict;
 use play::session::{Mark, Unfit};
-use play::{Emulated, Rest, Stop, Target};
+use play::{Rest, Stop, Target};
 
 const POLL: Duration = Duration::from_secs(1);
 

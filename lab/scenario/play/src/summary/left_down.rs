@@ -7,7 +7,7 @@ use top::rcm::model::CORE_GROUP;
 
 use super::Line;
 use crate::down::{Down, Object};
-use crate::report::Millis;
+use crate::millis::Millis;
 use crate::story::subjects::{Subject, named};
 use crate::story::{Sentence, Topic};
 

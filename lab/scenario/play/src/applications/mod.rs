@@ -1,10 +1,12 @@
 //! Access to the failures, logs and files of the user's programs, on backends that run them.
 
+mod failure;
+
 use std::time::Duration;
 
 use base::{DiskId, Timestamp};
 
-use crate::report::ProgramFailure;
+pub use failure::ProgramFailure;
 
 /// The user's programs on a backend with real processes. Query it before the lab is taken down.
 pub trait Applications {

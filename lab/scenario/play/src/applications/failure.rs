@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 
-use super::Millis;
+use crate::millis::Millis;
 use crate::shell;
 
 /// A program that exited by itself or could not be started, or whose script or health check failed.

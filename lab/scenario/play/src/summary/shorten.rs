@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::Line;
-use crate::report::Millis;
+use crate::millis::Millis;
 
 /// A summary with more lines is shortened.
 const LINES_MAX: usize = 40;

@@ -2,19 +2,17 @@
 //!
 //! A backend records each write and flush of a mounted disk ([`CrashDisks`]). A crash state is
 //! built from a prefix of that recording: all writes before a disk's last flush, and a part of each
-//! later write. `choose` picks the states, and a step of the scenario starts the user's server on
-//! each of them.
-
-mod points;
+//! later write. The player picks the states, and starts the user's server on each of them.
 
 use std::collections::BTreeMap;
+use std::fmt::{self, Debug, Formatter};
+use std::io;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 
 use base::{DiskId, NodeId, Timestamp};
-
-use crate::report::crash::{FilePart, Images};
-pub(crate) use points::{choose, of_start};
+use serde::{Deserialize, Serialize};
 
 /// A write or a flush of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,4 +105,34 @@ pub trait CrashDisks {
     /// # Errors
     /// An image cannot be built or mounted.
     fn files(&mut self, recording: usize, state: &DiskState) -> Result<Vec<Vec<FilePart>>, String>;
+}
+
+/// The part of a file that a write to the disk has covered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FilePart {
+    /// The file's path on the machine.
+    pub path: String,
+    /// The offsets of the first and the last byte. Files are written in whole pages.
+    pub bytes: (u64, u64),
+    /// Those of the bytes that reached the disk; absent if all are lost.
+    pub kept: Option<(u64, u64)>,
+}
+
+/// A function that writes the images of a crash state's disks into a folder. It can be called after
+/// the lab has ended.
+#[derive(Clone)]
+pub struct Images(pub Arc<SaveImages>);
+
+type SaveImages = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
+
+impl Debug for Images {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str("Images")
+    }
+}
+
+impl PartialEq for Images {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{Millis, RunReport, Verdict};
+use crate::millis::Millis;
 
 /// The shortest delay that is reported: one heartbeat period of the fastest shipped lab.
 const DELAY_MIN: Duration = Duration::from_millis(100);
@@ -50,16 +50,6 @@ impl Overload {
 impl fmt::Display for Overload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
-    }
-}
-
-impl RunReport {
-    /// Returns the overload of a run that did not pass.
-    #[must_use]
-    pub fn overload_warning(&self) -> Option<&Overload> {
-        self.overload
-            .as_ref()
-            .filter(|_| self.verdict != Verdict::Passed)
     }
 }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 /// A target of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Target {
+pub struct FaultTarget {
     /// A machine, network, adapter, disk, path, resource or service, by its name in the lab file.
     pub name: String,
     /// Whether the backend has observed the fault on it.
@@ -14,7 +14,7 @@ pub struct Target {
     pub observed: String,
 }
 
-impl Target {
+impl FaultTarget {
     /// Describes the targets that were not hit, one per line; `None` if all were.
     #[must_use]
     pub fn misses(targets: &[Self]) -> Option<String> {
@@ -24,7 +24,7 @@ impl Target {
     }
 }
 
-impl std::fmt::Display for Target {
+impl std::fmt::Display for FaultTarget {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let was = if self.hit { "was" } else { "was not" };
         write!(f, "{} {was} hit: {}", self.name, self.observed)

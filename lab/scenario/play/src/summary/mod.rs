@@ -19,11 +19,12 @@ use base::Timestamp;
 use plan::Plan;
 use serde::Serialize;
 
-use super::nodes::Nodes;
-use super::waits::Waits;
-use super::{Sentence, Topic};
 use crate::log::{Entry, What, WorldEvent};
-use crate::report::{Millis, RunReport, Verdict};
+use crate::millis::Millis;
+use crate::report::{RunReport, Verdict};
+use crate::story::nodes::Nodes;
+use crate::story::waits::Waits;
+use crate::story::{Sentence, Topic};
 use grouping::Grouping;
 use items::{Item, Selector};
 
@@ -145,4 +146,14 @@ fn failures(entries: &[Entry], report: &RunReport) -> Vec<Line> {
         }
     };
     steps.chain(broken).map(line).collect()
+}
+
+impl RunReport {
+    /// Returns the summary: the most important lines of the run's story.
+    #[must_use]
+    pub fn summary(&self) -> Vec<Line> {
+        let log = &self.log;
+        let story = log.indexed_sentences().map(|(place, _, it)| (place, it));
+        of(&log.entries, story.collect(), &log.plan, self)
+    }
 }

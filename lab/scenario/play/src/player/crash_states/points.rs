@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use base::{DiskId, Rng, Timestamp};
 
-use super::{DiskState, Recording};
+use crate::crash::{DiskState, Recording};
 
 /// The id of the random number stream from which crash states are drawn.
 const STREAM: u64 = 0x303;
@@ -221,8 +221,8 @@ fn kept_part(recording: &Recording, place: usize, rng: &mut Rng) -> (u64, u64) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::DiskEvent;
     use super::*;
+    use crate::crash::DiskEvent;
 
     /// Builds a recording with one event per nanosecond: a write of `blocks`, or a flush for 0.
     fn recording(events: impl IntoIterator<Item = (u8, u64)>) -> Recording {

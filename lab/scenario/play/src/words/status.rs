@@ -15,7 +15,7 @@ use crate::log::{Entry, What};
 
 /// Returns the messages about a resource, oldest first and without duplicates.
 #[must_use]
-pub fn messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
+pub fn status_messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
     let about = About::new(plan, resource);
     let logged = entries.iter().rev().filter(|it| !it.is_routine());
     let notices = logged.filter_map(|entry| match &entry.what {
