@@ -11,7 +11,7 @@ use file::model::GuestState;
 use middle::object::GroupRow;
 use play::Backend;
 use play::observation::{NodeSeen, authority, really_on};
-use play::serving::{self, Outage};
+use play::serving::{self, OutageReason};
 use surroundings::RunState;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
@@ -33,7 +33,7 @@ struct Actual {
     on: NodeSet,
     guest: Option<(GuestState, Option<NodeId>)>,
     /// The nodes where it runs and serves no client: why, and whether its product has failed.
-    outages: Vec<(NodeId, Outage, bool)>,
+    outages: Vec<(NodeId, OutageReason, bool)>,
 }
 
 /// The inputs of all groups, as of the last call of [`Self::stale_groups`].

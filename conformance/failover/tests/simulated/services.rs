@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use play::Outage;
+use play::RoleOutage;
 use play::report::WorkloadSeen;
 use remote::Services;
 
@@ -86,12 +86,12 @@ impl Outcome {
             .iter()
             .filter(|it| self.has_client(&it.role));
         let all = Vec::from_iter(self.truth.outages.iter().chain(silences));
-        let to = |it: &Outage| it.period.to.unwrap_or(Timestamp::NEVER);
+        let to = |it: &RoleOutage| it.period.to.unwrap_or(Timestamp::NEVER);
         // Without a client the line claims only what the cluster says, as of a guest that boots.
         let is_claimed = |role: &String| {
             self.has_client(role) || !self.truth.last_states[role].starts_with("Online")
         };
-        let is_down = |it: &&&Outage| it.period.from + age < end && to(it) > end;
+        let is_down = |it: &&&RoleOutage| it.period.from + age < end && to(it) > end;
         let mut down = all.iter().filter(is_down).filter(|it| is_claimed(&it.role));
         match self.services() {
             // A run that was refused, or a `gc` without a ledger.

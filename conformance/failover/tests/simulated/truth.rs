@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base::{GroupId, Period, Timestamp};
 use play::observation::Observer;
-use play::{Backend, CORE_GROUP, Outage};
+use play::{Backend, CORE_GROUP, RoleOutage};
 use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::status::role_name;
@@ -12,9 +12,9 @@ use crate::surprise::Surprise;
 
 #[derive(Debug, Default, Clone)]
 pub(crate) struct Truth {
-    pub(crate) outages: Vec<Outage>,
+    pub(crate) outages: Vec<RoleOutage>,
     /// The times in which a client of each role would get no answer.
-    pub(crate) silences: Vec<Outage>,
+    pub(crate) silences: Vec<RoleOutage>,
     /// The commands that have changed the cluster, each with the time of its arrival.
     pub(crate) commands: Vec<(Timestamp, RemoteOperation)>,
     /// The surprises that have had an effect.
@@ -60,11 +60,11 @@ pub(crate) fn states(world: &dyn Backend) -> BTreeMap<String, String> {
     nodes.chain(roles).collect()
 }
 
-fn note(outages: &mut Vec<Outage>, role: &str, now: Timestamp, is_down: bool) {
-    let is_open = |it: &&mut Outage| it.period.to.is_none() && it.role == role;
+fn note(outages: &mut Vec<RoleOutage>, role: &str, now: Timestamp, is_down: bool) {
+    let is_open = |it: &&mut RoleOutage| it.period.to.is_none() && it.role == role;
     match outages.iter_mut().find(is_open) {
         Some(open) => open.period.to = (!is_down).then_some(now),
-        None if is_down => outages.push(Outage {
+        None if is_down => outages.push(RoleOutage {
             role: role.to_owned(),
             period: Period {
                 from: now,

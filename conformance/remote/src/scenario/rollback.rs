@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::Timestamp;
-use play::Target;
+use play::ClusterUnderTest;
 use play::claims::Mismatch;
 
 use super::RealTarget;
@@ -50,7 +50,7 @@ pub(super) struct Undoing {
 /// A target with the player's means to run its clients.
 pub(super) struct Supervised<'s, 'a> {
     pub(super) target: &'s mut RealTarget<'a>,
-    pub(super) clients: &'s mut dyn FnMut(&mut dyn Target),
+    pub(super) clients: &'s mut dyn FnMut(&mut dyn ClusterUnderTest),
 }
 
 impl Supervised<'_, '_> {

@@ -9,7 +9,7 @@ use base::{GroupId, NodeId, Timestamp};
 use file::model::{Lab, Step, StepKind};
 use play::claims::{Mismatch, Truth};
 use play::session::Mark;
-use play::{Rest, Stop, Target, Workstation};
+use play::{ClusterUnderTest, Rest, Stop, Workstation};
 
 use super::clients::Clients;
 use super::jobs::Jobs;
@@ -250,7 +250,7 @@ impl<'a> RealTarget<'a> {
     }
 }
 
-impl Target for RealTarget<'_> {
+impl ClusterUnderTest for RealTarget<'_> {
     fn name(&self) -> &'static str {
         "cluster"
     }
@@ -291,7 +291,7 @@ impl Target for RealTarget<'_> {
         self.clients.note(name, roles, look, self.now);
     }
 
-    fn roll_back(&mut self, has_passed: bool, clients: &mut dyn FnMut(&mut dyn Target)) {
+    fn roll_back(&mut self, has_passed: bool, clients: &mut dyn FnMut(&mut dyn ClusterUnderTest)) {
         Supervised {
             target: self,
             clients,

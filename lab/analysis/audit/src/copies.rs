@@ -12,7 +12,7 @@ use sim::World;
 
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
-use crate::report::{Outage, Played, Report};
+use crate::report::{Played, PredictedOutage, Report};
 use crate::subject::Subject;
 use crate::text::{Line, Section};
 
@@ -155,7 +155,7 @@ fn site_loss(played: &Played) -> Vec<String> {
     }
     let line = |((risk, stays_down), roles): ((DataAtRisk, bool), Vec<String>)| {
         let outages = roles.iter().filter_map(|it| played.outages.get(it));
-        let outage = match (stays_down, Outage::longest(outages)) {
+        let outage = match (stays_down, PredictedOutage::longest(outages)) {
             (true, _) => "down until somebody acts".to_owned(),
             (false, Some(time)) if roles.len() > 1 => format!("down for up to {time}"),
             (false, Some(time)) => format!("down for {time}"),

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use base::counted;
 use html::{Cell, Page, Text, Tone};
 
-use crate::report::{Finding, Outage, Played, Report, Verdict};
+use crate::report::{Finding, Played, PredictedOutage, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
 
 /// The maximum number of replays (timelines of simulated failures) in a page. Failures with
@@ -100,7 +100,7 @@ impl Report {
             let outages = survived().flat_map(|it| it.outages.values());
             let outage = match all.iter().any(|it| it.does_harm()) {
                 true => "until somebody acts".to_owned(),
-                false => Outage::longest(outages).unwrap_or_else(|| "none".to_owned()),
+                false => PredictedOutage::longest(outages).unwrap_or_else(|| "none".to_owned()),
             };
             let worst = survived().max_by(|one, other| one.longest().total_cmp(&other.longest()));
             let waited = worst.and_then(|it| it.waited.as_ref());

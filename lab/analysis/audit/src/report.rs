@@ -136,7 +136,7 @@ pub struct Played {
     /// Whether no node has quorum afterwards.
     pub stops_cluster: bool,
     /// The roles that are down at any time.
-    pub outages: BTreeMap<String, Outage>,
+    pub outages: BTreeMap<String, PredictedOutage>,
     /// The roles whose replicated disks lose all nodes of their source, with the writes that only
     /// those had.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -166,7 +166,7 @@ pub struct Played {
 /// The downtime of a role after a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub struct Outage {
+pub struct PredictedOutage {
     /// The role's total downtime, to a tenth of a second. If the role stays down, the time counts
     /// until the run ends.
     pub seconds: f64,
@@ -179,7 +179,7 @@ pub struct Outage {
     pub stays_down: bool,
 }
 
-impl Outage {
+impl PredictedOutage {
     fn of(downtime: &Downtime) -> Self {
         Self {
             seconds: (downtime.total.as_secs_f64() * 10.0).round() / 10.0,
@@ -336,7 +336,7 @@ impl Report {
                 .outcome
                 .roles
                 .iter()
-                .map(|(id, it)| (name(id), Outage::of(it)))
+                .map(|(id, it)| (name(id), PredictedOutage::of(it)))
                 .collect(),
             undrained: case.outcome.undrained.iter().map(name).collect(),
             only_if: case.outcome.condition.map(str::to_owned),

@@ -8,7 +8,7 @@ use base::counted;
 use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
-use crate::report::{Finding, Outage, Played, Report, Verdict};
+use crate::report::{Finding, Played, PredictedOutage, Report, Verdict};
 
 /// The number of differences that are listed before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
@@ -215,14 +215,15 @@ impl Report {
                 .rev()
                 .max_by(|one, other| one.longest().total_cmp(&other.longest()))?;
             let of = self.failures.iter().filter(|it| it.kind == kind).count();
-            let outage = match Outage::longest(all.iter().flat_map(|it| it.outages.values())) {
-                None => "no outage".to_owned(),
-                Some(time) => format!(
-                    "up to {time}, for {} when {}",
-                    counted(worst.outages.len(), "role"),
-                    worst.failure
-                ),
-            };
+            let outage =
+                match PredictedOutage::longest(all.iter().flat_map(|it| it.outages.values())) {
+                    None => "no outage".to_owned(),
+                    Some(time) => format!(
+                        "up to {time}, for {} when {}",
+                        counted(worst.outages.len(), "role"),
+                        worst.failure
+                    ),
+                };
             let line = format!(
                 "{:<10} {:>3} of {of:<3} {outage}",
                 kind.to_string(),

@@ -7,14 +7,14 @@ use logs::Time;
 use crate::finding::Finding;
 use crate::links::MOMENT;
 use crate::objects::{objects, stem};
-use crate::{Class, Outage, Period};
+use crate::{Class, LoggedOutage, Period};
 
 /// The seconds before an exceeded failover threshold in which its role's outage may have begun.
 const RESTARTS_TAKE: i64 = 900;
 
 /// The outages near one incident, and the times at which it could have caused them.
 pub(crate) struct Candidate<'a> {
-    outages: Vec<Outage>,
+    outages: Vec<LoggedOutage>,
     start: Time,
     is_planned: bool,
     is_threshold: bool,
@@ -26,7 +26,7 @@ impl<'a> Candidate<'a> {
     pub(crate) fn new(
         root: &Finding<'a>,
         consequences: &[Finding<'a>],
-        outages: Vec<Outage>,
+        outages: Vec<LoggedOutage>,
     ) -> Self {
         let mut triggers = BTreeMap::<_, Vec<_>>::new();
         // A role goes offline in the same way after a failure and after a request.
@@ -58,17 +58,17 @@ impl<'a> Candidate<'a> {
 
 /// Returns the outages of each candidate, without the periods that a likelier cause also has.
 /// Faults that occur during one period all keep it.
-pub(crate) fn outages(candidates: &[Candidate<'_>]) -> Vec<Vec<Outage>> {
+pub(crate) fn outages(candidates: &[Candidate<'_>]) -> Vec<Vec<LoggedOutage>> {
     let mut by_end = BTreeMap::<_, Vec<_>>::new();
     for candidate in candidates {
-        for Outage { role, periods, .. } in &candidate.outages {
+        for LoggedOutage { role, periods, .. } in &candidate.outages {
             for period in periods {
                 let rivals = by_end.entry((role.as_str(), period.to)).or_default();
                 rivals.push((candidate.rank(role, period), period.from));
             }
         }
     }
-    let own = |candidate: &Candidate<'_>, outage: &Outage| {
+    let own = |candidate: &Candidate<'_>, outage: &LoggedOutage| {
         // Rows without times give an outage without periods.
         if outage.periods.is_empty() {
             return Some(outage.clone());
@@ -93,7 +93,7 @@ pub(crate) fn outages(candidates: &[Candidate<'_>]) -> Vec<Vec<Outage>> {
                 .fold(period.from, Time::min);
         }
         let to = periods.last()?.to;
-        Some(Outage::new(&outage.role, periods, to))
+        Some(LoggedOutage::new(&outage.role, periods, to))
     };
     let all = |it: &Candidate<'_>| {
         it.outages

@@ -3,7 +3,9 @@
 
 use html::{Cell, Page, Text, Tone, list, sublist, table};
 
-use crate::{Cause, Certainty, Incident, Milestone, Outage, Overview, Recovery, Replay, Report};
+use crate::{
+    Cause, Certainty, Incident, LoggedOutage, Milestone, Overview, Recovery, Replay, Report,
+};
 
 fn cells<const N: usize>(texts: [String; N]) -> Vec<Cell> {
     texts.iter().map(|text| Cell::plain(text)).collect()
@@ -99,7 +101,7 @@ impl Incident {
         );
         html += &sublist(
             "Down",
-            &Vec::from_iter(self.outages.iter().map(Outage::to_string)),
+            &Vec::from_iter(self.outages.iter().map(LoggedOutage::to_string)),
         );
         html += &sublist("Check next", &self.checks);
         html += "<h3>Timeline</h3>";

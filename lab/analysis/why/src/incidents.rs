@@ -11,7 +11,9 @@ use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
 use crate::objects::keeps_name_offline;
 use crate::replay::Setting;
-use crate::{Cause, Certainty, Class, Incident, Outage, Row, consequences, outages, timeline};
+use crate::{
+    Cause, Certainty, Class, Incident, LoggedOutage, Row, consequences, outages, timeline,
+};
 
 /// The length in milliseconds with which an outage without an end is ranked.
 const OPEN_OUTAGE: i64 = 3_600_000;
@@ -136,7 +138,7 @@ pub(crate) fn of<'a>(
     all.sort_by_cached_key(|(harm, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
-        let length = |it: &Outage| outages::milliseconds(&it.periods).unwrap_or(OPEN_OUTAGE);
+        let length = |it: &LoggedOutage| outages::milliseconds(&it.periods).unwrap_or(OPEN_OUTAGE);
         // The System log does not show the roles that went down with a node.
         let has_unseen = it.class == Class::NodeLost
             && it.certainty > Certainty::Unknown
@@ -221,7 +223,7 @@ impl<'a> Chain<'a> {
         Candidate::new(&self.root, &self.consequences, outages)
     }
 
-    fn incident(&self, logs: &Logs, outages: Vec<Outage>) -> Incident {
+    fn incident(&self, logs: &Logs, outages: Vec<LoggedOutage>) -> Incident {
         let (root, first) = (&self.root, self.first());
         let end = outages
             .iter()

@@ -39,7 +39,7 @@ pub use cluster::listed_cluster;
 pub use present::{Down, DownKind, Evidence};
 pub use recovery::{Overview, Recovery, Step, Trial};
 pub use replay::{Milestone, Replay};
-pub use report::{Cause, Certainty, Class, Incident, Outage, Period, Report, Row};
+pub use report::{Cause, Certainty, Class, Incident, LoggedOutage, Period, Report, Row};
 pub use status::{STATUSES, Status};
 
 /// The error message for input without any log row.

@@ -163,7 +163,7 @@ pub struct Row {
 
 /// The time in which a role did not serve.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Outage {
+pub struct LoggedOutage {
     /// The role's name, or the resource's name if the rows do not tie the resource to a role.
     pub role: String,
     /// When it first went down; `None` for rows without times.
@@ -180,7 +180,7 @@ pub struct Outage {
     pub(crate) is_over: bool,
 }
 
-/// An uninterrupted part of an [`Outage`].
+/// An uninterrupted part of a [`LoggedOutage`].
 pub type Period = base::Period<Time>;
 
 fn serialize_periods<S: serde::Serializer>(periods: &[Period], to: S) -> Result<S::Ok, S::Error> {
@@ -212,7 +212,7 @@ pub struct Incident {
     /// Whether `row` states a reason, for which `cause` may have no name.
     pub has_reason: bool,
     /// The roles that were down.
-    pub outages: Vec<Outage>,
+    pub outages: Vec<LoggedOutage>,
     /// What to check next.
     pub checks: Vec<String>,
     /// The rows of all nodes, in order.

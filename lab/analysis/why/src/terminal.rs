@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use crate::{Incident, Milestone, Outage, Overview, Recovery, Replay, Report, Row};
+use crate::{Incident, LoggedOutage, Milestone, Overview, Recovery, Replay, Report, Row};
 
 /// The width in columns, unless the format has one, as in `{report:80}`.
 const WIDTH: usize = 100;
@@ -102,7 +102,7 @@ impl Terminal<'_, '_> {
     fn answer(&mut self, incident: &Incident) -> fmt::Result {
         self.list(
             "Down",
-            &Vec::from_iter(incident.outages.iter().map(Outage::to_string)),
+            &Vec::from_iter(incident.outages.iter().map(LoggedOutage::to_string)),
             OUTAGES_MAX,
         )?;
         self.list("Why", &[short_summary(incident)], 1)?;

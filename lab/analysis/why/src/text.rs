@@ -7,7 +7,7 @@ use base::counted;
 use logs::Kind;
 
 use crate::finding::span;
-use crate::{Certainty, Class, Incident, Milestone, Outage, Replay, Report, Row};
+use crate::{Certainty, Class, Incident, LoggedOutage, Milestone, Replay, Report, Row};
 
 impl Incident {
     /// Returns the replays, with those that have the same results as one.
@@ -64,7 +64,7 @@ impl Incident {
     }
 }
 
-impl Display for Outage {
+impl Display for LoggedOutage {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let role = &self.role;
         let count = self.periods.len();

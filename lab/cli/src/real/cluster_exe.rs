@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use admin::{Kind, Operation, Refusal, Request, Response, Snapshot, Target, Value};
+use admin::{Kind, ObjectRef, Operation, Refusal, Request, Response, Snapshot, Value};
 use administration::access::{Folder, LAB_VARIABLE};
 use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NOT_FOUND};
 use lab::client::{self, NotFound};
@@ -317,7 +317,7 @@ fn operations(
         ignore_anti_affinity: false,
     };
     let set = |(name, text): &(String, String)| {
-        let target = Target {
+        let target = ObjectRef {
             kind,
             name: (kind != Kind::Cluster).then(|| object.path.clone()),
         };

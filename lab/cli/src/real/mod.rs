@@ -62,7 +62,7 @@ pub(crate) enum Command {
     Logs(exec::Logs),
     Exec(exec::Exec),
     Capture(capture::Capture),
-    Target(target::Target),
+    Target(target::TargetArgs),
     Directory(directory::Directory),
     Shares(shares::Shares),
     Node(node::Node),

@@ -17,7 +17,7 @@ use crate::output;
 /// Serve an iSCSI target with SCSI-3 persistent reservations
 #[derive(Debug, Args)]
 #[command(after_help = settings::HELP)]
-pub(crate) struct Target {
+pub(crate) struct TargetArgs {
     /// YAML file with the same settings; flags override it
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
@@ -85,7 +85,7 @@ fn credentials(text: &str) -> Result<Credentials, String> {
     }
 }
 
-impl Target {
+impl TargetArgs {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         if let Some(path) = self.file.take() {
             match settings::read(&path)? {

@@ -233,7 +233,7 @@ fn validation_names_the_objects_at_fault() {
     ] {
         let found = advice.iter().find(|it| it.check == check).expect(check);
         let name = name.map(str::to_owned);
-        assert_eq!(found.targets, [admin::Target { kind, name }]);
+        assert_eq!(found.targets, [admin::ObjectRef { kind, name }]);
         assert!(!found.source.contains("github.com"), "{found:?}");
     }
 }

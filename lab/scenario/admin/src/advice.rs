@@ -7,8 +7,8 @@ mod sql;
 
 use crate::snapshot::{NetworkInfo, ResourceInfo};
 use crate::{
-    FaultDomainKind, GroupState, Kind, NetworkState, NodeState, Properties, ResourceState,
-    Snapshot, Target, Value,
+    FaultDomainKind, GroupState, Kind, NetworkState, NodeState, ObjectRef, Properties,
+    ResourceState, Snapshot, Value,
 };
 use access_points::{shared_probe_ports, slow_listeners, unwell_names};
 use found::{Found, Object, names, some, when};
@@ -26,7 +26,7 @@ api! {
         pub objects: Vec<String>,
         /// The objects at fault, as operations name them; the cluster if there is no other.
         #[serde(default)]
-        pub targets: Vec<Target>,
+        pub targets: Vec<ObjectRef>,
         /// The URL of a page that documents the rule; empty if none is known.
         pub source: String,
     }

@@ -27,7 +27,7 @@ mod value;
 pub use advice::{Advice, advice};
 pub use health::{Defect, DefectKind, UNREACHABLE_FROM, defects};
 pub use operation::{
-    FaultDomain, FaultDomainKind, Kind, MigrationType, Operation, StartOption, Target, Witness,
+    FaultDomain, FaultDomainKind, Kind, MigrationType, ObjectRef, Operation, StartOption, Witness,
 };
 pub use request::Request;
 pub use response::{

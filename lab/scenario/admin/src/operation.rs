@@ -12,14 +12,14 @@ api! {
         /// Lists all objects. Answered by `objects`.
         ListObjects,
         /// Reads all properties of an object. Answered by `properties`.
-        GetProperties { target: Target },
+        GetProperties { target: ObjectRef },
         /// Reads one property. Answered by `value`.
-        GetProperty { target: Target, name: String },
+        GetProperty { target: ObjectRef, name: String },
         /// Sets a property by its documented name.
-        SetProperty { target: Target, name: String, value: Value },
+        SetProperty { target: ObjectRef, name: String, value: Value },
         /// Sets a private property, or deletes it without a value (Set-ClusterParameter).
         SetPrivateProperty {
-            target: Target,
+            target: ObjectRef,
             name: String,
             value: Option<Value>,
             /// Create the property if the object does not have it.
@@ -207,7 +207,8 @@ api! {
     pub enum FaultDomainKind { Site, Rack, Chassis, Node }
 
     /// An object that has properties.
-    pub struct Target {
+    #[schemars(rename = "Target")]
+    pub struct ObjectRef {
         /// The kind of object.
         pub kind: Kind,
         /// Its name: `GROUP/RESOURCE` of a resource, `NODE/NETWORK` of an interface. The cluster

@@ -49,14 +49,14 @@ pub use backend::{Backend, LabState, MachineSeen, Stop, Unable};
 pub use machine_state::{Due, MachineState};
 pub use node::NodeSnapshot;
 pub use player::{
-    Act, Acts, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Outage, Played, Pupil,
+    Act, Acts, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Played, Pupil, RoleOutage,
     Watcher, ahead, picture, play_in, play_lesson, play_on, play_until, play_watched, play_with,
     prepare,
 };
 pub use products::update_products;
 pub use session::Session;
 pub use settling::Rest;
-pub use target::{Target, Workstation};
+pub use target::{ClusterUnderTest, Workstation};
 pub use top::api::AdminCommand;
 pub use top::eventlog::EventRecord;
 pub use top::rcm::is_elsewhere;

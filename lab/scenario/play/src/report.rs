@@ -122,7 +122,7 @@ pub struct Failover {
 
 /// A period in which a client got no answer.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Outage {
+pub struct ClientOutage {
     /// The time of the first unanswered probe.
     pub at: Millis,
     /// The time until the next answered probe, or until the end of the run.
@@ -151,7 +151,7 @@ pub struct WorkloadSeen {
     /// The longest time without an answer since the first one, in seconds.
     pub longest_outage_s: f64,
     /// All of its outages.
-    pub outages: Vec<Outage>,
+    pub outages: Vec<ClientOutage>,
     /// The results of its writes, for the kind `command`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<writes::Writes>,

@@ -22,9 +22,9 @@ use crate::observation::{has_failed, really_on};
 
 /// A description of why clients get no answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outage(String);
+pub struct OutageReason(String);
 
-impl fmt::Display for Outage {
+impl fmt::Display for OutageReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -35,7 +35,7 @@ impl fmt::Display for Outage {
 ///
 /// # Errors
 /// No node serves the role.
-pub fn group(world: &dyn Backend, group: GroupId) -> Result<NodeId, Outage> {
+pub fn group(world: &dyn Backend, group: GroupId) -> Result<NodeId, OutageReason> {
     let plan = &world.plan;
     let is_kept_offline = |it: &ResourceSettings| it.persistent_state == Some(false);
     group_with(world, group, &|id| {
@@ -58,7 +58,7 @@ pub fn group_with(
     world: &dyn Backend,
     group: GroupId,
     is_needed: &dyn Fn(ResourceId) -> bool,
-) -> Result<NodeId, Outage> {
+) -> Result<NodeId, OutageReason> {
     let members = || world.plan.model.of_group(group);
     let mut hosts = NodeSet::EMPTY;
     for (id, _) in members().filter(|(id, it)| it.kind().is_machine() && is_needed(*id)) {
@@ -76,7 +76,7 @@ pub fn group_with(
         }
     }
     let name = || world.plan.names.of_group(group);
-    Err(outage.unwrap_or_else(|| Outage(format!("{} is not online on any node", name()))))
+    Err(outage.unwrap_or_else(|| OutageReason(format!("{} is not online on any node", name()))))
 }
 
 /// Checks that a node serves a role, counting as needed the resources that the node has online; see
@@ -84,7 +84,11 @@ pub fn group_with(
 ///
 /// # Errors
 /// One of these resources does not serve.
-pub fn online_members(world: &dyn Backend, node: NodeId, group: GroupId) -> Result<(), Outage> {
+pub fn online_members(
+    world: &dyn Backend,
+    node: NodeId,
+    group: GroupId,
+) -> Result<(), OutageReason> {
     check_members(world, node, group, &|id| match world.snapshot(node) {
         Some(_) => is_reported_online(world, node, id),
         None => world.outside.runs(id).contains(node),
@@ -104,14 +108,14 @@ pub(crate) fn migrating(world: &dyn Backend, role: GroupId) -> Option<NodeId> {
 ///
 /// # Errors
 /// It does not run, or does not answer.
-pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, Outage> {
+pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, OutageReason> {
     let guest = world.outside.products().guest(machine);
     match guest.and_then(|it| it.host()) {
         Some(host) => resource(world, host, machine).map(|()| host),
         None => {
             let state = guest.map_or(GuestState::Off, |it| it.state());
             let name = world.plan.names.of_resource(machine);
-            Err(Outage(format!("the guest of {name} is {state}")))
+            Err(OutageReason(format!("the guest of {name} is {state}")))
         }
     }
 }
@@ -121,7 +125,11 @@ pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, Outage>
 ///
 /// # Errors
 /// The machine is off or frozen, or the resource has failed or does not answer.
-pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Result<(), Outage> {
+pub fn resource(
+    world: &dyn Backend,
+    node: NodeId,
+    resource: ResourceId,
+) -> Result<(), OutageReason> {
     let names = &world.plan.names;
     let (name, on) = (|| names.of_resource(resource), || names.of_node(node));
     let service = Service {
@@ -148,7 +156,7 @@ pub fn resource(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Resu
         }
         _ => return Ok(()),
     };
-    Err(Outage(why))
+    Err(OutageReason(why))
 }
 
 /// Returns why a resource cannot use a disk with its data, if it cannot.
@@ -257,7 +265,7 @@ fn check_members(
     node: NodeId,
     group: GroupId,
     is_needed: &dyn Fn(ResourceId) -> bool,
-) -> Result<(), Outage> {
+) -> Result<(), OutageReason> {
     let (model, names) = (&world.plan.model, &world.plan.names);
     let needed = || model.of_group(group).filter(|(id, _)| is_needed(*id));
     let has_guest = needed().any(|(_, it)| it.kind().is_machine());
@@ -265,7 +273,7 @@ fn check_members(
     let check = |id| match state(id) {
         _ if is_online(world, node, id) => resource(world, node, id),
         other if has_guest && !matches!(other, Some(Online | Failed)) => Ok(()),
-        _ => Err(Outage(format!(
+        _ => Err(OutageReason(format!(
             "{} is not online on {}",
             names.of_resource(id),
             names.of_node(node)

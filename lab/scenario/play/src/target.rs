@@ -18,7 +18,7 @@ use crate::shell::Shell;
 ///
 /// [`Emulated`] is one. A target without a session carries out its steps through [`Self::start`].
 /// There, the steps that need the inside of a lab (`random`, drills and questions) are skipped.
-pub trait Target: ClusterView {
+pub trait ClusterUnderTest: ClusterView {
     /// Returns the name that `backends` of a step and messages use.
     fn name(&self) -> &'static str;
     /// Returns the lab to play.
@@ -47,7 +47,12 @@ pub trait Target: ClusterView {
     fn note_client(&mut self, _name: &str, _roles: &BTreeSet<GroupId>, _look: Look) {}
     /// Undoes the steps of a target with a workstation, and calls `clients` often meanwhile. Its
     /// mark is of the latest command.
-    fn roll_back(&mut self, _has_passed: bool, _clients: &mut dyn FnMut(&mut dyn Target)) {}
+    fn roll_back(
+        &mut self,
+        _has_passed: bool,
+        _clients: &mut dyn FnMut(&mut dyn ClusterUnderTest),
+    ) {
+    }
     /// Marks the state, and begins a fault or action; `id` identifies it from now on.
     fn start(&mut self, _id: usize, _step: &Step) {}
     /// Returns whether a fault or action has had its effect, once it has ended.
@@ -79,7 +84,7 @@ pub trait Workstation: Shell {
     fn probes(&mut self, workload: &str) -> Vec<Look>;
 }
 
-impl dyn Target + '_ {
+impl dyn ClusterUnderTest + '_ {
     pub(crate) fn shell(&mut self) -> Option<&mut dyn Shell> {
         match self.session() {
             Some(_) => self.world_mut()?.shell(),
@@ -160,7 +165,7 @@ impl dyn Target + '_ {
     }
 }
 
-impl Target for Emulated<'_> {
+impl ClusterUnderTest for Emulated<'_> {
     fn name(&self) -> &'static str {
         self.0.world().info.name
     }

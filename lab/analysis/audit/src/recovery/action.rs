@@ -41,7 +41,7 @@ impl Replica {
 
 /// An object that may be down. Its names are those of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Target {
+pub enum DownObject {
     /// The cluster, with all roles that ran before it lost quorum.
     Cluster,
     /// A node.
@@ -56,7 +56,7 @@ pub enum Target {
     Replica(Replica),
 }
 
-impl fmt::Display for Target {
+impl fmt::Display for DownObject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Cluster => f.write_str("the cluster"),

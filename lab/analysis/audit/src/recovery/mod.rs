@@ -21,7 +21,7 @@ use crate::subject::{Subject, extended};
 use crate::trial::{Step, perform};
 use steps::{leave, power_off};
 
-pub use action::{Action, Replica, Target};
+pub use action::{Action, DownObject, Replica};
 
 /// The time in which the cluster notices the damage, and gives up waiting for votes.
 const DAMAGE_SHOWS: Duration = Duration::from_secs(180);
@@ -61,7 +61,7 @@ impl<'a> DamagedCopy<'a> {
     /// The cluster does not form.
     pub fn of<'p>(
         cluster: &'a Simulated,
-        down: &[Target],
+        down: &[DownObject],
         planned: impl Iterator<Item = &'p Action> + Clone,
     ) -> Result<Self, Error> {
         let subject = cluster.subject();
@@ -83,7 +83,7 @@ impl<'a> DamagedCopy<'a> {
         };
         copy.stopped = down.iter().filter_map(|it| copy.role_of(it)).collect();
         let replicas = Vec::from_iter(down.iter().filter_map(|it| match it {
-            Target::Replica(replica) => Some(replica),
+            DownObject::Replica(replica) => Some(replica),
             _ => None,
         }));
         let roles = BTreeSet::from_iter(replicas.iter().map(|it| &it.role));
@@ -91,11 +91,13 @@ impl<'a> DamagedCopy<'a> {
         let pauses = planned.filter_map(|it| copy.pause(it));
         let stops = down.iter().filter_map(|it| copy.stop(it));
         let nodes = down.iter().filter_map(|it| match it {
-            Target::Node(node) => copy.node(node),
+            DownObject::Node(node) => copy.node(node),
             _ => None,
         });
         // Nodes that left one by one may have left the cluster its quorum, by its dynamic votes.
-        let leaves = nodes.clone().filter(|_| !down.contains(&Target::Cluster));
+        let leaves = nodes
+            .clone()
+            .filter(|_| !down.contains(&DownObject::Cluster));
         let steps = pauses
             .chain(suspensions.flatten())
             .chain(stops)
@@ -103,7 +105,7 @@ impl<'a> DamagedCopy<'a> {
             .chain(leaves.flat_map(|it| leave(it)))
             .chain(power_off(nodes));
         copy.damage(&Vec::from_iter(steps))?;
-        if down.contains(&Target::Cluster) && copy.has_quorum() {
+        if down.contains(&DownObject::Cluster) && copy.has_quorum() {
             let all = power_off(copy.snapshot.nodes.iter().map(|it| &it.name));
             copy.damage(&Vec::from_iter(all))?;
         }
@@ -119,7 +121,7 @@ impl<'a> DamagedCopy<'a> {
 
     /// Returns whether the copy has an object, and that is down.
     #[must_use]
-    pub fn has_down(&self, target: &Target) -> bool {
+    pub fn has_down(&self, target: &DownObject) -> bool {
         self.is_up(&self.session, target) == Some(false)
     }
 
@@ -166,29 +168,29 @@ impl<'a> DamagedCopy<'a> {
             .resource(&resource.group, &resource.name)
     }
 
-    fn role_of(&self, target: &Target) -> Option<GroupId> {
+    fn role_of(&self, target: &DownObject) -> Option<GroupId> {
         self.session.world().plan.names.group(match target {
-            Target::Role(role) => self.role(role)?,
-            Target::Resource(name) => &self.resource(name)?.group,
+            DownObject::Role(role) => self.role(role)?,
+            DownObject::Resource(name) => &self.resource(name)?.group,
             _ => return None,
         })
     }
 
     /// Returns whether an object works in a simulation; `None` if the copy lacks it.
-    fn is_up(&self, session: &Session, target: &Target) -> Option<bool> {
+    fn is_up(&self, session: &Session, target: &DownObject) -> Option<bool> {
         let (world, observer) = (session.world(), session.observer());
         let is_online = |id| observer.resource(id).state() == Some(ResourceState::Online);
         Some(match target {
-            Target::Cluster => !observer.quorate().is_empty(),
-            Target::Node(node) => {
+            DownObject::Cluster => !observer.quorate().is_empty(),
+            DownObject::Node(node) => {
                 observer
                     .node(world.plan.names.node(self.node(node)?)?)
                     .quorate
             }
-            Target::Witness => is_online(world.plan.witness_resource?),
-            Target::Role(_) => serving::group(world, self.role_of(target)?).is_ok(),
-            Target::Resource(name) => is_online(self.resource_id(self.resource(name)?)?),
-            Target::Replica(replica) => {
+            DownObject::Witness => is_online(world.plan.witness_resource?),
+            DownObject::Role(_) => serving::group(world, self.role_of(target)?).is_ok(),
+            DownObject::Resource(name) => is_online(self.resource_id(self.resource(name)?)?),
+            DownObject::Replica(replica) => {
                 let group = self.resource_id(self.availability_group(&replica.role)?)?;
                 let node = world.plan.names.node(self.node(&replica.node)?)?;
                 matches!(
@@ -224,7 +226,7 @@ impl Attempt<'_, '_> {
 
     /// Waits until these objects are back, and returns the real names of those that stay down. The
     /// cluster counts with its roles.
-    pub fn wait_for(&mut self, targets: &[Target]) -> Vec<String> {
+    pub fn wait_for(&mut self, targets: &[DownObject]) -> Vec<String> {
         let end = self.session.world().now() + RETURN_MAX;
         loop {
             self.run(INTERVAL);
@@ -235,7 +237,7 @@ impl Attempt<'_, '_> {
         }
     }
 
-    fn still_down(&self, target: &Target) -> Vec<String> {
+    fn still_down(&self, target: &DownObject) -> Vec<String> {
         let copy = self.copy;
         if copy.is_up(&self.session, target) == Some(false) {
             return vec![target.to_string()];
@@ -248,7 +250,7 @@ impl Attempt<'_, '_> {
                         .availability_group(copy.subject.name(&role.name))
                         .is_some()
             };
-            *target == Target::Cluster
+            *target == DownObject::Cluster
                 && !copy.stopped.contains(id)
                 && !role.is_up(**id, self.session.world())
                 && !waits()

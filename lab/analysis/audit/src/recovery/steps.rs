@@ -2,7 +2,7 @@
 
 use file::edit::quote;
 
-use super::{Action, COMMAND_TAKES, DamagedCopy, Replica, Target};
+use super::{Action, COMMAND_TAKES, DamagedCopy, DownObject, Replica};
 use crate::remedy::path;
 use crate::trial::{Step, list, witness_fault};
 
@@ -12,13 +12,13 @@ fn act(keys: &str) -> Step {
 
 impl DamagedCopy<'_> {
     /// Returns the step that takes a witness, role or resource down.
-    pub(super) fn stop(&self, target: &Target) -> Option<Step> {
+    pub(super) fn stop(&self, target: &DownObject) -> Option<Step> {
         let (key, name) = match target {
             _ if self.is_up(&self.session, target) != Some(true) => return None,
-            Target::Cluster | Target::Node(_) | Target::Replica(_) => return None,
-            Target::Witness => return witness_fault(&self.snapshot),
-            Target::Role(role) => ("role", quote(self.role(role)?)),
-            Target::Resource(name) => ("resource", path(self.resource(name)?)),
+            DownObject::Cluster | DownObject::Node(_) | DownObject::Replica(_) => return None,
+            DownObject::Witness => return witness_fault(&self.snapshot),
+            DownObject::Role(role) => ("role", quote(self.role(role)?)),
+            DownObject::Resource(name) => ("resource", path(self.resource(name)?)),
         };
         Some(act(&format!("offline, {key}: {name}")))
     }

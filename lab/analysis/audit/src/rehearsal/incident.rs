@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use import::some_of;
 
-use crate::Target;
+use crate::DownObject;
 
 /// A fault that may have caused an incident. Nodes have the names of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,13 +69,13 @@ pub struct Incident {
     /// The nodes that were drained before the fault.
     pub drained: Vec<String>,
     /// The objects that went down only after the fault. A later listing has them down too.
-    pub lost_after: Vec<Target>,
+    pub lost_after: Vec<DownObject>,
 }
 
 impl Incident {
     /// Returns whether the logs show that the witness worked until the fault.
     pub(super) fn had_witness(&self) -> bool {
-        self.fault == Fault::Witness || self.lost_after.contains(&Target::Witness)
+        self.fault == Fault::Witness || self.lost_after.contains(&DownObject::Witness)
     }
 }
 

@@ -14,7 +14,7 @@ use crate::remedy::path;
 use crate::simulated::Simulated;
 use crate::subject::Subject;
 use crate::trial::{Step, list, witness_fault};
-use crate::{Error, Target};
+use crate::{DownObject, Error};
 
 /// How long a hang takes to show with the default IsAlive interval and DeadlockTimeout.
 const DEADLOCK: Duration = Duration::from_secs(390);
@@ -51,7 +51,7 @@ impl<'a> Scene<'a> {
         let is_down = |it: &&ResourceInfo| it.state != ResourceState::Online;
         let mut nodes = self.sides()?.0;
         nodes.extend(later.iter().filter_map(|it| match it {
-            Target::Node(node) if !fault.nodes().contains(node) => self.node(node),
+            DownObject::Node(node) if !fault.nodes().contains(node) => self.node(node),
             _ => None,
         }));
         let stopped = nodes.iter().filter(|it| !it.state.is_member());

@@ -12,7 +12,7 @@ use crate::links::MOMENT;
 use crate::nodes::{LOSSES, is_quorum_loss};
 use crate::objects::{Category, backwards, is_role_online, objects, stem};
 use crate::resources::is_witness;
-use crate::{Cause, Class, Outage, Period};
+use crate::{Cause, Class, LoggedOutage, Period};
 use role::{Change, Role, change, was_online};
 
 /// The maximum number of rows that are searched for the return of an incident's roles.
@@ -29,7 +29,7 @@ pub(crate) fn milliseconds(periods: &[Period]) -> Option<i64> {
     periods.iter().map(|it| Some(it.to?.0 - it.from.0)).sum()
 }
 
-impl Outage {
+impl LoggedOutage {
     /// Returns the outage of the role `name`, which was back for good at `to`.
     pub(crate) fn new(name: &str, periods: Vec<Period>, to: Option<Time>) -> Self {
         Self {
@@ -168,7 +168,7 @@ pub(crate) fn of<'a>(
     root: &Finding<'a>,
     own: &BTreeSet<&str>,
     (first, last): (Time, Time),
-) -> Vec<Outage> {
+) -> Vec<LoggedOutage> {
     let (mut silence, mut ended) = (silence(logs, root), BTreeSet::new());
     let mut guests = BTreeSet::new();
     let stranded = restarted(logs, root)

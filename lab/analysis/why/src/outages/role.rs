@@ -7,7 +7,7 @@ use logs::{Fact, Kind, Logs, Name, Time};
 use super::AFTERMATH;
 use crate::objects::keeps_name_offline;
 use crate::resources::is_sql_server;
-use crate::{Outage, Period};
+use crate::{LoggedOutage, Period};
 
 /// A resource that fails within this many seconds of its start has failed its first LooksAlive, and
 /// so may never have worked.
@@ -127,13 +127,13 @@ impl<'a> Role<'a> {
             && !self.down.contains(&None)
     }
 
-    pub(super) fn outage(self, name: &str) -> Outage {
+    pub(super) fn outage(self, name: &str) -> LoggedOutage {
         let to = self.end();
         let mut periods = self.earlier;
         periods.extend(self.from.map(|from| Period { from, to }));
-        Outage {
+        LoggedOutage {
             is_over: self.down.is_empty(),
-            ..Outage::new(name, periods, to)
+            ..LoggedOutage::new(name, periods, to)
         }
     }
 

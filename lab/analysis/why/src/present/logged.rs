@@ -11,7 +11,7 @@ use crate::finding::{Facts, and};
 use crate::nodes::{is_quorum_loss, subjects};
 use crate::objects::{is_online, is_role_online, stem};
 use crate::resources::{is_sql_server, is_witness};
-use crate::{Cause, Certainty, Class, Incident, Outage};
+use crate::{Cause, Certainty, Class, Incident, LoggedOutage};
 
 /// Events and extracts need not show a return. What went down longer than this before their end, in
 /// seconds, is taken to be back.
@@ -221,15 +221,15 @@ impl<'a> Scene<'a> {
 
     /// Returns the last outage of each role, with the start of its last period and the number of
     /// its incident.
-    fn last_outages(&self) -> BTreeMap<&'a str, (Option<Time>, &'a Outage, usize)> {
-        let mut last: BTreeMap<&str, (Option<Time>, &Outage, usize)> = BTreeMap::new();
+    fn last_outages(&self) -> BTreeMap<&'a str, (Option<Time>, &'a LoggedOutage, usize)> {
+        let mut last: BTreeMap<&str, (Option<Time>, &LoggedOutage, usize)> = BTreeMap::new();
         // An exceeded threshold only follows from the failures before it, so those are seen first.
         let mut incidents = Vec::from_iter((1..).zip(self.incidents));
         incidents.sort_by_key(|it| it.1.class == Class::Threshold);
         for (number, incident) in incidents {
             for outage in &incident.outages {
                 let from = outage.periods.last().map(|it| it.from);
-                let follows = |it: &Outage| {
+                let follows = |it: &LoggedOutage| {
                     incident.class == Class::Threshold && !it.is_over && !outage.is_over
                 };
                 if last

@@ -6,7 +6,7 @@ mod membership;
 mod sql;
 
 use admin::Snapshot;
-use audit::{Replica, Target};
+use audit::{DownObject, Replica};
 use logs::{Logs, Time};
 use serde::Serialize;
 
@@ -111,16 +111,16 @@ impl Down {
     }
 
     /// Returns the object in a copy of the cluster; `None` if a copy has no such thing.
-    pub(crate) fn target(&self) -> Option<Target> {
+    pub(crate) fn target(&self) -> Option<DownObject> {
         let name = self.name.clone();
         Some(match self.kind {
-            DownKind::Cluster => Target::Cluster,
-            DownKind::Node | DownKind::QuarantinedNode => Target::Node(name?),
-            DownKind::Witness => Target::Witness,
-            DownKind::Volume => Target::Resource(self.part.clone()?),
-            DownKind::Role => Target::Role(name?),
-            DownKind::Resource => Target::Resource(name?),
-            DownKind::SuspendedReplica => Target::Replica(self.replica.clone()?),
+            DownKind::Cluster => DownObject::Cluster,
+            DownKind::Node | DownKind::QuarantinedNode => DownObject::Node(name?),
+            DownKind::Witness => DownObject::Witness,
+            DownKind::Volume => DownObject::Resource(self.part.clone()?),
+            DownKind::Role => DownObject::Role(name?),
+            DownKind::Resource => DownObject::Resource(name?),
+            DownKind::SuspendedReplica => DownObject::Replica(self.replica.clone()?),
             _ => return None,
         })
     }

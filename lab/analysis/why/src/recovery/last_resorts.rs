@@ -3,7 +3,7 @@
 
 use admin::snapshot::GroupInfo;
 use admin::{GroupState, NodeState, ReplicaState};
-use audit::{Action, NewWitness, Replica, Target};
+use audit::{Action, DownObject, NewWitness, Replica};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
 
@@ -114,7 +114,7 @@ impl<'a> Plan<'a> {
         let mut step = Step::new(
             text,
             vec![Action::SetWitness(witness)],
-            vec![Target::Witness],
+            vec![DownObject::Witness],
         );
         let starts = self
             .start_nodes()
@@ -149,7 +149,7 @@ impl<'a> Plan<'a> {
              and licences of {role}."
         );
         Some(
-            Step::new(text, actions, vec![Target::Role(role.to_owned())])
+            Step::new(text, actions, vec![DownObject::Role(role.to_owned())])
                 .into_alternative(Some(risk)),
         )
     }
@@ -183,7 +183,7 @@ impl<'a> Plan<'a> {
         let step = Step::new(
             text,
             [action].into_iter().chain(resume).chain(starts).collect(),
-            vec![Target::Cluster],
+            vec![DownObject::Cluster],
         );
         Some(step.into_alternative(Some(risk)))
     }
@@ -232,7 +232,7 @@ impl<'a> Plan<'a> {
             .into_iter()
             .chain(failover)
             .collect();
-        let mut step = Step::new(text, actions, vec![Target::Role(role)]);
+        let mut step = Step::new(text, actions, vec![DownObject::Role(role)]);
         step.prerequisites = quorum.unwrap_or_default().to_vec();
         Some(step.into_alternative(Some(risk)))
     }

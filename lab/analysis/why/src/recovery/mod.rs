@@ -9,7 +9,7 @@ mod text;
 use std::collections::BTreeSet;
 
 use admin::Snapshot;
-use audit::{Action, Attempt, DamagedCopy, Progress, Simulated, Target};
+use audit::{Action, Attempt, DamagedCopy, DownObject, Progress, Simulated};
 use logs::{Logs, Time};
 use serde::Serialize;
 
@@ -55,7 +55,7 @@ pub struct Step {
     prerequisites: Vec<Action>,
     /// The objects that it brings back.
     #[serde(skip)]
-    restores: Vec<Target>,
+    restores: Vec<DownObject>,
 }
 
 /// The way back from the present state.
@@ -68,7 +68,7 @@ pub struct Recovery {
 }
 
 impl Step {
-    fn new(text: impl Into<String>, actions: Vec<Action>, restores: Vec<Target>) -> Self {
+    fn new(text: impl Into<String>, actions: Vec<Action>, restores: Vec<DownObject>) -> Self {
         Self {
             text: text.into(),
             commands: actions.iter().map(Action::powershell).collect(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use admin::{NodeState, Snapshot};
-use audit::{Action, Target, powershell_string};
+use audit::{Action, DownObject, powershell_string};
 
 use super::Step;
 use crate::finding::and;
@@ -142,7 +142,7 @@ impl<'a> Plan<'a> {
             ),
         };
         let text = "Make the witness's disk, share or cloud account reachable again, and start it.";
-        Some(Step::new(text, vec![start], vec![Target::Witness]))
+        Some(Step::new(text, vec![start], vec![DownObject::Witness]))
     }
 
     fn start_volumes(&self) -> Option<Step> {
@@ -172,9 +172,9 @@ impl<'a> Plan<'a> {
             .chain(self.of_kind(DownKind::Resource));
         let roles = roles.filter(|it| was_stopped(it) == were_stopped);
         let restores = Vec::from_iter(roles.clone().filter_map(Down::target));
-        let start = |it: &Target| match it {
-            Target::Role(role) => Some(Action::StartRole(role.clone())),
-            Target::Resource(name) => Some(Action::StartResource(name.clone())),
+        let start = |it: &DownObject| match it {
+            DownObject::Role(role) => Some(Action::StartRole(role.clone())),
+            DownObject::Resource(name) => Some(Action::StartResource(name.clone())),
             _ => None,
         };
         let mut paused = Vec::from_iter(roles.clone().filter_map(|it| self.paused_owner(it)));

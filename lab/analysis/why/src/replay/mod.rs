@@ -6,7 +6,7 @@ mod milestones;
 use std::io::Cursor;
 use std::time::Duration;
 
-use audit::{Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated, Target};
+use audit::{DownObject, Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated};
 use logs::{Fact, Kind, Logs, Options, Reader, Time};
 use serde::Serialize;
 
@@ -47,7 +47,7 @@ struct OtherLosses {
     /// Whether the witness had failed when it began.
     lacks_witness: bool,
     /// The objects that went down after it began, and are still down.
-    after: Vec<Target>,
+    after: Vec<DownObject>,
 }
 
 /// One fault that fits an incident, as the simulator plays it.

@@ -72,7 +72,7 @@ fn the_core_group_serves_without_its_witness() {
     let steps = &report.recovery.steps[1..];
     assert!(steps.iter().all(|it| it.trial == Trial::Worked), "{report}");
     for incident in &report.incidents {
-        let is_short = |it: &why::Outage| it.seconds.is_some_and(|it| it < 30.0);
+        let is_short = |it: &why::LoggedOutage| it.seconds.is_some_and(|it| it < 30.0);
         assert!(incident.outages.iter().all(is_short), "{report}");
         assert!(incident.replays[0].differences.is_empty(), "{report}");
     }

@@ -1,7 +1,7 @@
 //! Only the time in which a role does not serve counts as its outage, under the incident that
 //! caused it.
 
-use why::{Class, Outage, Report};
+use why::{Class, LoggedOutage, Report};
 
 use super::labs::{self, files_of};
 use super::{report_of_files, rows::report};
@@ -15,7 +15,7 @@ const THERE_AND_BACK: [&str; 6] = [
     "25 [RCM] TransitionToState(g) OnlinePending-->Online.",
 ];
 
-fn outage(rows: &[&str]) -> Outage {
+fn outage(rows: &[&str]) -> LoggedOutage {
     report(rows).incidents[0].outages[0].clone()
 }
 
@@ -71,7 +71,7 @@ fn report_of_lab(lab: &str, steps: &str) -> Report {
     report_of_files(&files)
 }
 
-fn outage_in_lab(steps: &str) -> Outage {
+fn outage_in_lab(steps: &str) -> LoggedOutage {
     report_of_lab(LAB, steps).incidents[0].outages[0].clone()
 }
 

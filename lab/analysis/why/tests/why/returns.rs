@@ -121,7 +121,7 @@ scenario: [{ run: 5s }, { fault: { node: all, do: power-off, for: 4m } }, { run:
         (incident.cause, incident.certainty),
         (Cause::NodeDown, Certainty::Likely)
     );
-    let is_right = |it: &&why::Outage| (330.0..340.0).contains(&it.seconds.unwrap());
+    let is_right = |it: &&why::LoggedOutage| (330.0..340.0).contains(&it.seconds.unwrap());
     assert_eq!(
         incident.outages.iter().filter(is_right).count(),
         3,

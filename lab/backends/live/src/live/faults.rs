@@ -16,7 +16,7 @@ use scsi::Lun;
 use surroundings::storage::Rule;
 
 use super::Live;
-use super::targets::{Target, disk_file};
+use super::targets::{TargetProcess, disk_file};
 use super::time::Later;
 
 /// The delay before LUN faults are sent again to an iSCSI target that did not answer.
@@ -223,7 +223,7 @@ pub(super) struct LunFaults {
 
 impl LunFaults {
     /// Replaces the faults of a LUN at its target by these.
-    fn tell(&self, target: &Target, lun: Lun) -> std::io::Result<()> {
+    fn tell(&self, target: &TargetProcess, lun: Lun) -> std::io::Result<()> {
         let say = |what: &str, more: Option<(&'static str, String)>| {
             let mut words = vec![("lun", lun.0.to_string()), ("do", what.to_owned())];
             words.extend(more);

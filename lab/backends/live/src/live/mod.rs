@@ -63,7 +63,7 @@ use play::LabState;
 use runtime::Clock;
 use server::Server;
 use setup::{begin, begin_again, lock_again, make_folder};
-use targets::Target;
+use targets::TargetProcess;
 
 use crate::gate::{self, Gate};
 use crate::ledger::{Ledger, LedgerEntry};
@@ -102,7 +102,7 @@ pub struct Live {
     others: Vec<Box<dyn Machine>>,
     nics: Vec<Nic>,
     watchers: Vec<Watcher>,
-    targets: Vec<Target>,
+    targets: Vec<TargetProcess>,
     machines: Box<dyn Machines>,
     fabric: Fabric,
     resolver: resolver::Resolver,
@@ -352,7 +352,7 @@ impl Live {
         for (place, (array, machine)) in self.state.plan.arrays.iter().zip(machines).enumerate() {
             let what = format!("target {}", array.name);
             let made_by = self.machines.as_mut();
-            let start = || Ok(Target::start(&lab, place, machine, made_by));
+            let start = || Ok(TargetProcess::start(&lab, place, machine, made_by));
             let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
             let started = started.map_err(LabError::system("cannot write the ledger"))?;
             self.targets.push(started?);

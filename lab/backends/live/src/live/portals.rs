@@ -14,7 +14,7 @@ use crate::nic_start;
 impl Live {
     /// Returns the initial portal of each array for a starting node, as `ARRAY=ADDRESS:PORT`.
     pub(super) fn first_portals(&self) -> Vec<String> {
-        let portal = |(place, target): (usize, &super::Target)| {
+        let portal = |(place, target): (usize, &super::TargetProcess)| {
             let on_adapters = nic_start::portal(&self.state.plan, place);
             let portal: SocketAddr = on_adapters
                 .filter(|_| self.options.expose_tun)

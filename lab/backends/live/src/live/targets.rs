@@ -41,7 +41,7 @@ const RESTART: Duration = Duration::from_secs(1);
 
 /// A target process.
 #[derive(Debug)]
-pub(crate) struct Target {
+pub(crate) struct TargetProcess {
     name: String,
     machine: Box<dyn Machine>,
     control: PathBuf,
@@ -137,7 +137,7 @@ impl Lab<'_> {
     }
 }
 
-impl Target {
+impl TargetProcess {
     /// Starts the target of an array and waits until it listens. For an external array, whose
     /// target the lab does not run, formats the LUNs instead.
     pub(crate) fn start(
@@ -271,7 +271,7 @@ impl Target {
 }
 
 impl Live {
-    fn target_of(&mut self, place: usize, incarnation: u32) -> Option<&mut Target> {
+    fn target_of(&mut self, place: usize, incarnation: u32) -> Option<&mut TargetProcess> {
         let target = self.targets.get_mut(place);
         target.filter(|it| it.incarnation == incarnation)
     }

@@ -9,7 +9,7 @@ use clap::ValueEnum;
 use file::settings::{Placed, Setting, Settings};
 use targetd::UnitOptions;
 
-use super::{Format, Target, credentials, name, portal};
+use super::{Format, TargetArgs, credentials, name, portal};
 use crate::output;
 
 /// The description of the file in `--help`.
@@ -44,13 +44,13 @@ const UNIT_KEYS: [&str; 9] = [
 ];
 
 /// Reads a settings file. The inner error holds its diagnostics, ready to print.
-pub(super) fn read(path: &Path) -> anyhow::Result<Result<Target, String>> {
+pub(super) fn read(path: &Path) -> anyhow::Result<Result<TargetArgs, String>> {
     let mut settings =
         Settings::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     let folder = path.parent().unwrap_or(Path::new("")).to_owned();
     let mut filed = Filed {
         folder,
-        target: Target {
+        target: TargetArgs {
             file: None,
             listen: Vec::new(),
             portals: Vec::new(),
@@ -76,7 +76,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Result<Target, String>> {
 
 struct Filed {
     folder: PathBuf,
-    target: Target,
+    target: TargetArgs,
 }
 
 impl Filed {

@@ -1,6 +1,6 @@
 //! Converts a `cluster` command to a request of the administration API.
 
-use admin::{Operation, Request, StartOption, Target, Value, Witness};
+use admin::{ObjectRef, Operation, Request, StartOption, Value, Witness};
 
 use super::commands::{Action, FaultDomainAction, FaultDomainKind, Kind, Switch, WitnessKind};
 
@@ -205,12 +205,12 @@ fn volume(resource: String, node: String, page: u32, write: Option<String>) -> O
     }
 }
 
-fn target(kind: Kind, name: Option<String>) -> Target {
+fn target(kind: Kind, name: Option<String>) -> ObjectRef {
     let kind = kind.into();
-    Target { kind, name }
+    ObjectRef { kind, name }
 }
 
-fn show(target: Target, property: Option<String>) -> Operation {
+fn show(target: ObjectRef, property: Option<String>) -> Operation {
     match property {
         Some(name) => Operation::GetProperty { target, name },
         None => Operation::GetProperties { target },

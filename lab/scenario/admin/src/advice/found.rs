@@ -1,7 +1,7 @@
 //! The objects that a check reports.
 
 use crate::snapshot::ResourceInfo;
-use crate::{Kind, Snapshot, Target};
+use crate::{Kind, ObjectRef, Snapshot};
 
 /// The result of a check: `None` if it finds nothing, empty for the whole cluster.
 pub(super) type Found = Option<Vec<Object>>;
@@ -10,22 +10,22 @@ pub(super) type Found = Option<Vec<Object>>;
 pub(super) struct Object {
     /// What a report calls it.
     label: String,
-    target: Target,
+    target: ObjectRef,
 }
 
 impl Object {
     /// Returns the labels and the targets of a finding.
-    pub(super) fn split(objects: Vec<Self>) -> (Vec<String>, Vec<Target>) {
+    pub(super) fn split(objects: Vec<Self>) -> (Vec<String>, Vec<ObjectRef>) {
         if objects.is_empty() {
             let (kind, name) = (Kind::Cluster, None);
-            return (Vec::new(), vec![Target { kind, name }]);
+            return (Vec::new(), vec![ObjectRef { kind, name }]);
         }
         objects.into_iter().map(|it| (it.label, it.target)).unzip()
     }
 
     fn new(label: &str, kind: Kind, name: String) -> Self {
         let (label, name) = (label.to_owned(), Some(name));
-        let target = Target { kind, name };
+        let target = ObjectRef { kind, name };
         Self { label, target }
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin::{FaultDomainKind, Kind, MigrationType, Operation, Target, Value};
+use admin::{FaultDomainKind, Kind, MigrationType, ObjectRef, Operation, Value};
 use base::Generation;
 
 use super::operations::{on_group, on_nodes, on_resource, path, selected};
@@ -385,7 +385,7 @@ forms! {
             optional of_type as "type": At<Text>,
         } => {
             let set = |kind, name| Operation::SetProperty {
-                target: Target { kind, name },
+                target: ObjectRef { kind, name },
                 name: property.value.0.clone(),
                 value: Value::Text(value.value.0.clone()),
             };

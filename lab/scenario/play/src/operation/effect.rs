@@ -71,7 +71,7 @@ impl Before {
     /// has not achieved. Returns `None` while a regroup hides who owns the role, and while its
     /// guest boots or its databases recover.
     pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
-        let text = |why: serving::Outage| why.to_string();
+        let text = |why: serving::OutageReason| why.to_string();
         if self.is_warming_up(work, world) {
             return None;
         }

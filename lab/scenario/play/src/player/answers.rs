@@ -8,7 +8,7 @@ use file::model::{Action, Ending, ReplicaState};
 use top::api::AdminReply;
 
 use super::Player;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::operation::{OPERATION_MAX, Outcome, Underway};
 use crate::report::Verdict;
 use crate::session::Unfit;
@@ -84,7 +84,7 @@ impl<'s> Answers<'s> {
         true
     }
 
-    fn decision(&mut self, target: &mut dyn Target) -> Option<Decision> {
+    fn decision(&mut self, target: &mut dyn ClusterUnderTest) -> Option<Decision> {
         if self.underway.is_none() {
             if self.synchronizing(target).is_some() {
                 return None;
@@ -125,7 +125,7 @@ impl<'s> Answers<'s> {
     /// Returns the target node of an availability group's planned failover, if the step expects
     /// success and the synchronous replica there is still catching up. SQL Server would refuse the
     /// failover until then.
-    fn synchronizing(&self, target: &dyn Target) -> Option<&'s str> {
+    fn synchronizing(&self, target: &dyn ClusterUnderTest) -> Option<&'s str> {
         let Operation::FailOverAvailabilityGroup {
             group,
             to,
@@ -152,7 +152,7 @@ impl<'s> Answers<'s> {
     }
 
     /// Returns the verdict from the replies alone, as soon as one reply is wrong or all have come.
-    fn by_replies(&self, target: &dyn Target) -> Option<Decision> {
+    fn by_replies(&self, target: &dyn ClusterUnderTest) -> Option<Decision> {
         let requests = self.underway.as_ref()?.requests();
         let replies = || {
             requests
@@ -193,7 +193,7 @@ impl<'s> Answers<'s> {
 
     /// Returns an inconclusive verdict if the step expects any error, and the error leaves open
     /// whether the action was carried out.
-    fn doubt(&self, target: &dyn Target) -> Option<Decision> {
+    fn doubt(&self, target: &dyn ClusterUnderTest) -> Option<Decision> {
         let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
         let mut requests = self
             .underway
@@ -214,7 +214,7 @@ impl<'s> Answers<'s> {
         })
     }
 
-    fn timed_out(&self, target: &dyn Target) -> Decision {
+    fn timed_out(&self, target: &dyn ClusterUnderTest) -> Decision {
         let seconds = self.timeout().as_secs();
         let why = match &self.underway {
             None if let Some(node) = self.synchronizing(target) => {

@@ -3,7 +3,7 @@
 use file::model::{Mode, Timing};
 
 use super::Player;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::report::Verdict;
 use crate::settling::loss;
 
@@ -22,7 +22,11 @@ pub(super) enum Caveat {
 
 impl Caveat {
     /// Returns [`Self::HeavyLoss`] if it applies to an expectation that is decided now.
-    pub(super) fn of_loss(timing: Timing, holds: bool, target: &dyn Target) -> Option<Self> {
+    pub(super) fn of_loss(
+        timing: Timing,
+        holds: bool,
+        target: &dyn ClusterUnderTest,
+    ) -> Option<Self> {
         let needs_rest = match timing.mode {
             Mode::Settled => holds || timing.within.is_none(),
             Mode::Once => !holds && timing.within.is_none(),

@@ -16,7 +16,7 @@ use file::model::{CrashStates, DrillCommand};
 
 use super::Player;
 use super::exec::Run;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::backend::Backend;
 use crate::report::Verdict;
 use crate::report::crash::CrashState;
@@ -210,7 +210,7 @@ impl<'s> CrashTest<'s> {
 /// The marker that the step has ended.
 struct Over;
 
-fn world_of(target: &mut dyn Target) -> Result<&mut dyn Backend, String> {
+fn world_of(target: &mut dyn ClusterUnderTest) -> Result<&mut dyn Backend, String> {
     let session = target.emulated().map_err(|why| why.to_string())?;
     Ok(session.world_mut())
 }

@@ -19,7 +19,7 @@ pub(super) const RESOLUTION: Duration = Duration::from_millis(100);
 
 /// One uninterrupted period in which a role served no client, in a lab or in a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outage {
+pub struct RoleOutage {
     /// The role's name.
     pub role: String,
     /// When it was down.
@@ -34,7 +34,7 @@ pub struct Downtime {
     counts_offline: bool,
     served: BTreeSet<GroupId>,
     down_since: BTreeMap<GroupId, Timestamp>,
-    ended: Vec<Outage>,
+    ended: Vec<RoleOutage>,
     /// The time and the backend's count of changes at the latest check.
     checked: (Timestamp, u64),
 }
@@ -134,7 +134,7 @@ impl Downtime {
     }
 
     /// Returns the outages that are longer than the limit, including those that have not ended.
-    pub(super) fn too_long(&self, world: &dyn Backend) -> Vec<Outage> {
+    pub(super) fn too_long(&self, world: &dyn Backend) -> Vec<RoleOutage> {
         let open = self.down_since.iter();
         let open = open.filter_map(|(role, since)| self.outage(*role, *since, true, world));
         self.ended.iter().cloned().chain(open).collect()
@@ -152,8 +152,8 @@ impl Downtime {
         since: Timestamp,
         is_open: bool,
         world: &dyn Backend,
-    ) -> Option<Outage> {
-        (world.now().since(since) > self.limit).then(|| Outage {
+    ) -> Option<RoleOutage> {
+        (world.now().since(since) > self.limit).then(|| RoleOutage {
             role: world.plan.names.of_group(role),
             period: Period {
                 from: since,

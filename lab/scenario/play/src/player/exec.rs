@@ -8,7 +8,7 @@ use surroundings::net::Station;
 
 use super::Player;
 use super::task::verdict_of;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::claims::Found;
 use crate::report::Verdict;
 
@@ -30,7 +30,7 @@ pub(super) struct Run {
 
 impl Run {
     fn start(
-        target: &mut dyn Target,
+        target: &mut dyn ClusterUnderTest,
         machines: Result<Vec<Station>, String>,
         (line, exit): (&str, i32),
         timeout: Duration,
@@ -54,7 +54,7 @@ impl Run {
         }
     }
 
-    pub(super) fn of_drill(target: &mut dyn Target, command: &DrillCommand) -> Self {
+    pub(super) fn of_drill(target: &mut dyn ClusterUnderTest, command: &DrillCommand) -> Self {
         let machines = target
             .command_machines(&command.nodes, true)
             .map_err(|why| why.to_string());
@@ -187,7 +187,7 @@ impl Probe {
         }
     }
 
-    pub(super) fn start_if_due(&mut self, target: &mut dyn Target, schedule: Schedule) {
+    pub(super) fn start_if_due(&mut self, target: &mut dyn ClusterUnderTest, schedule: Schedule) {
         let now = target.now();
         if self.next_start(schedule).is_none_or(|at| at > now) {
             return;

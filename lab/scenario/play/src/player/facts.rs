@@ -8,14 +8,14 @@ use file::model::Claim;
 
 use super::client_limit::CLIENT_POLL;
 use super::polled;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::claims::{self, Found, Mismatch, Truth};
 use crate::settling::Rest;
 use crate::workload::Record;
 
 /// The state that claims are checked against.
 pub(super) struct Facts<'a> {
-    pub(super) target: &'a mut dyn Target,
+    pub(super) target: &'a mut dyn ClusterUnderTest,
     pub(super) clients: &'a [Record],
 }
 

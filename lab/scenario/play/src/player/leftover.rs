@@ -2,7 +2,7 @@
 
 use file::model::{Claim, GroupClaim, NodeChange};
 
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::session::groups_of;
 
 /// Returns whether a claim that has just been found to hold may do so only because the cluster has
@@ -10,7 +10,7 @@ use crate::session::groups_of;
 pub(super) fn may_be_leftover(
     claim: &Claim,
     is_first_check: bool,
-    target: &mut dyn Target,
+    target: &mut dyn ClusterUnderTest,
 ) -> bool {
     let Some(reaction) = target.reaction() else {
         return false;
@@ -22,7 +22,7 @@ pub(super) fn may_be_leftover(
 
 /// Returns whether a claim names an owner, and all of its roles have changed owner since the latest
 /// fault.
-fn has_new_owner(claim: &Claim, target: &mut dyn Target) -> bool {
+fn has_new_owner(claim: &Claim, target: &mut dyn ClusterUnderTest) -> bool {
     let Claim::Group(GroupClaim {
         groups,
         node: Some(NodeChange::Changed | NodeChange::Is(_)),

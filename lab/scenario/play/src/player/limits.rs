@@ -2,7 +2,7 @@
 
 use file::model::Lab;
 
-use super::downtime::{Outage, RESOLUTION};
+use super::downtime::{RESOLUTION, RoleOutage};
 use crate::backend::Backend;
 use crate::millis::Millis;
 use crate::report::{Broken, Failover, Unchecked};
@@ -12,7 +12,7 @@ use crate::statistics::percentile;
 pub(super) fn exceeded(
     lab: &Lab,
     failovers: &[Failover],
-    outages: &[Outage],
+    outages: &[RoleOutage],
     world: &dyn Backend,
 ) -> Vec<Broken> {
     let broken = |limit: &str, what: String| Broken {
@@ -31,7 +31,7 @@ pub(super) fn exceeded(
 pub(super) fn unchecked(
     lab: &Lab,
     failovers: &[Failover],
-    outages: &[Outage],
+    outages: &[RoleOutage],
 ) -> Option<Unchecked> {
     let is_measured = percentile_99(failovers, outages, Millis(0.0)).is_some();
     (lab.invariants.failover_max.is_some() && !is_measured).then(|| Unchecked {
@@ -43,7 +43,7 @@ pub(super) fn unchecked(
 fn too_slow(
     lab: &Lab,
     failovers: &[Failover],
-    outages: &[Outage],
+    outages: &[RoleOutage],
     elapsed: Millis,
 ) -> Option<String> {
     let most = Millis::from(lab.invariants.failover_max?);
@@ -78,7 +78,11 @@ fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
 /// Returns the 99th percentile (nearest rank) of failover times. A failover lasts until its group
 /// is online on any node, or else until the end of the run. An outage that matches no move in
 /// `failovers` also counts as a failover.
-fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) -> Option<Millis> {
+fn percentile_99(
+    failovers: &[Failover],
+    outages: &[RoleOutage],
+    elapsed: Millis,
+) -> Option<Millis> {
     let took = |(place, it): (usize, &Failover)| {
         let mut later = failovers[place..]
             .iter()
@@ -91,7 +95,7 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
     let unmeasured = outages
         .iter()
         .filter(|it| !failovers.iter().any(|one| measures(one, it)));
-    let lengths = unmeasured.map(|Outage { period, .. }| match period.length() {
+    let lengths = unmeasured.map(|RoleOutage { period, .. }| match period.length() {
         Some(length) => Millis::from(length).0,
         None => elapsed.0 - Millis::from(period.from).0,
     });
@@ -102,7 +106,7 @@ fn percentile_99(failovers: &[Failover], outages: &[Outage], elapsed: Millis) ->
 
 /// Returns whether this move accounts for an outage: it began no later than the outage and ended
 /// with it, give or take the resolution at which outages are measured.
-fn measures(failover: &Failover, outage: &Outage) -> bool {
+fn measures(failover: &Failover, outage: &RoleOutage) -> bool {
     let Some(end) = outage.period.to else {
         return false;
     };

@@ -48,7 +48,7 @@ use std::time::Duration;
 use base::Timestamp;
 use file::model::{Claim, Lab, Start};
 
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::backend::{Backend, Stop, Unable};
 use crate::claims::Emulated;
 use crate::operation::Underway;
@@ -60,7 +60,7 @@ use crate::workload::Record;
 use acts::ManualActs;
 pub use acts::{Act, Acts, play_until};
 use check::Check;
-pub use downtime::{Downtime, Outage};
+pub use downtime::{Downtime, RoleOutage};
 pub use expecting::Expecting;
 use facts::Facts;
 pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
@@ -140,7 +140,7 @@ pub fn prepare(session: &mut Session) -> Vec<Step> {
 }
 
 /// Plays the scenario of a lab on any target. Its workloads run if that has a workstation.
-pub fn play_on(target: &mut dyn Target, progress: &mut dyn FnMut(&Step)) -> Played {
+pub fn play_on(target: &mut dyn ClusterUnderTest, progress: &mut dyn FnMut(&Step)) -> Played {
     let (lab, mut pupil) = (target.lab().clone(), Nobody);
     let watch: &mut Watcher<'_> = &mut |_| true;
     let mut player = Player::new(target, (progress, watch, &mut pupil));
@@ -167,7 +167,7 @@ type Audience<'p> = (
 
 /// Plays one scenario.
 struct Player<'p> {
-    target: &'p mut dyn Target,
+    target: &'p mut dyn ClusterUnderTest,
     rows: Vec<Step>,
     always: Vec<Check>,
     client_limits: Vec<client_limit::ClientLimit>,
@@ -205,7 +205,7 @@ struct Player<'p> {
 }
 
 impl<'p> Player<'p> {
-    fn new(target: &'p mut dyn Target, (progress, watch, pupil): Audience<'p>) -> Self {
+    fn new(target: &'p mut dyn ClusterUnderTest, (progress, watch, pupil): Audience<'p>) -> Self {
         Self {
             target,
             rows: Vec::new(),

@@ -3,7 +3,7 @@
 use base::Timestamp;
 use file::model::{Invariant, Keep, Lab, Skipped};
 
-use super::downtime::Outage;
+use super::downtime::RoleOutage;
 use super::{Player, failover, limits};
 use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
@@ -42,7 +42,7 @@ pub struct Played {
     pub steps: Vec<Step>,
     clients: Vec<Record>,
     /// The outages of roles that exceed the lab's limit.
-    outages: Vec<Outage>,
+    outages: Vec<RoleOutage>,
     disruptions: Vec<(usize, Timestamp)>,
     unchecked_fault: Option<usize>,
     crash_state: Option<CrashState>,

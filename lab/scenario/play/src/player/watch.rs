@@ -15,7 +15,7 @@ use super::exec::{Probe, Schedule};
 use super::facts::Facts;
 use super::leftover::may_be_leftover;
 use super::polled;
-use crate::Target;
+use crate::ClusterUnderTest;
 use crate::claims::{self, Found, Mismatch, Truth};
 use crate::settling::Rest;
 use crate::workload::Record;
@@ -366,7 +366,7 @@ impl Watch {
 
     /// Fails a command that has succeeded only after `within`. The last run starts at the end of
     /// `within`, and may take up to [`LAST_RUN`].
-    fn check_in_time(&self, target: &dyn Target) -> Found {
+    fn check_in_time(&self, target: &dyn ClusterUnderTest) -> Found {
         let (now, within) = (target.now(), self.expectation.timing.within);
         let is_late = now > self.first_by() + LAST_RUN + target.lateness();
         if let Some(within) = within

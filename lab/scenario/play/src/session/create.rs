@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::{Target, Value};
+use admin::{ObjectRef, Value};
 use base::ResourceId;
 use file::model::{Group, Resource};
 use middle::settings::NetworkRole;
@@ -41,7 +41,7 @@ impl Session {
     /// Installs a service on the machines of a simulated lab, if a private property names the first
     /// service of a new Generic Service. As in a lab file, a service that some machine declares is
     /// only there.
-    pub(super) fn install_service(&mut self, target: &Target, property: &str, value: &Value) {
+    pub(super) fn install_service(&mut self, target: &ObjectRef, property: &str, value: &Value) {
         let Ok(Object::Resource { resource }) = self.target(target) else {
             return;
         };

@@ -1,6 +1,6 @@
 //! Parses steps given as text, and resolves the names in an operation to ids.
 
-use admin::{Kind, Target};
+use admin::{Kind, ObjectRef};
 use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
 use file::model::{Action, Expectation, Fault};
 use file::words::Context;
@@ -112,7 +112,7 @@ impl Session {
         }
     }
 
-    pub(super) fn target(&self, Target { kind, name }: &Target) -> Result<Object, Unfit> {
+    pub(super) fn target(&self, ObjectRef { kind, name }: &ObjectRef) -> Result<Object, Unfit> {
         let missing = || Unfit::Unplanned(format!("which {}?", kind.label()));
         let named = || name.clone().ok_or_else(missing);
         let of = match kind {

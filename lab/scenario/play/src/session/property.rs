@@ -1,6 +1,6 @@
 //! Converts the values of properties to the types that the cluster database stores.
 
-use admin::{Target, Value};
+use admin::{ObjectRef, Value};
 use base::restype::ResourceKind;
 use middle::database::Value as Stored;
 use top::api::property::Form;
@@ -11,7 +11,7 @@ use super::{Session, Unfit};
 impl Session {
     pub(super) fn set(
         &self,
-        target: &Target,
+        target: &ObjectRef,
         name: &str,
         to: &Value,
     ) -> Result<AdminCommand, Unfit> {
@@ -26,7 +26,7 @@ impl Session {
 
     pub(super) fn set_private(
         &self,
-        target: &Target,
+        target: &ObjectRef,
         name: &str,
         value: Option<&Value>,
         create: bool,

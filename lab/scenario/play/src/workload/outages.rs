@@ -11,7 +11,7 @@ use super::{Obstacle, Record, Worker};
 use crate::assumed::assumed_part;
 use crate::backend::{Backend, Look};
 use crate::millis::Millis;
-use crate::report::{Outage, WorkloadSeen};
+use crate::report::{ClientOutage, WorkloadSeen};
 
 /// How often the reason for an outage is looked up, which costs more than a request.
 const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
@@ -188,7 +188,7 @@ impl Record {
             answered: self.answered,
             longest_outage_s: Millis::from(self.longest().unwrap_or_default()).seconds(),
             outages: outages
-                .map(|(at, took)| Outage {
+                .map(|(at, took)| ClientOutage {
                     at: at.into(),
                     took: took.into(),
                     assumed: None,

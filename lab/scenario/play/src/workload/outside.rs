@@ -10,7 +10,7 @@ use plan::Plan;
 use super::lost::Explained;
 use super::{CommandClient, Disruption, Record, Suspects, Worker, roles};
 use crate::report::writes::FailoverRef;
-use crate::{Target, Workstation};
+use crate::{ClusterUnderTest, Workstation};
 
 /// How long after its step a client is waited for: a database may recover long after it is online.
 const RECOVERY_MAX: Duration = Duration::from_secs(300);
@@ -31,7 +31,7 @@ impl Record {
     }
 
     /// Works like [`Self::work`] if the target has a workstation.
-    pub(crate) fn work_outside(&mut self, target: &mut dyn Target) {
+    pub(crate) fn work_outside(&mut self, target: &mut dyn ClusterUnderTest) {
         let now = target.now();
         let Some(machine) = target.workstation() else {
             return;
@@ -48,7 +48,7 @@ impl Record {
     }
 
     /// Ends the scenario like [`Self::finish`] if the target has a workstation.
-    pub(crate) fn finish_outside(&mut self, target: &mut dyn Target) {
+    pub(crate) fn finish_outside(&mut self, target: &mut dyn ClusterUnderTest) {
         let now = target.now();
         if let Some((client, machine)) = self.command_client_mut().zip(target.workstation()) {
             client.finish(now, machine);
@@ -69,7 +69,7 @@ impl Record {
     }
 
     /// Returns whether the client still waits for a role that is online.
-    pub(crate) fn may_recover(&self, target: &dyn Target) -> bool {
+    pub(crate) fn may_recover(&self, target: &dyn ClusterUnderTest) -> bool {
         let is_online = |role| {
             target
                 .group(role)

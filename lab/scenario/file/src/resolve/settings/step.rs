@@ -3,7 +3,7 @@
 //! Checks that depend on the cluster's state, such as whether a name is taken, are left to the
 //! cluster.
 
-use admin::{Kind, Operation, Target, Value};
+use admin::{Kind, ObjectRef, Operation, Value};
 use base::property::{Form, Owner, Property};
 use base::restype::ResourceKind;
 
@@ -86,7 +86,7 @@ pub(in crate::resolve) fn of_step(
 }
 
 /// Gives the names of a resource type and of a property their documented spacing.
-fn respell(target: &mut Target, name: &mut String, cx: &Selecting<'_>, decoder: &Decoder<'_>) {
+fn respell(target: &mut ObjectRef, name: &mut String, cx: &Selecting<'_>, decoder: &Decoder<'_>) {
     if let (Kind::Type, Some(name)) = (target.kind, &mut target.name)
         && !decoder.resource_types.contains(name)
         && let Some(kind) = ResourceKind::ALL
@@ -163,7 +163,7 @@ fn owner(kind: Kind) -> Owner {
 }
 
 /// Lists the properties that an object may have when the step runs.
-fn properties_of(target: &Target, cx: &Selecting<'_>) -> Vec<&'static Property> {
+fn properties_of(target: &ObjectRef, cx: &Selecting<'_>) -> Vec<&'static Property> {
     let release = cx.lab.cluster.generation;
     let may_rise = cx.scope.does("update-functional-level");
     let private = types_of(target, cx).into_iter();
@@ -177,7 +177,7 @@ fn properties_of(target: &Target, cx: &Selecting<'_>) -> Vec<&'static Property> 
 }
 
 /// Returns the types that a resource may have: its declared type, or all types if that is unknown.
-fn types_of(target: &Target, cx: &Selecting<'_>) -> Vec<ResourceKind> {
+fn types_of(target: &ObjectRef, cx: &Selecting<'_>) -> Vec<ResourceKind> {
     if target.kind != Kind::Resource {
         return Vec::new();
     }

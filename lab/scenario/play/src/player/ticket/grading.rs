@@ -6,7 +6,7 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use admin::{Kind, Operation, Target, Value};
+use admin::{Kind, ObjectRef, Operation, Value};
 use base::{GroupId, NodeId};
 use file::Position;
 use file::model::{Fault, FaultKind, NodeFault, Selector, Step};
@@ -169,7 +169,7 @@ fn rename(copy: &mut Session, kind: Kind, prefix: &str, old: &str, new: &str) {
     let displaced = format!("{new} (displaced)");
     for (old, new) in [(new, displaced.as_str()), (old, new)] {
         let operation = Operation::SetProperty {
-            target: Target {
+            target: ObjectRef {
                 kind,
                 name: Some(format!("{prefix}{old}")),
             },

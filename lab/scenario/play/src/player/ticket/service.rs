@@ -11,7 +11,7 @@ use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 
 use crate::backend::Backend;
-use crate::serving::{self, Outage};
+use crate::serving::{self, OutageReason};
 
 /// What a resource is to its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -199,7 +199,7 @@ impl<'s> Provider<'s> {
     }
 
     /// Returns why the clients get no answer.
-    pub(super) fn outage(&self, world: &dyn Backend) -> Option<Outage> {
+    pub(super) fn outage(&self, world: &dyn Backend) -> Option<OutageReason> {
         let is_needed = |id| {
             let mut resources = self.resources.iter();
             resources.any(|(index, it)| *it == id && self.service.parts[*index].is_needed)

@@ -10,7 +10,7 @@ use play::observation::GroupSeen;
 use play::operation::Underway;
 use play::report::Verdict;
 use play::session::{Mark, Unfit};
-use play::{Rest, Stop, Target};
+use play::{ClusterUnderTest, Rest, Stop};
 
 const POLL: Duration = Duration::from_secs(1);
 
@@ -41,7 +41,7 @@ impl ClusterView for Polled<'_> {
     }
 }
 
-impl Target for Polled<'_> {
+impl ClusterUnderTest for Polled<'_> {
     fn name(&self) -> &'static str {
         "sim"
     }
