@@ -17,9 +17,9 @@ use std::time::{Duration, Instant};
 use file::RealCluster;
 use file::model::Lab;
 use import::Model;
-use play::Workstation;
-use play::claims::Mismatch;
-use play::report::{Step, StepType, Verdict};
+use lab_report::report::{Step, StepType, Verdict};
+use lab_session::Workstation;
+use lab_session::claims::Mismatch;
 use remote::Services;
 use remote::scenario::{Binding, Connection, RealTarget, Trace};
 
@@ -117,7 +117,7 @@ impl Test {
     ) -> Result<Record, String> {
         let (binding, terms) = (&self.binding, self.preview.terms.clone());
         let mut target = RealTarget::open(self.cluster, binding, terms, clients, is_interrupted)?;
-        let mut played = play::play_on(&mut target, progress);
+        let mut played = lab_player::play_on(&mut target, progress);
         let mut trace = target.finish();
         // A fault or action without a result ends the run at once too.
         let is_cut_short = |it: &Step| {

@@ -5,9 +5,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use play::millis::Millis;
-use play::report::writes::FailoverRef;
-use play::report::{Step, StepType, WorkloadSeen};
+use lab_backend::millis::Millis;
+use lab_report::report::writes::FailoverRef;
+use lab_report::report::{Step, StepType, WorkloadSeen};
 use remote::scenario::{Binding, Owners, RoleState};
 
 use crate::record::Impact;
@@ -185,7 +185,7 @@ impl Run {
         let mut impacts = Vec::new();
         for (role, mut was) in self.before(start) {
             let own = Vec::from_iter(changes.iter().copied().filter(|it| it.role == role));
-            if role == play::CORE_GROUP || !(was.is_up || own.iter().any(|it| it.is_up)) {
+            if role == lab_backend::CORE_GROUP || !(was.is_up || own.iter().any(|it| it.is_up)) {
                 continue;
             }
             for (number, states) in own.split_inclusive(|it| it.is_up).enumerate() {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use base::{GroupId, NodeSet, Timestamp};
 use file::model::{Action, Backends, Claim, Step, StepKind};
 use file::position::Position;
-use play::report::{StepType, Verdict};
+use lab_report::report::{StepType, Verdict};
 use remote::scenario::{Binding, Connection, Job, Terms, Translator};
 use serde::Serialize;
 

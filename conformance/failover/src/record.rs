@@ -8,8 +8,8 @@ mod sentences;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use play::claims::Mismatch;
-use play::report::{Step, Verdict, WorkloadSeen};
+use lab_report::report::{Step, Verdict, WorkloadSeen};
+use lab_session::claims::Mismatch;
 use remote::Services;
 use remote::scenario::{Binding, Trace};
 use serde::Serialize;

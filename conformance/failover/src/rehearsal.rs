@@ -9,8 +9,8 @@ use file::model::{
     Timing, VirtualDiskState,
 };
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
-use play::report::Verdict;
-use play::{Backend, serving};
+use lab_backend::{Backend, serving};
+use lab_report::report::Verdict;
 use remote::scenario::{Binding, REPAIR_MAX, RoleState};
 
 use crate::measure::Run;
@@ -122,26 +122,27 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
 fn simulate(lab: Lab) -> Result<Run, String> {
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
     let (mut states, mut known) = (Vec::new(), BTreeMap::new());
-    let report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |world: &dyn Backend| {
-        let (at, observer) = (world.now(), play::observation::Observer::of(world));
+    let report =
+        lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world: &dyn Backend| {
+            let (at, observer) = (world.now(), lab_backend::observation::Observer::of(world));
 
-        for role in world.plan.model.groups.keys().copied() {
-            let host = serving::group(world, role).ok();
-            let (owner, is_up) = (
-                host.or_else(|| observer.group(role).owner()),
-                host.is_some(),
-            );
-            if known.insert(role, (owner, is_up)) != Some((owner, is_up)) {
-                states.push(RoleState {
-                    at,
-                    role,
-                    owner,
-                    is_up,
-                });
+            for role in world.plan.model.groups.keys().copied() {
+                let host = serving::group(world, role).ok();
+                let (owner, is_up) = (
+                    host.or_else(|| observer.group(role).owner()),
+                    host.is_some(),
+                );
+                if known.insert(role, (owner, is_up)) != Some((owner, is_up)) {
+                    states.push(RoleState {
+                        at,
+                        role,
+                        owner,
+                        is_up,
+                    });
+                }
             }
-        }
-        true
-    });
+            true
+        });
     let mut steps = Vec::from_iter(
         report
             .steps

@@ -13,9 +13,9 @@ use std::time::{Duration, Instant};
 use base::{NodeId, Timestamp};
 use file::RealCluster;
 use file::model::{Lab, ResourceKind, Workload, WorkloadCommands, WorkloadKind};
-use play::Workstation;
-use play::backend::Look;
-use play::shell::{Command, CommandId, End, Finished, Shell};
+use lab_backend::backend::Look;
+use lab_backend::shell::{Command, CommandId, End, Finished, Shell};
+use lab_session::Workstation;
 use surroundings::net::Station;
 
 use share::ShareFile;

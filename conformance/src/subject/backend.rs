@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState, Timestamp};
 use file::model::Action;
-use play::checkers::Violation;
-use play::log::What;
-use play::observation::{authority, running_on};
-use play::session::{Session, Unfit};
-use play::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
+use lab_backend::checkers::Violation;
+use lab_backend::log::What;
+use lab_backend::observation::{authority, running_on};
+use lab_backend::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
+use lab_session::session::{Session, Unfit};
 use surroundings::tap::{FrameSeen, Tap};
 use surroundings::{Check, RunState};
 
@@ -186,7 +186,7 @@ impl<W: Backend> Subject for BackendSubject<W> {
     fn cluster_log(&mut self, node: &str) -> Result<Vec<String>, Refusal> {
         let world = self.session()?.world();
         let (entries, start) = (world.log.entries(), world.wall_start());
-        let logs = play::cluster_log::of_all(&world.plan, entries, start);
+        let logs = lab_report::cluster_log::of_all(&world.plan, entries, start);
         let log = logs.into_iter().find(|(name, _)| name == node);
         let (_, log) = log.ok_or_else(|| Refusal::Broken(format!("no node {node}")))?;
         Ok(log.lines().map(str::to_owned).collect())
@@ -249,7 +249,7 @@ impl<W: Backend> Subject for BackendSubject<W> {
     }
 }
 
-fn unable(why: play::Unable) -> Refusal {
+fn unable(why: lab_backend::Unable) -> Refusal {
     Refusal::NotApplicable(why.to_string())
 }
 
@@ -387,7 +387,7 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
         tag: snapshot.map(|snapshot| snapshot.tag),
         cluster_state: cluster_state.map(|it| it.number()),
         log: snapshot.map_or_else(Vec::new, |snapshot| {
-            let seen = |it: &play::EventRecord| (world.plan.names.of_node(it.node), it.id);
+            let seen = |it: &lab_backend::EventRecord| (world.plan.names.of_node(it.node), it.id);
             snapshot.events.iter().map(seen).collect()
         }),
         has_witness_hive: snapshot.is_some_and(|snapshot| snapshot.witness_hive),

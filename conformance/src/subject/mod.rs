@@ -13,10 +13,10 @@ use crate::report::{Row, TestedCluster};
 use crate::shape::Shape;
 use crate::timed::Timed;
 use base::Generation;
-use play::checkers::Checkers;
+use lab_backend::checkers::Checkers;
 
-pub use play::checkers::Violation;
-pub use play::session::{Of, Told};
+pub use lab_backend::checkers::Violation;
+pub use lab_session::session::{Of, Told};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use play::Backend;
+use lab_backend::Backend;
 
 use super::*;
 use crate::{BackendSubject, Kept, Table};

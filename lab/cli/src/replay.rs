@@ -19,7 +19,7 @@ use anyhow::Context;
 use base::Timestamp;
 use clap::Args;
 use file::model::Lab;
-use play::Acts;
+use lab_player::Acts;
 use sim::swarm::plan;
 use stepper::Stepper;
 use tape::Tape;

@@ -18,10 +18,10 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use file::model::{Keep, Lab, ReportFormat, Seed};
+use lab_report::report::{RunReport, Step, Verdict};
+use lab_session::Session;
 use page::html::{self, Contents};
 use page::recording::{Recorder, Recording};
-use play::Session;
-use play::report::{RunReport, Step, Verdict};
 use sim::Options;
 
 use crate::backend::{Backend, Expose, LiveRun};
@@ -347,7 +347,7 @@ fn page_of(recording: &Recording) -> anyhow::Result<String> {
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     let mut reader = lesson::Reader::begin(lab.clone(), seed);
     let mut session = sim::open(lab, Options::new(seed))?;
-    let report = play::play_lesson(&mut session, seed, &mut reader);
+    let report = lab_player::play_lesson(&mut session, seed, &mut reader);
     reader.end()?;
     Ok(report)
 }
@@ -374,14 +374,14 @@ pub(crate) fn play_session(
         }
     };
     if !recorded {
-        return (play::play_in(session, seed, &mut progress), None);
+        return (lab_player::play_in(session, seed, &mut progress), None);
     }
     let mut recorder = Recorder::default();
-    let mut watch = |world: &dyn play::Backend| {
+    let mut watch = |world: &dyn lab_backend::Backend| {
         recorder.look(world);
         true
     };
-    let report = play::play_watched(session, seed, &mut progress, &mut watch);
+    let report = lab_player::play_watched(session, seed, &mut progress, &mut watch);
     let recording = recorder.end(session, report.clone());
     (report, Some(recording))
 }

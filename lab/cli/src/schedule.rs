@@ -12,8 +12,8 @@ use std::time::Duration;
 use base::Timestamp;
 use file::model::{Lab, RandomFaults, Step, StepKind};
 use file::position::Position;
-use play::Backend;
-use play::session::Drawn;
+use lab_backend::Backend;
+use lab_session::session::Drawn;
 
 /// The file name that reports show for generated steps; the line number is the fault's number.
 const FILE: &str = "schedule";

@@ -14,7 +14,7 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::Args;
 use file::model::Lab;
-use play::words;
+use lab_backend::words;
 use serde_json::json;
 use sim::swarm::{Failure, Outcome, Swarm as Seeds, plan, run_kept};
 

@@ -3,8 +3,8 @@
 
 use file::Position;
 use file::model::{Answer, Lab, Question, Step, StepKind};
-use play::ahead;
-use play::report::{RunReport, StepType};
+use lab_player::ahead;
+use lab_report::report::{RunReport, StepType};
 use serde::Serialize;
 
 use crate::recording::Frame;

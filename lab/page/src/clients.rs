@@ -1,9 +1,9 @@
-//! Tracks whether the clients of each role are served, as [`play::serving`] defines it.
+//! Tracks whether the clients of each role are served, as [`lab_backend::serving`] defines it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::GroupId;
-use play::{Backend, CORE_GROUP, serving};
+use lab_backend::{Backend, CORE_GROUP, serving};
 use serde::Serialize;
 
 /// The state of a role as its clients see it.

@@ -6,9 +6,9 @@ use std::fmt::Write;
 use base::GroupState;
 use file::edit::quote;
 use file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
+use lab_backend::observation::Observation;
+use lab_report::report::{RunReport, Step, StepType, Verdict};
 use plan::Names;
-use play::observation::Observation;
-use play::report::{RunReport, Step, StepType, Verdict};
 
 /// The comment above the generated expectations, which describe the run's final state.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";

@@ -1,9 +1,9 @@
 //! The summary of a run, with each line linked to a frame (the changes of one moment) of the run's
 //! recording.
 
-use play::Backend;
-use play::report::RunReport;
-use play::summary::{self, Line};
+use lab_backend::Backend;
+use lab_report::report::RunReport;
+use lab_report::summary::{self, Line};
 use serde::Serialize;
 
 use crate::recording::Frame;

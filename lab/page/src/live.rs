@@ -2,7 +2,8 @@
 //! and a page fetches it incrementally.
 
 use file::model::Lab;
-use play::{Backend, Session};
+use lab_backend::Backend;
+use lab_session::Session;
 use serde::Serialize;
 
 use crate::recording::{Card, Frame, Recorder, millis};

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 
 use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, NodeStanding, Notice};
-use play::Backend;
-use play::log::{Entry, What, WorldEvent};
-use play::observation::{NodeSeen, Observation, Observer};
+use lab_backend::Backend;
+use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::observation::{NodeSeen, Observation, Observer};
 use serde::Serialize;
 
 /// Votes as a node counts them.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use admin::Response;
 use administration::Server;
-use play::Backend;
+use lab_backend::Backend;
 use serde::{Deserialize, Serialize};
 
 use crate::length::{self, LENGTH_MAX};
@@ -174,7 +174,7 @@ impl Replay {
 
     fn perform(&mut self, action: &Action) -> Result<(), String> {
         let began = millis(self.lab.session.world().now());
-        let record = &mut |it: &play::Session| self.reel.look(it.world());
+        let record = &mut |it: &lab_session::Session| self.reel.look(it.world());
         self.outcomes.push(self.lab.perform(action, record)?);
         self.times.push(began);
         self.request.history.push(action.clone());
@@ -203,7 +203,7 @@ impl Administered {
         let (lab, seed, acts) = run.resolve(lab)?;
         let at = moment(run.until)?;
         let mut session = sim::open(lab, sim::Options::new(seed)).map_err(|why| why.to_string())?;
-        play::play_until(&mut session, seed, acts.list, at, &mut |world| {
+        lab_player::play_until(&mut session, seed, acts.list, at, &mut |world| {
             reel.look(world);
             world.now() <= base::Timestamp::ZERO + LENGTH_MAX
         });
@@ -223,7 +223,7 @@ impl Administered {
     fn perform(
         &mut self,
         action: &Action,
-        watch: &mut dyn FnMut(&play::Session),
+        watch: &mut dyn FnMut(&lab_session::Session),
     ) -> Result<Response, String> {
         let Self { session, server } = self;
         let wait = Duration::from_secs(action.seconds.into());
@@ -255,7 +255,7 @@ impl Administered {
             server.run(session, end);
             watch(session);
         }
-        while let Some(next) = session.unsettled_until(play::Rest::Settled)
+        while let Some(next) = session.unsettled_until(lab_session::Rest::Settled)
             && session.world().now() < end + SETTLE_MAX
         {
             server.run(session, next.min(end + SETTLE_MAX));

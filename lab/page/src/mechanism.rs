@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Notice, Timestamp};
+use lab_backend::Backend;
+use lab_backend::log::{Entry, What, WorldEvent};
 use middle::settings::{Distance, Heartbeat, Settings};
 use plan::Plan;
-use play::Backend;
-use play::log::{Entry, What, WorldEvent};
 use serde::Serialize;
 use surroundings::{Fault, MachineFault, RunState};
 

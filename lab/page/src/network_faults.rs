@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::NetworkId;
-use play::Backend;
+use lab_backend::Backend;
 use serde::Serialize;
 use surroundings::net::{Networks, Rule, Station, Stations};
 

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::{Generation, GroupId, NetworkId, ResourceId};
+use lab_backend::Backend;
+use lab_backend::observation::authority;
+use lab_session::description::value_text;
 use middle::database::Hive;
 use plan::Plan;
-use play::Backend;
-use play::description::value_text;
-use play::observation::authority;
 use top::api::property::{NONE, Stored};
 use top::api::{Object, private};
 

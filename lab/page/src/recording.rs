@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 
 use base::Timestamp;
 use file::model::{Lab, Level};
-use play::log::{Entry, What, WorldEvent};
-use play::report::{RunReport, StepType};
-use play::story::{Sentence, Story, Topic};
-use play::words::Event;
-use play::{Backend, Session, words};
+use lab_backend::Backend;
+use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::words::{self, Event};
+use lab_report::report::{RunReport, StepType};
+use lab_report::story::{Sentence, Story, Topic};
+use lab_session::Session;
 use serde::Serialize;
 
 use crate::ask::{self, Ask};

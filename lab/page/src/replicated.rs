@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use base::{DiskId, NodeSet};
 use file::model::Replication;
+use lab_backend::Backend;
 use plan::Plan;
-use play::Backend;
 use serde::Serialize;
 
 /// One copy of a replicated disk.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use file::model::{Lab, Seed, StepKind};
-use play::{Act, Acts, play_with};
+use lab_player::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
 
 use crate::ask;
@@ -211,7 +211,7 @@ pub(crate) fn moment(millis: f64) -> Result<Timestamp, String> {
 
 #[cfg(test)]
 mod tests {
-    use play::report::Verdict;
+    use lab_report::report::Verdict;
 
     use super::*;
 

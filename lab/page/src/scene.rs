@@ -8,12 +8,12 @@ use base::{
     ResourceState,
 };
 use file::model::ReplicaRole;
+use lab_backend::Backend;
+use lab_backend::log::Entry;
+use lab_backend::observation::{NodeSeen, Observation, Observer, authority};
 use middle::quorum;
 use middle::settings::Settings;
 use plan::Names;
-use play::Backend;
-use play::log::Entry;
-use play::observation::{NodeSeen, Observation, Observer, authority};
 use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{FaultId, RunState};

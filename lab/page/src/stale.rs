@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, SharedMap};
 use file::model::GuestState;
+use lab_backend::Backend;
+use lab_backend::observation::{NodeSeen, authority, really_on};
+use lab_backend::serving::{self, OutageReason};
 use middle::object::GroupRow;
-use play::Backend;
-use play::observation::{NodeSeen, authority, really_on};
-use play::serving::{self, OutageReason};
 use surroundings::RunState;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
@@ -165,7 +165,7 @@ scenario:
         let name = lab.name.clone();
         let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
         let (mut sparing, mut thorough) = (Recorder::default(), Recorder::default());
-        let _report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
+        let _report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
             thorough.scenery.inputs = Inputs::default();
             thorough.look(world);
             sparing.look(world);

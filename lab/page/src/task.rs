@@ -4,7 +4,7 @@
 
 use file::Position;
 use file::model::{Action, Answer, Ending, Expectation, Lab, Step, StepKind};
-use play::report::{RunReport, StepType, Verdict};
+use lab_report::report::{RunReport, StepType, Verdict};
 use serde::Serialize;
 use sim::Options;
 
@@ -35,7 +35,7 @@ impl Outcome {
         Self {
             is_done: goal.is_some_and(|row| row.verdict == Verdict::Passed),
             why_not: last.iter().filter_map(|row| row.detail.clone()).collect(),
-            picture: play::picture(session),
+            picture: lab_player::picture(session),
         }
     }
 }
@@ -52,7 +52,7 @@ pub fn attempt(
 ) -> Result<Outcome, String> {
     let lab = with_commands(lab, question, commands)?;
     let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
-    let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
+    let report = lab_player::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
     Ok(Outcome::of(&report, &session))
 }
 
@@ -63,7 +63,9 @@ pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Re
         return Err("this lab has no task there".to_owned());
     };
     let actions = actions(lab, commands)?;
-    if actions.contains(&Action::Heal) && !play::ahead(shown).iter().any(|it| it == "do: heal") {
+    if actions.contains(&Action::Heal)
+        && !lab_player::ahead(shown).iter().any(|it| it == "do: heal")
+    {
         return Err("faults cannot be healed in this task: run a cluster command".to_owned());
     }
     let goal = StepKind::Expect(vec![Expectation {

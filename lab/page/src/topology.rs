@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use base::{NetworkId, NetworkState, QuorumModel};
 use file::model::{EndpointHost, Lab, NetworkRole, Witness};
+use lab_backend::observation::authority;
+use lab_backend::{Backend, CORE_GROUP};
 use middle::settings;
 use plan::Plan;
-use play::observation::authority;
-use play::{Backend, CORE_GROUP};
 use serde::Serialize;
 use top::rcm::ResourceParameters;
 
@@ -328,7 +328,7 @@ fn groups(world: &dyn Backend) -> Vec<Group> {
             },
             volume: match settings.parameters {
                 ResourceParameters::PhysicalDisk { shared: true, .. } => {
-                    Some(play::description::volume_path(&settings.name))
+                    Some(lab_session::description::volume_path(&settings.name))
                 }
                 _ => None,
             },

@@ -1,7 +1,7 @@
 //! A record as one HTML page to print and sign.
 
 use html::{Cell, Page, Text, Tone};
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use super::{Record, RecordedStep};
 

@@ -10,7 +10,7 @@ use file::model::{
 use file::position::Position;
 use file::secrets::{cut_at_arguments, program_of};
 use file::span_text;
-use play::report::{self, StepType};
+use lab_report::report::{self, StepType};
 use remote::scenario::Binding;
 
 /// The sentences of the steps at one place of a file, the last first. `for-each` and `repeat` play

@@ -5,7 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use play::shell::{Command, End, Finished, MESSAGE_BYTES};
+use lab_backend::shell::{Command, End, Finished, MESSAGE_BYTES};
 
 /// Runs a command until it ends, its timeout has passed, or `stops` is true.
 pub(super) fn run(command: &Command, stops: &dyn Fn() -> bool) -> io::Result<Finished> {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use file::model::{Anomaly, WRITE_NUMBER, WorkloadCommands};
+use lab_backend::shell::{End, Finished};
 use parking_lot::Mutex;
-use play::shell::{End, Finished};
 
 const READ: &str = "read";
 /// A continuously available share holds a write back during a failover, by default for a minute.

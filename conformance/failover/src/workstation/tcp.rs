@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
 use base::Timestamp;
-use play::backend::Look;
+use lab_backend::backend::Look;
 
 /// The timeout for each address. It bounds the error at the end of an outage.
 const CONNECT_MAX: Duration = Duration::from_millis(500);

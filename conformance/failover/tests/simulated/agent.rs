@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use admin::{MigrationType, Operation};
 use base::{GroupId, GroupState, NodeId, NodeState, ResourceState, Timestamp};
-use play::operation::Underway;
-use play::{Session, machines};
+use lab_backend::machines;
+use lab_session::Session;
+use lab_session::operation::Underway;
 use remote::environment::{Member, RemoteOperation, Role, RoleCommand, RoleKind, Turn, Verify};
 
 use crate::status::role_name;
@@ -167,7 +168,7 @@ impl Firewalls {
 
     fn reconnect(&mut self, session: &mut Session, node: &Member) {
         if let Some(fault) = self.rules.remove(&node.name) {
-            play::faults::heal(session.world_mut(), fault);
+            lab_backend::faults::heal(session.world_mut(), fault);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Single situations, each of which the failover test once got wrong or must not get wrong.
 
 use import::PlanClient;
-use play::report::Verdict::{self, Failed, Inconclusive, Passed};
+use lab_report::report::Verdict::{self, Failed, Inconclusive, Passed};
 use remote::environment::RemoteOperation;
 
 use crate::designs::{DB, JOBS, ORDERS, WEB, design, hosts, pooled};

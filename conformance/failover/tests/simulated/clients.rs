@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use base::Timestamp;
 use file::model::{Workload, WorkloadCommands};
-use play::Workstation;
-use play::backend::Look;
-use play::shell::{Command, CommandId, End, Finished, Shell};
+use lab_backend::backend::Look;
+use lab_backend::shell::{Command, CommandId, End, Finished, Shell};
+use lab_session::Workstation;
 use surroundings::net::Station;
 
 use crate::cluster::Simulated;

@@ -8,8 +8,8 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
+use lab_backend::Backend;
 use parking_lot::Mutex;
-use play::Backend;
 use remote::environment::{Answer, Channel, Environment, Records, RemoteOperation, Request};
 
 use crate::agent::{Command, Firewalls, Locks};
@@ -213,9 +213,9 @@ impl State {
             .rev()
             .take_while(|it| world.now() < it.at + world.plan.times.boot);
         let is_booting = !machine.runs
-            && last_start
-                .into_iter()
-                .any(|it| it.what == play::log::What::World(play::log::WorldEvent::PowerOn(id)));
+            && last_start.into_iter().any(|it| {
+                it.what == lab_backend::log::What::World(lab_backend::log::WorldEvent::PowerOn(id))
+            });
         match self.unreachable.get(node).filter(|it| it.0 > self.now()) {
             Some((_, false)) => Some(LATENCY),
             Some((_, true)) => Some(KEEP_ALIVE),

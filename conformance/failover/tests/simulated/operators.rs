@@ -1,6 +1,6 @@
 //! The rights of an operator, and two operators with ledgers of their own who test one cluster.
 
-use play::report::Verdict::{Inconclusive, Passed};
+use lab_report::report::Verdict::{Inconclusive, Passed};
 use tempfile::tempdir;
 
 use crate::cases::{MOVE_DB, assert_ends, trial};

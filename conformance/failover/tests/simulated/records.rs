@@ -1,6 +1,6 @@
 //! The words of a record.
 
-use play::report::Verdict::{Failed, Inconclusive};
+use lab_report::report::Verdict::{Failed, Inconclusive};
 
 use crate::cases::{MOVE_DB, assert_ends, trial};
 use crate::designs::DB;

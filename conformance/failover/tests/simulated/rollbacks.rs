@@ -1,6 +1,6 @@
 //! Silent clients, and the rollback under its supervisor.
 
-use play::report::Verdict::{Failed, Inconclusive, Passed};
+use lab_report::report::Verdict::{Failed, Inconclusive, Passed};
 use remote::Leftovers;
 use remote::environment::RemoteOperation;
 

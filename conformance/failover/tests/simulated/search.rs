@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{Rng, Timestamp};
 use import::PlanClient;
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::cluster::LATENCY;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use play::RoleOutage;
-use play::report::WorkloadSeen;
+use lab_player::RoleOutage;
+use lab_report::report::WorkloadSeen;
 use remote::Services;
 
 use crate::search::DETECTION;

@@ -1,8 +1,8 @@
 //! The reports of a simulated node, in the JSON of the agent for Windows.
 
 use base::{GroupId, NodeId, NodeStanding, NodeState, ResourceId};
-use play::observation::Observer;
-use play::{Backend, CORE_GROUP, words};
+use lab_backend::observation::Observer;
+use lab_backend::{Backend, CORE_GROUP, words};
 use remote::environment::Records;
 use serde_json::{Value, json};
 
@@ -77,8 +77,8 @@ fn events(world: &dyn Backend, node: NodeId, after: u64) -> Vec<Value> {
     let entries = (1..)
         .zip(world.log.entries())
         .skip(after.try_into().unwrap());
-    let event = |(record, entry): (u64, &play::log::Entry)| {
-        let play::log::What::Notice(by, notice) = &entry.what else {
+    let event = |(record, entry): (u64, &lab_backend::log::Entry)| {
+        let lab_backend::log::What::Notice(by, notice) = &entry.what else {
             return None;
         };
         let id = notice.event_id().filter(|_| *by == node)?;

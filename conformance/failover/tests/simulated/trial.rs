@@ -10,7 +10,7 @@ use base::Timestamp;
 use failover::{Record, Test};
 use file::{Hooks, May, RealCluster, Transport};
 use import::{Input, Model, TestPlan};
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use remote::scenario::Connection;
 use remote::{Leftovers, Rollback, Services};
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use base::{GroupId, Period, Timestamp};
-use play::observation::Observer;
-use play::{Backend, CORE_GROUP, RoleOutage};
+use lab_backend::observation::Observer;
+use lab_backend::{Backend, CORE_GROUP};
+use lab_player::RoleOutage;
 use remote::environment::{RemoteOperation, RoleCommand, Turn};
 
 use crate::status::role_name;

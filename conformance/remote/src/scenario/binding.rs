@@ -6,8 +6,8 @@ use std::sync::Arc;
 use base::{GroupId, GroupState, NodeId, NodeSet, ResourceId};
 use file::ClusterKind;
 use file::model::{Lab, Selector};
+use lab_backend::CORE_GROUP;
 use plan::Plan;
-use play::CORE_GROUP;
 
 use super::{Connection, Owners};
 use crate::look::{Held, Look};

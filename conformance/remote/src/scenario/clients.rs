@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use play::backend::Look;
-use play::claims::Mismatch;
+use lab_backend::backend::Look;
+use lab_session::claims::Mismatch;
 
 use super::RealTarget;
 use crate::roles::RoleKind;

@@ -2,7 +2,7 @@
 
 use base::{GroupId, NodeSet, Timestamp};
 use file::model::Selector;
-use play::claims::{Mismatch, Observed, Truth};
+use lab_session::claims::{Mismatch, Observed, Truth};
 
 use super::RealTarget;
 use crate::look::{Held, Look};

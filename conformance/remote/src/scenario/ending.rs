@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
-use play::claims::Mismatch;
+use lab_session::claims::Mismatch;
 
 use super::{RealTarget, RoleState, RollbackStep};
 use crate::error::Error;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::restype::Runner;
 use base::{GroupId, NodeSet, Timestamp};
-use play::claims::Mismatch;
+use lab_session::claims::Mismatch;
 
 use super::{Job, RealTarget, RoleState};
 use crate::look::Held;

@@ -32,7 +32,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use file::RealCluster;
-use play::shell::{End, Finished};
+use lab_backend::shell::{End, Finished};
 use sessions::connect_timeout;
 
 use crate::cluster::Cluster;

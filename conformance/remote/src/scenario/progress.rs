@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
-use play::Rest;
-use play::claims::{Mismatch, Truth};
+use lab_session::Rest;
+use lab_session::claims::{Mismatch, Truth};
 
 use super::effects::Effect;
 use super::jobs::{MANUAL_MAX, Order};

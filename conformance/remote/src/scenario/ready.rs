@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
 use file::model::{Action, EXEC_TIMEOUT, Step, StepKind};
-use play::claims::Mismatch;
+use lab_session::claims::Mismatch;
 
 use super::progress::LATENCY;
 use super::{Binding, Job, RealTarget, RoleState};

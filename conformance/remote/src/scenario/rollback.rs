@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::Timestamp;
-use play::ClusterUnderTest;
-use play::claims::Mismatch;
+use lab_session::ClusterUnderTest;
+use lab_session::claims::Mismatch;
 
 use super::RealTarget;
 use super::effects::Effect;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeId, Timestamp};
-use play::claims::{ClusterView, Mismatch};
+use lab_session::claims::{ClusterView, Mismatch};
 
 use super::{RealTarget, RoleState};
 use crate::look::Look;

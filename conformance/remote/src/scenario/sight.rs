@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp};
-use play::claims::{Mismatch, Observed};
+use lab_session::claims::{Mismatch, Observed};
 
 use super::RealTarget;
 use crate::look::Look;

@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
 use file::model::{Lab, Step, StepKind};
-use play::claims::{Mismatch, Truth};
-use play::session::Mark;
-use play::{ClusterUnderTest, Rest, Stop, Workstation};
+use lab_backend::Stop;
+use lab_session::claims::{Mismatch, Truth};
+use lab_session::session::Mark;
+use lab_session::{ClusterUnderTest, Rest, Workstation};
 
 use super::clients::Clients;
 use super::jobs::Jobs;
@@ -287,7 +288,12 @@ impl ClusterUnderTest for RealTarget<'_> {
         })
     }
 
-    fn note_client(&mut self, name: &str, roles: &BTreeSet<GroupId>, look: play::backend::Look) {
+    fn note_client(
+        &mut self,
+        name: &str,
+        roles: &BTreeSet<GroupId>,
+        look: lab_backend::backend::Look,
+    ) {
         self.clients.note(name, roles, look, self.now);
     }
 

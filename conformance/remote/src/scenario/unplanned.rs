@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet, Timestamp};
 use file::model::Failback;
-use play::claims::Mismatch;
+use lab_session::claims::Mismatch;
 
 use super::effects::Effect;
 use super::{Binding, Job, RealTarget, RoleState};

@@ -5,11 +5,11 @@ use base::{
 };
 use file::ClusterKind;
 use file::model::{Claim, GuestState, ReplicaRole, ReplicaState, Selector};
+use lab_backend::observation::GroupSeen;
+use lab_session::claims::{ClusterView, Membership, Mismatch, NodeView, Observed, Truth};
+use lab_session::session::{Mark, Unfit};
 use middle::quorum::Tally;
 use plan::Plan;
-use play::claims::{ClusterView, Membership, Mismatch, NodeView, Observed, Truth};
-use play::observation::GroupSeen;
-use play::session::{Mark, Unfit};
 
 use super::{Owners, RealTarget};
 use crate::look::{Count, Held, Look};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive, Offline, Online, Terminate};
 use base::ResourceState;
-use play::statistics::median;
+use lab_report::statistics::median;
 
 use super::{OFTEN, SCRIPT, checked_on_the_owner, checks, count, form, mark, since, watch};
 use crate::case::{Case, Mark, Stop};

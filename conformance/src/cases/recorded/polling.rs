@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive};
 use base::ResourceState;
-use play::statistics::median;
+use lab_report::statistics::median;
 
 use super::{OFTEN, SCRIPT, WATCH, checked_on_the_owner, form, watch};
 use crate::case::{Case, Mark, Stop};

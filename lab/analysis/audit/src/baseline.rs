@@ -9,10 +9,9 @@ use base::restype::{ResourceKind, Runner};
 use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{Lab, Seed};
 use import::Location;
-use play::Backend;
-use play::report::Step;
-use play::serving;
-use play::workload::CachedName;
+use lab_backend::{Backend, serving};
+use lab_player::workload::CachedName;
+use lab_report::report::Step;
 use sim::{Options, Session, World};
 
 use crate::Error;
@@ -153,7 +152,7 @@ impl Baseline {
         };
         let mut session =
             sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
-        let steps = play::prepare(&mut session);
+        let steps = lab_player::prepare(&mut session);
         let troubles = troubles(&steps, session.world());
         // The first action that a session parses loads the lab file. Parse an action here, so that
         // each clone need not load the file again.

@@ -150,7 +150,7 @@ pub struct Played {
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
     /// The longest time in which two nodes ran the same thing; set only if `played` is true.
-    pub overlap: Option<play::report::Finding>,
+    pub overlap: Option<lab_report::report::Finding>,
     /// The position in [`Report::failures`] of the equivalent failure that was played; this
     /// failure's own position if `played` is true.
     #[serde(skip)]

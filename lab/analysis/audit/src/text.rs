@@ -124,7 +124,7 @@ impl Report {
             .collect();
         all.sort_by_key(|(played, it)| (played.kind, std::cmp::Reverse(it.took.duration())));
         all.dedup_by_key(|(played, _)| played.kind);
-        let line = |(played, it): (&Played, &play::report::Finding)| {
+        let line = |(played, it): (&Played, &lab_report::report::Finding)| {
             format!("when {}: {}", played.failure, it.text).into()
         };
         let lines = all.into_iter().map(line).collect();

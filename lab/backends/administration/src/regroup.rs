@@ -7,8 +7,8 @@
 use std::time::Duration;
 
 use base::{NodeState, Timestamp};
-use play::Backend;
-use play::checkers::is_active;
+use lab_backend::Backend;
+use lab_backend::checkers::is_active;
 
 /// How long a request waits for a regroup. Members that cannot reach quorum halt sooner than this,
 /// unless the cluster's time limit for quorum arbitration has been raised.

@@ -9,10 +9,11 @@ use admin::status::{
 };
 use admin::{GroupState, MachineState, NodeState, Status};
 use base::{NodeId, NodeSet, NodeStanding, ResourceState};
+use lab_backend::Backend;
+use lab_backend::observation::{NodeSeen, Observation};
+use lab_session::Session;
+use lab_session::description::machine_state;
 use middle::settings::{Settings, votes};
-use play::description::machine_state;
-use play::observation::{NodeSeen, Observation};
-use play::{Backend, Session};
 use surroundings::net::{Rule, Station};
 use top::rcm::ResourceParameters;
 
@@ -155,7 +156,7 @@ fn groups(world: &dyn Backend, seen: &Observation) -> Vec<GroupStatus> {
             .map(|node: NodeId| names.of_node(node))
             .collect()
     };
-    let group = |(id, group): (&base::GroupId, &play::observation::GroupSeen)| {
+    let group = |(id, group): (&base::GroupId, &lab_backend::observation::GroupSeen)| {
         let of_group = plan.model.of_group(*id);
         let resources = of_group.filter_map(|(resource, settings)| {
             let seen = seen.resources.get(&resource)?;
@@ -171,7 +172,7 @@ fn groups(world: &dyn Backend, seen: &Observation) -> Vec<GroupStatus> {
             state: group.state.map(|it| GroupState::from_label(it.label())),
             owner: seen.owner(*id).map(|node| names.of_node(node)),
             resources: resources.collect(),
-            is_served: play::serving::group(world, *id).is_ok(),
+            is_served: lab_backend::serving::group(world, *id).is_ok(),
             addresses: addresses_of_role(plan, *id)
                 .iter()
                 .map(ToString::to_string)
@@ -198,7 +199,7 @@ fn disks(world: &dyn Backend, seen: &Observation) -> Vec<DiskStatus> {
 }
 
 fn faults(world: &dyn Backend) -> Vec<String> {
-    let text = |(_, entry)| play::words::event(entry, &world.plan.names).text;
+    let text = |(_, entry)| lab_backend::words::event(entry, &world.plan.names).text;
     world.log.active_faults().into_iter().map(text).collect()
 }
 

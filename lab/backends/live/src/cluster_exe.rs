@@ -17,7 +17,7 @@ pub const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
 /// The links cannot be made.
 pub fn install(program: &Path, below: &Path) -> io::Result<PathBuf> {
     // Each copy of the program has links of its own.
-    let id = play::description::guid(&[&*program.to_string_lossy()]);
+    let id = lab_session::description::guid(&[&*program.to_string_lossy()]);
     let directory = below.join("commands").join(id);
     fs::create_dir_all(&directory)?;
     for name in NAMES {

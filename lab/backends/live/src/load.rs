@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use play::backend::Overload;
+use lab_backend::backend::Overload;
 
 const SAMPLE_EVERY: Duration = Duration::from_millis(50);
 /// Its format is in the Linux documentation, `accounting/psi.rst`.

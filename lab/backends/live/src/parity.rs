@@ -9,9 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{DiskId, GroupId, GroupState, NodeId, NodeSet, Notice, ResourceState};
+use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::words;
 use plan::Plan;
-use play::log::{Entry, What, WorldEvent};
-use play::words;
 use surroundings::Fault;
 use top::rcm::ResourceParameters;
 
@@ -307,8 +307,8 @@ scenario:
     fn played(seed: u64) -> (Vec<Entry>, Plan) {
         let lab = file::check("parity.lab.yaml", LAB.as_bytes()).lab.unwrap();
         let mut session = sim::open(lab, Options::new(seed)).unwrap();
-        let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
-        assert_eq!(report.verdict, play::report::Verdict::Passed);
+        let report = lab_player::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
+        assert_eq!(report.verdict, lab_report::report::Verdict::Passed);
         let world = session.world();
         (world.log.entries().to_vec(), world.plan.clone())
     }

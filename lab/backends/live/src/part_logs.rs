@@ -12,8 +12,8 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-use play::ProgramFailure;
-use play::millis::Millis;
+use lab_backend::ProgramFailure;
+use lab_backend::millis::Millis;
 
 /// The size above which a log is rotated.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use base::{GroupId, NodeId, QuorumModel, Timestamp};
+use lab_backend::{Backend, machines, requests};
 use plan::{Plan, PlanError};
-use play::{Backend, machines, requests};
 use top::api::AdminCommand;
 
 use crate::shape::Shape;

@@ -19,14 +19,14 @@ pub mod trace;
 pub mod world;
 
 use file::model::Lab;
+use lab_report::report::RunReport;
 use plan::{Plan, PlanError};
-use play::report::RunReport;
 
 pub use service::Service;
 pub use world::{Options, World};
 
 /// A lab in the simulator.
-pub type Session = play::Session<World>;
+pub type Session = lab_session::Session<World>;
 
 /// Builds the world of a lab; its machines start at once.
 ///
@@ -43,5 +43,5 @@ pub fn open(lab: Lab, options: Options) -> Result<Session, PlanError> {
 /// The lab file is valid, but describes something that this version cannot build.
 pub fn play(lab: &Lab, options: Options) -> Result<RunReport, PlanError> {
     let mut session = open(lab.clone(), options)?;
-    Ok(play::play_in(&mut session, options.seed, &mut |_| {}))
+    Ok(lab_player::play_in(&mut session, options.seed, &mut |_| {}))
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use play::report::{RunReport, Step, StepType, Verdict};
+use lab_report::report::{RunReport, Step, StepType, Verdict};
 
 /// How long the simulator may compute. The plan of a very large cluster would take hours.
 const COMPUTING_MAX: Duration = Duration::from_secs(20);
@@ -46,7 +46,7 @@ fn simulate(plan: &str) -> Result<RunReport, String> {
     let lab = lab.ok_or("it is not a valid lab")?;
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
     let (began, mut is_in_time) = (Instant::now(), true);
-    let report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |_| {
+    let report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |_| {
         is_in_time = began.elapsed() < COMPUTING_MAX;
         is_in_time
     });

@@ -7,10 +7,10 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use file::Position;
 use file::model::Lab;
+use lab_player::{Asking, Attempt, Pupil};
+use lab_report::report::Answered;
 use page::course;
 use page::task::{self, Outcome};
-use play::report::Answered;
-use play::{Asking, Attempt, Pupil};
 use serde::Serialize;
 use sim::Options;
 
@@ -103,7 +103,8 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
             student.grade_ticket();
         } else {
             let mut session = sim::open(student.lab.clone(), Options::new(student.seed))?;
-            let _verdict_of_the_lab = play::play_lesson(&mut session, student.seed, &mut student);
+            let _verdict_of_the_lab =
+                lab_player::play_lesson(&mut session, student.seed, &mut student);
         }
         student.unused().for_each(|it| left_out(&it));
         output::error_text(&student.score());

@@ -5,8 +5,8 @@ mod for_suite;
 
 use anyhow::bail;
 use file::model::Lab;
+use lab_report::report::RunReport;
 use page::Recording;
-use play::report::RunReport;
 
 use super::lacks;
 use crate::backend::{Backend, LiveRun};

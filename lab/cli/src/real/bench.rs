@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use base::{QuorumModel, Timestamp};
 use clap::{Args, Subcommand};
+use lab_backend::{Backend, requests};
 use plan::Plan;
-use play::{Backend, requests};
 use serde_json::json;
 use sim::shape::Shape;
 use sim::{Options, World};
@@ -180,7 +180,7 @@ fn once(situation: &Situation, seed: u64) -> anyhow::Result<f64> {
                     requests::ask(
                         &mut world,
                         node,
-                        play::AdminCommand::MoveGroup { group, to: None },
+                        lab_backend::AdminCommand::MoveGroup { group, to: None },
                     );
                 }
                 let next = world.now() + Duration::from_secs(pause);

@@ -236,7 +236,7 @@ impl Client {
         let own = env::var("COMPUTERNAME").unwrap_or_default();
         let mut written = String::new();
         for (node, text) in &logs {
-            let (name, bytes) = play::cluster_log::windows_file(node, text);
+            let (name, bytes) = lab_report::cluster_log::windows_file(node, text);
             let copy = self
                 .line
                 .value(Switch::Copy)

@@ -7,7 +7,7 @@ use admin::Response;
 use anyhow::Context;
 use file::model::Lab;
 use lab::{LabFolder, Live, NotStarted, Startup};
-use play::Session;
+use lab_session::Session;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::local;

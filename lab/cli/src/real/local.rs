@@ -5,11 +5,11 @@ use std::time::Duration;
 use anyhow::Context;
 use conformance::{BackendSubject, Factory, Refusal, Subject};
 use file::model::Lab;
+use lab_session::Session;
 
 use lab::kept::Settings;
 use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
 use plan::Plan;
-use play::Session;
 
 use crate::backend::{self, Expose};
 

@@ -34,9 +34,9 @@ mod trial;
 use anyhow::Context;
 use clap::Subcommand;
 use file::model::Lab;
+use lab_report::report::RunReport;
+use lab_session::Session;
 use page::Recording;
-use play::Session;
-use play::report::RunReport;
 
 use crate::backend::{Backend, LiveRun};
 use crate::exit::Exit;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use file::model::Lab;
 use lab::parity::{Difference, Piece, differences, outline};
-use play::Session;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
+use lab_session::Session;
 use serde_json::{Value, json};
 use sim::Options;
 
@@ -126,7 +126,7 @@ fn lacking(backend: lab::Backend) -> Option<String> {
 
 /// Plays a session; returns its report and the outline of its main events.
 fn played(session: &mut Session, seed: u64) -> (RunReport, Vec<Piece>) {
-    let report = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
+    let report = lab_player::play_watched(session, seed, &mut |_| {}, &mut |_| true);
     let world = session.world();
     let pieces = outline(world.log.entries(), &world.plan);
     (report, pieces)

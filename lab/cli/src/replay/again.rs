@@ -6,10 +6,10 @@ use std::time::Duration;
 use anyhow::{Error, bail, ensure};
 use base::Timestamp;
 use file::model::{Lab, Step, StepKind};
+use lab_player::{Act, Acts};
+use lab_report::report::{RunReport, Verdict};
+use lab_report::state_dump::StateDump;
 use page::run_request::RequestedAct;
-use play::report::{RunReport, Verdict};
-use play::state_dump::StateDump;
-use play::{Act, Acts};
 use sim::swarm::{self, ActKind, Failure, SwarmPlan, run_watched};
 use sim::{Options, World};
 
@@ -44,7 +44,7 @@ impl Run {
         match self {
             Self::Scenario(lab, seed, acts) => {
                 let mut session = sim::open((**lab).clone(), Options::new(*seed))?;
-                let report = play::play_with(&mut session, *seed, acts, &mut |backend| {
+                let report = lab_player::play_with(&mut session, *seed, acts, &mut |backend| {
                     (backend as &dyn Any).downcast_ref().is_some_and(&mut watch)
                 });
                 watch(session.world());

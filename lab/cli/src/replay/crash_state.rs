@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Error};
 use file::model::{CrashStates, DrillStep, Lab};
 use file::rounds::{Rounds, recovery_time};
-use play::report::crash::CrashState;
+use lab_report::report::crash::CrashState;
 
 /// Returns the lab with a scenario that tests only the saved state.
 pub(super) fn lab_for(lab: &Lab, folder: &Path) -> anyhow::Result<Lab> {

@@ -5,7 +5,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use base::Timestamp;
-use play::{Backend, words};
+use lab_backend::{Backend, words};
 use sim::World;
 
 use super::again::{End, Run};
@@ -99,7 +99,7 @@ fn lines(world: &World, from: usize) -> Vec<String> {
     told.map(line).collect()
 }
 
-fn rule_text(broken: &play::checkers::Violation) -> String {
+fn rule_text(broken: &lab_backend::checkers::Violation) -> String {
     let at = millis(broken.at);
     format!(
         "invariant {} is violated at {at}: {}",

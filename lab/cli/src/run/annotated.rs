@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use play::report::{RunReport, Step, Verdict};
+use lab_report::report::{RunReport, Step, Verdict};
 
 use super::case::cases;
 use crate::github::{self, Finding, Level};

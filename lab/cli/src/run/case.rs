@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use play::report::{RunReport, Step, Verdict, WorkloadSeen};
+use lab_report::report::{RunReport, Step, Verdict, WorkloadSeen};
 
 /// A test case.
 #[derive(Debug)]

@@ -6,10 +6,10 @@ use std::path::Path;
 
 use anyhow::Context;
 use file::model::{Keep, Lab, ReportFormat};
-use play::cluster_log::windows_file;
-use play::crash::Images;
-use play::report::crash::CrashState;
-use play::report::{RunLog, RunReport, Verdict};
+use lab_backend::crash::Images;
+use lab_report::cluster_log::windows_file;
+use lab_report::report::crash::CrashState;
+use lab_report::report::{RunLog, RunReport, Verdict};
 use serde::Serialize;
 
 use super::{json, junit, libtest, tap};

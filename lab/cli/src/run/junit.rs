@@ -1,6 +1,6 @@
 //! Formats a run as JUnit XML.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::case::{Case, cases};

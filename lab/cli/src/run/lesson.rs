@@ -8,9 +8,9 @@ use std::io::{self, BufRead, IsTerminal};
 
 use file::Position;
 use file::model::{About, Lab, Step as LabStep, StepKind};
+use lab_player::{Asking, Attempt, Pupil};
+use lab_report::report::{Answered, RunReport, Step};
 use page::task::{self, Outcome};
-use play::report::{Answered, RunReport, Step};
-use play::{Asking, Attempt, Pupil};
 
 use crate::output;
 

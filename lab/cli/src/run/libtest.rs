@@ -1,6 +1,6 @@
 //! Formats a run as the JSON lines that Rust's test programs print with `--format json`.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use serde_json::{Value, json};
 
 use super::case::{Case, cases};

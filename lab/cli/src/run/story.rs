@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use play::report::{RunReport, Verdict};
-use play::story::Topic;
-use play::summary::{Line, Row, shorten};
+use lab_report::report::{RunReport, Verdict};
+use lab_report::story::Topic;
+use lab_report::summary::{Line, Row, shorten};
 
 /// Returns the short report.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {

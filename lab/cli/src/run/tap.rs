@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use serde_json::json;
 
 use super::case::{Case, cases};

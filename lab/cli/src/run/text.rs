@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
-use play::millis::Millis;
-use play::report::{Failover, RunReport, Step, StepType, Verdict, WorkloadSeen};
-use play::story::Topic;
-use play::words::Event;
+use lab_backend::millis::Millis;
+use lab_backend::words::Event;
+use lab_report::report::{Failover, RunReport, Step, StepType, Verdict, WorkloadSeen};
+use lab_report::story::Topic;
 
 /// How many program failures are shown: the first one and the most recent ones.
 const CAUSES_MAX: usize = 4;

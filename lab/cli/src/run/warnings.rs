@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use file::model::EmulationGap;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 use crate::output;
 

@@ -123,7 +123,7 @@ impl Cluster {
     fn write_logs(&self, folder: &Path, logs: &BTreeMap<String, String>) -> anyhow::Result<Exit> {
         let logs = logs
             .iter()
-            .map(|(node, it)| play::cluster_log::windows_file(node, it));
+            .map(|(node, it)| lab_report::cluster_log::windows_file(node, it));
         let logs = Vec::from_iter(logs);
         let paths = Vec::from_iter(
             logs.iter()

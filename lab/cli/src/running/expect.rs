@@ -3,7 +3,7 @@
 use admin::{ExpectationResult, Outcome, Request, Response};
 use anyhow::bail;
 use clap::Args;
-use play::report::{VERSION, Verdict};
+use lab_report::report::{VERSION, Verdict};
 use serde_json::json;
 
 use crate::exit::Exit;

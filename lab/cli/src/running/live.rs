@@ -4,8 +4,8 @@
 use admin::{Refusal, Request, Response, Status};
 use administration::access::{Folder, client};
 use anyhow::{Context, bail};
+use lab_session::Session;
 use page::live::Reel;
-use play::Session;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

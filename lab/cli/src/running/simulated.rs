@@ -8,8 +8,8 @@ use administration::access::{self, Folder, Uid};
 use administration::{Call, Server};
 use anyhow::{Context, Error, ensure};
 use file::model::Lab;
-use play::Session;
-use play::report::Verdict;
+use lab_report::report::Verdict;
+use lab_session::Session;
 
 use super::live::Recorder;
 use super::up::{Up, report};
@@ -86,7 +86,7 @@ fn check_start(up: &Up, session: &mut Session) -> anyhow::Result<()> {
     }
     for step in up
         .as_listed
-        .then(|| play::prepare(session))
+        .then(|| lab_player::prepare(session))
         .into_iter()
         .flatten()
     {

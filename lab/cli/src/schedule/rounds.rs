@@ -142,7 +142,7 @@ fn disrupts(step: &Step) -> bool {
             DrillStep::Burst { .. }
             | DrillStep::Begin(DrillPart::Round(_) | DrillPart::CrashStates, _),
         ) => true,
-        StepKind::Do(action, _) => play::session::is_disruptive(action),
+        StepKind::Do(action, _) => lab_session::session::is_disruptive(action),
         other => other.inner().iter().any(disrupts),
     }
 }

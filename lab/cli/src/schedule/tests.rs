@@ -2,7 +2,7 @@
 
 use file::model::Round;
 use file::rounds::Rounds;
-use play::report::{RunReport, StepType, Verdict};
+use lab_report::report::{RunReport, StepType, Verdict};
 
 use super::*;
 
@@ -40,7 +40,7 @@ fn lab(scenario: &str) -> Lab {
 
 fn play(lab: Lab, seed: u64) -> RunReport {
     let mut session = sim::open(lab, sim::Options::new(seed)).unwrap();
-    play::play_in(&mut session, seed, &mut |_| {})
+    lab_player::play_in(&mut session, seed, &mut |_| {})
 }
 
 fn faults(report: &RunReport) -> Vec<(f64, &str)> {

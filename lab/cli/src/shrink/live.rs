@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use file::model::Lab;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::swarm::{Reduced, Trial, reduce};
 
 use crate::backend::Backend;

@@ -12,8 +12,8 @@ mod topics;
 use base::code;
 use clap::Args;
 use conformance::{Fact, REFERENCE, Reference};
+use lab_backend::words::{PropertyText, properties};
 use logs::{Code, CodeKind, Event, Provider};
-use play::words::{PropertyText, properties};
 use serde::Serialize;
 use why::Status;
 
@@ -338,7 +338,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
     found
         .related
         .retain(|it| !found.cases.contains(it) && !it.starts_with("events/"));
-    let emulated = play::words::event_level(id);
+    let emulated = lab_backend::words::event_level(id);
     // Section 9 lists all events of the cluster; section 16 covers SQL Server and Hyper-V.
     if emulated.is_none() || entry.is_none_or(|it| it.provider == Provider::Cluster) {
         found.cite_if_unsourced(if emulated.is_some() { "9" } else { "16" });

@@ -11,7 +11,7 @@ use anyhow::{Context, Error, bail};
 use failover::{Preview, Record, RecordedStep, Test, Times};
 use file::model::Lab;
 use file::{ClusterKind, May, RealCluster};
-use play::report::{Step, StepType};
+use lab_report::report::{Step, StepType};
 use remote::scenario::Connection;
 use sessions::Secrets;
 

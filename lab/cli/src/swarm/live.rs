@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use file::model::Lab;
-use play::millis::Millis;
-use play::report::{FailureKind, RunReport, Verdict};
+use lab_backend::millis::Millis;
+use lab_report::report::{FailureKind, RunReport, Verdict};
 use sim::swarm::{Failure, Outcome};
 
 use super::Attack;

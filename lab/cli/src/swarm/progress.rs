@@ -7,7 +7,7 @@ use std::iter::Peekable;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::swarm::Outcome;
 
 use super::live::Evidence;

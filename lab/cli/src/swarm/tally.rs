@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use play::millis::Millis;
+use lab_backend::millis::Millis;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sim::swarm::{Exemptions, Failure, Outcome, Reached};

@@ -2,8 +2,8 @@
 
 use std::cell::Cell;
 
+use lab_report::report::Verdict;
 use page::RunRequest;
-use play::report::Verdict;
 
 fn run_request(scenario: &str) -> RunRequest {
     let lab = format!(

@@ -1,8 +1,8 @@
 //! The shipped tickets, and the histories that hand-ins store.
 
+use lab_report::report::Verdict;
 use page::manager::grade;
 use page::shipped::{TICKETS, labs};
-use play::report::Verdict;
 
 #[test]
 fn each_ticket_fails_as_it_is_and_passes_with_its_repair_whichever_node_is_broken() {
@@ -22,7 +22,7 @@ fn each_ticket_fails_as_it_is_and_passes_with_its_repair_whichever_node_is_broke
         let varied = lab.clone().varied(seed.into()).unwrap();
         assert!(seed != 2 || varied.text != lab.text);
         let mut session = sim::open(varied, sim::Options::new(seed.into())).unwrap();
-        let report = play::play_in(&mut session, seed.into(), &mut |_| {});
+        let report = lab_player::play_in(&mut session, seed.into(), &mut |_| {});
         assert_eq!(
             report.verdict,
             Verdict::Passed,

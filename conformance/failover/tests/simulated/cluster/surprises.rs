@@ -3,7 +3,8 @@
 use std::sync::atomic::Ordering;
 
 use admin::Operation;
-use play::{Session, machines, serving};
+use lab_backend::{machines, serving};
+use lab_session::Session;
 
 use super::State;
 use crate::agent::{inject, plain_move};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::restype::ResourceKind;
 use base::{GroupId, NodeId, Timestamp};
-use play::claims::Mismatch;
+use lab_session::claims::Mismatch;
 
 use super::RealTarget;
 use crate::look::{Held, Logged};

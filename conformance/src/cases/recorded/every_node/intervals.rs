@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::EntryName::{self, IsAlive, LooksAlive, Online};
 use base::ResourceState;
-use play::statistics::median;
+use lab_report::statistics::median;
 
 use super::{Script, break_all, form, seconds};
 use crate::case::{Case, Mark, Stop};

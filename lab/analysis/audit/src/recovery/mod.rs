@@ -10,7 +10,7 @@ use admin::Snapshot;
 use admin::snapshot::ResourceInfo;
 use base::{GroupId, ResourceId, ResourceState};
 use file::model::ReplicaState;
-use play::{Backend, serving};
+use lab_backend::{Backend, serving};
 use sim::Session;
 
 use crate::Error;

@@ -6,7 +6,8 @@ mod steps;
 use std::time::Duration;
 
 use base::{Notice, ResourceState, WallTime};
-use play::{Backend, cluster_log};
+use lab_backend::Backend;
+use lab_report::cluster_log;
 
 use crate::Error;
 use crate::baseline::Baseline;

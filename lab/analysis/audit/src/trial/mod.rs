@@ -9,9 +9,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, Timestamp};
-use play::report::Finding as Overlap;
-use play::summary::longest_wait;
-use play::{Backend, Rest, Stop};
+use lab_backend::{Backend, Stop};
+use lab_report::report::Finding as Overlap;
+use lab_report::summary::longest_wait;
+use lab_session::Rest;
 use sim::Session;
 use top::api::AdminReply;
 
@@ -343,7 +344,7 @@ impl<'a> Trial<'a> {
                     );
                     downtime.total += now.since(since);
                     downtime.assumed +=
-                        play::assumed_part(&world.log, &world.plan, *id, since..now);
+                        lab_report::assumed_part(&world.log, &world.plan, *id, since..now);
                     let stale = role.names.iter().filter_map(|it| it.stale_for(world));
                     downtime.cached = stale.max().unwrap_or_default();
                     self.down.remove(id);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use admin::Snapshot;
 use audit::{Options, Played};
 use base::Rng;
-use play::Backend;
+use lab_backend::Backend;
 
 use super::{audit_with, lab, read, run, seeds, verdict_of};
 
@@ -191,7 +191,7 @@ impl Generator {
 /// What the members of a generated cluster report after its history, if it still has quorum.
 fn snapshot(seed: u64) -> Option<Snapshot> {
     let mut session = sim::open(lab(&Generator::lab(seed)), sim::Options::new(seed)).unwrap();
-    play::prepare(&mut session);
+    lab_player::prepare(&mut session);
     let inquiry = session.inquire().ok()?;
     let until = session.world().now() + Duration::from_secs(2);
     session.run_to(until);
@@ -211,7 +211,7 @@ fn the_lab_of_a_snapshot_has_that_snapshot() {
             .setup_file()
             .unwrap_or_else(|why| panic!("seed {seed}: {why}"));
         let mut session = sim::open(lab(&text), sim::Options::new(1)).unwrap();
-        play::prepare(&mut session);
+        lab_player::prepare(&mut session);
         let inquiry = session.inquire().unwrap();
         let until = session.world().now() + Duration::from_secs(2);
         session.run_to(until);

@@ -206,7 +206,7 @@ fn a_state_that_the_lab_does_not_come_to_makes_lab_and_audit_inconclusive() {
     );
     assert_eq!(
         run(&lab_file(&text, Some("oak"))).verdict,
-        play::report::Verdict::Inconclusive
+        lab_report::report::Verdict::Inconclusive
     );
 }
 
@@ -222,7 +222,7 @@ fn what_cannot_be_checked_never_passes() {
     );
     assert_eq!(
         run(&lab_file(&text, Some("oak"))).verdict,
-        play::report::Verdict::Inconclusive
+        lab_report::report::Verdict::Inconclusive
     );
 }
 

@@ -17,7 +17,7 @@ mod windows;
 
 use audit::{Audit, Options, Played, Report, Subject};
 use import::{Input, Listed};
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 /// `LOOKSALIVE_CLUSTERS` sets how many cases a seeded property tries. A sample is a sixth of
 /// the `full` search.

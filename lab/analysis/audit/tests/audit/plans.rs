@@ -6,7 +6,7 @@
 use std::fs;
 
 use import::{Model, TestPlan};
-use play::report::{StepType, Verdict};
+use lab_report::report::{StepType, Verdict};
 use serde_json::json;
 
 use super::designs::sound;

@@ -29,7 +29,10 @@ fn a_drain_needs_the_memory_in_use_and_a_failover_that_of_the_start() {
         finding.change.as_ref().unwrap().contains("add 16 GiB"),
         "{report}"
     );
-    assert_eq!(run(&finding.lab).verdict, play::report::Verdict::Failed);
+    assert_eq!(
+        run(&finding.lab).verdict,
+        lab_report::report::Verdict::Failed
+    );
 }
 
 #[test]

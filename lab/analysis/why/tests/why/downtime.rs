@@ -2,7 +2,7 @@
 //! simulator served no client of a role.
 
 use base::ResourceState;
-use play::{Backend, serving};
+use lab_backend::{Backend, serving};
 use why::Report;
 
 use super::labs::{lab, logs_of_session, open, report, seeds};
@@ -64,7 +64,7 @@ impl Truth {
 /// Plays a lab; returns its logs, the downtime of each role, and when the lab ended.
 fn play(text: &str, seed: u64) -> (Vec<(String, String)>, [Truth; 2], i64) {
     let (mut session, mut truths) = (open(text, seed), <[Truth; 2]>::default());
-    let _report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |world| {
+    let _report = lab_player::play_watched(&mut session, seed, &mut |_| {}, &mut |world| {
         truths
             .iter_mut()
             .zip(ROLES)

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use base::Rng;
-use play::cluster_log::windows_file;
+use lab_report::cluster_log::windows_file;
 use why::{Cause as C, Certainty, Class, Report};
 
 use super::report_of_files;
@@ -107,7 +107,7 @@ scenario:
 /// Returns the name and the text of each node's cluster log.
 pub(super) fn logs_of(lab: &str, seed: u64) -> Vec<(String, String)> {
     let mut session = open(lab, seed);
-    play::prepare(&mut session);
+    lab_player::prepare(&mut session);
     logs_of_session(&session)
 }
 
@@ -120,9 +120,9 @@ pub(super) fn open(lab: &str, seed: u64) -> sim::Session {
 }
 
 pub(super) fn logs_of_session(session: &sim::Session) -> Vec<(String, String)> {
-    let world: &dyn play::Backend = session.world();
+    let world: &dyn lab_backend::Backend = session.world();
     let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());
-    play::cluster_log::files_of_all(plan, entries, start)
+    lab_report::cluster_log::files_of_all(plan, entries, start)
 }
 
 /// Returns the name and the bytes of each node's cluster log, as Get-ClusterLog saves it.

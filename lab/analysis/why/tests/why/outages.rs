@@ -227,9 +227,10 @@ fn a_slow_start_after_a_drain_counts_to_its_end_although_another_role_is_back() 
 fn the_logs_of_a_runs_report_show_that_a_role_is_back() {
     let steps = "{ run: 2m }, { fault: { node: n1, do: power-off }, run: 2m }";
     let mut session = labs::open(&format!("{LAB}scenario: [{steps}]"), 1);
-    play::prepare(&mut session);
-    let world: &dyn play::Backend = session.world();
-    let logs = play::cluster_log::of_all(&world.plan, world.log.entries(), world.wall_start());
+    lab_player::prepare(&mut session);
+    let world: &dyn lab_backend::Backend = session.world();
+    let logs =
+        lab_report::cluster_log::of_all(&world.plan, world.log.entries(), world.wall_start());
     let file = |(node, log): (String, String)| (format!("cluster-{node}.log"), log.into_bytes());
     let report = report_of_files(&Vec::from_iter(logs.into_iter().map(file)));
     let outage = report.incidents[0]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use base::Rng;
-use play::{Backend, serving};
+use lab_backend::{Backend, serving};
 use why::DownKind;
 
 use super::labs::{lab, logs_of_session, open, report, seeds};
@@ -45,7 +45,7 @@ fn what_is_called_down_is_down_in_the_simulator() {
         let more = [(); 2].map(|()| format!("  - {}\n  - run: 8m\n", rng.pick(&MORE).unwrap()));
         let text = lab(seed).0 + &more.concat();
         let mut session = open(&text, seed);
-        play::prepare(&mut session);
+        lab_player::prepare(&mut session);
         let (truth, logs) = (truth(&session), logs_of_session(&session));
         // Logs cannot show that all nodes have lost their power.
         if session.world().live().is_empty() {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use play::cluster_log::windows_file;
+use lab_report::cluster_log::windows_file;
 use why::{DownKind, Report, Trial};
 
 use super::labs::{files_of, logs_of_session};
@@ -26,7 +26,7 @@ fn explain(checked: file::Checked) -> Report {
     let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
     let mut before = session.clone();
     before.run_until(Duration::from_secs(60), |_| false);
-    play::prepare(&mut session);
+    lab_player::prepare(&mut session);
     let logs = logs_of_session(&session).into_iter();
     let mut files = Vec::from_iter(logs.map(|(node, log)| windows_file(&node, &log)));
     let listing = listing(session).or_else(|| listing(before)).unwrap();

@@ -1,6 +1,6 @@
 //! What counts as down, and as back, in logs that show only a part.
 
-use play::cluster_log::windows_file;
+use lab_report::cluster_log::windows_file;
 use why::{Cause, Certainty, DownKind, Report};
 
 use super::labs::files_of;

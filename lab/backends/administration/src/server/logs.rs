@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use admin::{Event, EventLevel, LoggedEvent, Response};
 use base::{HaltReason, NodeId, Timestamp, WallTime};
-use play::log::{What, WorldEvent};
-use play::{Backend, cluster_log, words};
+use lab_backend::log::{What, WorldEvent};
+use lab_backend::{Backend, words};
+use lab_report::cluster_log;
 use top::eventlog::level;
 
 const SERVICES: &str = "Service Control Manager";
@@ -179,7 +180,8 @@ impl Follower {
         let new = entries.get(self.sent..).unwrap_or_default();
         self.sent = entries.len();
         let is_connected = new.iter().filter(|it| !it.is_routine()).all(|entry| {
-            let play::words::Event { at, node, id, text } = words::event(entry, &world.plan.names);
+            let lab_backend::words::Event { at, node, id, text } =
+                words::event(entry, &world.plan.names);
             let event = Event {
                 at: at.0,
                 node,

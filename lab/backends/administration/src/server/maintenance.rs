@@ -4,7 +4,7 @@
 //! Source: Microsoft's page on Enable-StorageMaintenanceMode.
 
 use admin::VirtualDiskState;
-use play::Backend;
+use lab_backend::Backend;
 
 /// Turns maintenance mode on or off for these drives of the pool `name`. After an error, no drive
 /// has changed.

@@ -12,8 +12,9 @@ use std::time::Duration;
 
 use admin::{Operation, Request, Response};
 use base::Timestamp;
-use play::recovery::{self, Recovery};
-use play::{Downtime, Expecting, OpenTicket, Session};
+use lab_player::{Downtime, Expecting, OpenTicket};
+use lab_session::Session;
+use lab_session::recovery::{self, Recovery};
 use tracing::Span;
 
 use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};

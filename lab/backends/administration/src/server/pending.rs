@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use admin::{Kind, ObjectEntry, Operation, Refusal, Response};
 use base::Timestamp;
-use play::operation::{Outcome, Underway};
-use play::session::{self, Unfit};
-use play::{Session, description, requests};
+use lab_backend::requests;
+use lab_session::operation::{Outcome, Underway};
+use lab_session::session::{self, Unfit};
+use lab_session::{Session, description};
 use top::api::{AdminReply, Entry, Object};
 
 use super::respond;
@@ -220,7 +221,7 @@ mod tests {
 
     use sim::Options;
 
-    use play::Backend;
+    use lab_backend::Backend;
 
     use super::*;
 

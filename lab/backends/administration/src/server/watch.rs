@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use admin::{Refusal, Response, Snapshot};
 use base::Timestamp;
-use play::session::Inquiry;
-use play::{Backend, Session};
+use lab_backend::Backend;
+use lab_session::Session;
+use lab_session::session::Inquiry;
 
 use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};

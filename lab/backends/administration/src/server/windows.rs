@@ -1,7 +1,7 @@
 //! Requests to Active Directory and Hyper-V, which the cluster has no part in.
 
 use admin::Response;
-use play::Session;
+use lab_session::Session;
 
 /// Enables or disables a computer's account if `enable` is given, and returns its state.
 pub(super) fn account(

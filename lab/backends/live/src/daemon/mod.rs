@@ -14,7 +14,8 @@ use admin::{Request, Response, Status};
 use administration::Server;
 use base::Timestamp;
 use file::model::Lab;
-use play::{Backend, Session};
+use lab_backend::Backend;
+use lab_session::Session;
 
 use crate::Live;
 use crate::capacity::Capacity;
@@ -191,7 +192,7 @@ impl Daemon {
         if !startup.plays_scenario {
             return Ok(());
         }
-        let steps = play::prepare(&mut self.session).into_iter();
+        let steps = lab_player::prepare(&mut self.session).into_iter();
         let failed = steps.filter(|it| it.verdict.is_problem());
         match Vec::from_iter(
             failed.map(|it| format!("{}: {}", it.text, it.detail.unwrap_or_default())),

@@ -7,8 +7,9 @@ use std::time::Duration;
 use base::{GroupId, GroupState, NodeId, NodeState, ResourceId, ResourceState, Timestamp};
 use bottom::txlog::FileName;
 use file::model::{ColdStart, Priority};
-use play::observation::Observation;
-use play::{Backend, Session};
+use lab_backend::Backend;
+use lab_backend::observation::Observation;
+use lab_session::Session;
 use top::rcm::model::{self, GroupSettings, ResourceSettings};
 use top::restype::Runner;
 
@@ -203,7 +204,7 @@ fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec
     };
     let has_members = !session.lab().cluster.members.is_empty();
     groups
-        .chain(has_members.then_some(play::CORE_GROUP))
+        .chain(has_members.then_some(lab_backend::CORE_GROUP))
         .filter(is_late)
         .collect()
 }
@@ -243,7 +244,7 @@ fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
 /// Describes a resource that is not online; `None` for one that is.
 fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
     let state = seen.resources.get(&id)?.state()?;
-    let status = play::words::status_messages(lab.log.entries(), &lab.plan, id);
+    let status = lab_backend::words::status_messages(lab.log.entries(), &lab.plan, id);
     let status: String = status.iter().map(|it| format!("; {it}")).collect();
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }

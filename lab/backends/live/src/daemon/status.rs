@@ -1,7 +1,7 @@
 //! Adds what only a lab of real processes has to its [`Status`].
 
 use admin::Status;
-use play::Session;
+use lab_session::Session;
 
 use crate::Live;
 

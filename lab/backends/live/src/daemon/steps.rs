@@ -5,8 +5,8 @@ use std::any::Any;
 
 use admin::{Request, Response};
 use base::Timestamp;
-use play::Session;
-use play::session::SessionHooks;
+use lab_session::Session;
+use lab_session::session::SessionHooks;
 
 use crate::Live;
 

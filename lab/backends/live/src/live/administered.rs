@@ -7,9 +7,9 @@ use std::time::Duration;
 use base::{NodeId, RequestId, Timestamp};
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
+use lab_backend::{Backend, machines};
 use middle::database::Hive;
 use middle::settings::NodeSettings;
-use play::{Backend, machines};
 use surroundings::damage::damaged;
 use top::api::{AdminCommand, AdminReply};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 use std::time::SystemTime;
 
 use base::{DiskId, NodeId, ResourceId, Timestamp};
-use play::{Applications, ProgramFailure};
+use lab_backend::{Applications, ProgramFailure};
 use rhs::outside::Failure;
 
 use super::Live;
@@ -105,11 +105,11 @@ impl Applications for Live {
         failed.map(|it| it.0.to_owned()).collect()
     }
 
-    fn lost_files(&self) -> &[play::LostFile] {
+    fn lost_files(&self) -> &[lab_backend::LostFile] {
         &self.own_disks.lost
     }
 
-    fn own_files(&self) -> Result<play::OwnFiles, String> {
+    fn own_files(&self) -> Result<lab_backend::OwnFiles, String> {
         self.find_own_files()
     }
 

@@ -12,8 +12,8 @@ use administration::WAIT_MAX;
 use administration::regroup::{REGROUP_MAX, should_wait_for_regroup};
 use base::code::{CALL_FAILED, NO_QUORUM, NODE_DOWN};
 use base::{NodeId, NodeSet, RequestId};
-use play::Backend;
-use play::checkers::is_active;
+use lab_backend::Backend;
+use lab_backend::checkers::is_active;
 use runtime::control::{self, Answer, Request};
 use top::api::{AdminCommand, AdminReply};
 

@@ -4,10 +4,10 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use base::Rng;
+use lab_backend::LabState;
+use lab_backend::backend::BackendInfo;
+use lab_backend::log::Log;
 use plan::Plan;
-use play::LabState;
-use play::backend::BackendInfo;
-use play::log::Log;
 use runtime::Clock;
 use surroundings::net::Networks;
 use surroundings::tap::Tap;

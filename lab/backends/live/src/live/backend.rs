@@ -7,12 +7,12 @@ use std::ops::Deref;
 use std::os::unix::fs::FileExt;
 
 use base::{DiskId, NodeId, RequestId, ResourceId, Timestamp};
-use play::backend::{Client, FaultCommand, Look, MachineCommand};
-use play::checkers::Change;
-use play::crash::CrashDisks;
-use play::log::WorldEvent;
-use play::shell::Shell;
-use play::{Backend, LabState, MachineSeen, Stop, Unable, words};
+use lab_backend::backend::{Client, FaultCommand, Look, MachineCommand};
+use lab_backend::checkers::Change;
+use lab_backend::crash::CrashDisks;
+use lab_backend::log::WorldEvent;
+use lab_backend::shell::Shell;
+use lab_backend::{Backend, LabState, MachineSeen, Stop, Unable, words};
 use rhs::registry::Registry;
 use surroundings::names::Clocks;
 use surroundings::net::Station;
@@ -150,7 +150,7 @@ impl Backend for Live {
         let nodes = self.state.plan.servers();
         let processes = nodes.iter().filter_map(|node| self.process_of(node));
         let most = processes
-            .filter_map(|pid| play::memory::most_of(Some(pid)))
+            .filter_map(|pid| lab_backend::memory::most_of(Some(pid)))
             .max();
         most.ok_or_else(|| self.unable("tell how much memory the process of a node has used"))
     }
@@ -199,11 +199,11 @@ impl Backend for Live {
         self.own_disks.shutting_down.insert(station);
     }
 
-    fn overload(&self) -> Option<play::backend::Overload> {
+    fn overload(&self) -> Option<lab_backend::backend::Overload> {
         self.load.overload()
     }
 
-    fn applications(&self) -> Option<&dyn play::Applications> {
+    fn applications(&self) -> Option<&dyn lab_backend::Applications> {
         Some(self)
     }
 }

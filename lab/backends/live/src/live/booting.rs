@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use file::model::Boot;
-use play::Backend;
+use lab_backend::Backend;
 use rhs::family;
 
 use super::Live;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use play::Backend;
-use play::checkers::{Change, Checkers};
+use lab_backend::Backend;
+use lab_backend::checkers::{Change, Checkers};
 use rhs::family;
 use rustix::process::Pid;
 

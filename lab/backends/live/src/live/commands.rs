@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use administration::{Server, access};
 use base::{LAB_DIRECTORY, Timestamp};
+use lab_backend::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
 use plan::command_line::{is_relative_path, programs_in};
-use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
 use rhs::output::Tail;
 use runtime::Clock;
 use rustix::process::{Pid, WaitId, WaitIdOptions, WaitOptions, waitid, waitpgid};

@@ -1,8 +1,8 @@
 //! Errors of the lab's own machinery. After one the lab may not be in the state that its scenario
 //! describes, so the run does not pass.
 
-use play::Backend;
-use play::millis::Millis;
+use lab_backend::Backend;
+use lab_backend::millis::Millis;
 use surroundings::net::Station;
 
 use super::Live;

@@ -1,5 +1,5 @@
 //! Applies fault commands to the networks, disks and resources of a lab that runs in real time.
-//! [`play::faults`] decides which commands a fault results in.
+//! [`lab_backend::faults`] decides which commands a fault results in.
 
 use std::fs::OpenOptions;
 use std::ops::RangeInclusive;
@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
-use play::Unable;
-use play::backend::FaultCommand;
+use lab_backend::Unable;
+use lab_backend::backend::FaultCommand;
 use rhs::outside::FromLab;
 use runtime::control::DiskCondition;
 use scsi::Lun;

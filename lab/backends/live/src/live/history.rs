@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{DiskId, NodeId, NodeSet, Notice, ResourceId, Timestamp};
+use lab_backend::LabState;
+use lab_backend::checkers::{Change, Ended, Scene};
+use lab_backend::log::HoldEvent;
 use node::NodeSnapshot;
-use play::LabState;
-use play::checkers::{Change, Ended, Scene};
-use play::log::HoldEvent;
 use surroundings::outside::Outside;
 use top::rcm::ResourceParameters;
 
@@ -211,9 +211,9 @@ mod tests {
     use std::time::Duration;
 
     use base::Rng;
+    use lab_backend::backend::BackendInfo;
+    use lab_backend::log::Log;
     use plan::Plan;
-    use play::backend::BackendInfo;
-    use play::log::Log;
     use surroundings::net::Networks;
 
     use super::*;

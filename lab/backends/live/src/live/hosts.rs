@@ -9,7 +9,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::{EntryName, NodeId, ResourceId, Timestamp, code};
-use play::Backend;
+use lab_backend::Backend;
 use rhs::frames;
 use rhs::outside::{FromLab, ToLab};
 use surroundings::outside::Outside;
@@ -180,7 +180,7 @@ impl Live {
                 if changes_hold {
                     connection.is_broken = false;
                     self.drop_closed_connections(Some(resource), at);
-                    play::update_products(self);
+                    lab_backend::update_products(self);
                 }
                 let answer = self.serve(node, resource, parameters, request);
                 if changes_hold {
@@ -396,7 +396,7 @@ impl Live {
     /// applies itself.
     pub(super) fn tell_faults(&self, node: NodeId) {
         if let Some(server) = self.server(node) {
-            server.tell_faults(play::faults::scripts_of_service(&self.state, node));
+            server.tell_faults(lab_backend::faults::scripts_of_service(&self.state, node));
         }
     }
 

@@ -5,8 +5,8 @@ use std::os::unix::net::UnixStream;
 
 use base::{DiskId, IoId, NodeId, RequestId, Timestamp};
 use bottom::share::ShareRequest;
-use play::backend::Look;
-use play::shell::{CommandId, Finished};
+use lab_backend::backend::Look;
+use lab_backend::shell::{CommandId, Finished};
 use rhs::outside::ToLab;
 use runtime::telemetry::Record;
 use surroundings::net::Station;

@@ -1,7 +1,7 @@
 //! Observes the state of a live lab's machines, mainly from what the kernel reports about their
 //! processes.
 
-use play::{MachineSeen, MachineState};
+use lab_backend::{MachineSeen, MachineState};
 use surroundings::net::{Rule, Station};
 
 use super::Live;

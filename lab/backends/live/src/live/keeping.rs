@@ -10,7 +10,7 @@ use base::restype::Runner;
 use base::{NodeId, ResourceState};
 use bottom::txlog::FileName;
 use durable::seal::Seal;
-use play::{Backend, machines};
+use lab_backend::{Backend, machines};
 
 use super::Live;
 use super::input::Input;

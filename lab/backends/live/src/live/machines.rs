@@ -1,12 +1,12 @@
-//! Applies machine commands, such as power-off, in a lab that runs in real time. [`play::machines`]
+//! Applies machine commands, such as power-off, in a lab that runs in real time. [`lab_backend::machines`]
 //! decides when each command is given.
 
 use std::time::Duration;
 
 use base::{NodeId, Timestamp};
-use play::backend::MachineCommand;
-use play::log::WorldEvent;
-use play::{Backend, Due, MachineState, Unable, io_hold, machines};
+use lab_backend::backend::MachineCommand;
+use lab_backend::log::WorldEvent;
+use lab_backend::{Backend, Due, MachineState, Unable, io_hold, machines};
 use rhs::registry::Registry;
 
 use super::Live;

@@ -16,7 +16,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::NodeId;
-use play::Backend;
+use lab_backend::Backend;
 use rhs::family;
 use rustix::process::{Pid, Signal, kill_process_group};
 
@@ -436,7 +436,7 @@ impl Live {
         self.note_step(&text);
         self.network_lost(station);
         match self.state.plan.members.get(station).map(|member| member.id) {
-            Some(node) => play::machines::crash(self, node),
+            Some(node) => lab_backend::machines::crash(self, node),
             None => self.do_later(RESTART, Later::StartNic(station)),
         }
     }

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use base::Timestamp;
+use lab_backend::{LostFile, OwnFiles, PowerLoss};
 use plan::Plan;
-use play::{LostFile, OwnFiles, PowerLoss};
 
 use super::Live;
 use crate::ledger::Ledger;

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use admin::status::PortStatus;
 use base::{GroupId, GroupState};
-use play::observation::Observer;
+use lab_backend::observation::Observer;
 
 use super::{Backend, Live};
 use crate::kept::Record;

@@ -2,9 +2,9 @@
 
 use base::{DiskId, IoId, NodeId, Notice, ResourceState, Timestamp};
 use bottom::share::{ShareOutcome, ShareRequest};
-use play::checkers::Change;
-use play::log::What;
-use play::{Backend, faults, machines, words};
+use lab_backend::checkers::Change;
+use lab_backend::log::What;
+use lab_backend::{Backend, faults, machines, words};
 use runtime::fabric::FromFabric;
 use runtime::telemetry::{Record, RecordKind, Sent};
 use surroundings::share::SHARE_TIMEOUT;
@@ -170,7 +170,10 @@ impl Live {
         {
             let _node =
                 tracing::info_span!("node", name = self.state.plan.names.of_node(node)).entered();
-            tracing::info!("{}", play::words::event(entry, &self.state.plan.names).text);
+            tracing::info!(
+                "{}",
+                lab_backend::words::event(entry, &self.state.plan.names).text
+            );
         }
         self.write_last(node);
     }

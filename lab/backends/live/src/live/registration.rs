@@ -10,7 +10,7 @@ use std::sync::Weak;
 use std::thread;
 
 use base::{NetworkId, NodeId, ResourceId, code};
-use play::Backend;
+use lab_backend::Backend;
 use rhs::outside::ToLab;
 use surroundings::names::{Done, Job, Task};
 use surroundings::net::Station;

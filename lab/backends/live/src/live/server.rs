@@ -9,8 +9,8 @@ use std::{fs, thread};
 
 use base::{DiskId, EntryScripts, HaltReason, NodeId, NodeSet, StartMode};
 use bottom::txlog::FileName;
+use lab_backend::{Due, MachineState};
 use plan::Member;
-use play::{Due, MachineState};
 use rhs::{family, frames, launch};
 use runtime::Clock;
 use runtime::control::{DiskCondition, Request};

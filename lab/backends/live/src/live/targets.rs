@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 use base::DiskId;
 use file::model::CacheLoss;
+use lab_backend::{Backend, io_hold};
 use plan::Plan;
-use play::{Backend, io_hold};
 use rhs::family;
 use scsi::Lun;
 use serde_json::{Value, json};

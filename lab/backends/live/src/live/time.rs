@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::{IoId, NodeId, RequestId, ResourceId, Timestamp};
 use bottom::share::ShareOutcome;
-use play::{Due, Stop, machines};
+use lab_backend::{Due, Stop, machines};
 use runtime::fabric::FromFabric;
 use top::api::AdminReply;
 use top::rcm::NameReport;
@@ -63,13 +63,13 @@ pub(super) enum Later {
 impl Live {
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
         let before = self.state.changes;
-        play::update_products(self);
+        lab_backend::update_products(self);
         loop {
             let heard_until = self.clock.mono();
             self.take_inputs();
             self.check_history(heard_until);
             self.do_due();
-            play::update_products(self);
+            lab_backend::update_products(self);
             self.update_ports();
             if self.state.changes != before {
                 return Stop::Changed;

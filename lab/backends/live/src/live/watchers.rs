@@ -11,7 +11,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::Timestamp;
-use play::backend::{Client, Look};
+use lab_backend::backend::{Client, Look};
 use rhs::family;
 use serde_json::Value;
 

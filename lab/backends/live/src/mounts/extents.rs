@@ -4,7 +4,7 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use play::crash::FilePart;
+use lab_backend::crash::FilePart;
 use runtime::mounts::linux_partition;
 
 use super::disk::Disk;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use base::{DiskId, Timestamp};
-use play::crash::{DiskEvent, DiskState, FilePart, Recording};
+use lab_backend::crash::{DiskEvent, DiskState, FilePart, Recording};
 use runtime::mounts::linux_partition;
 
 use super::extents::Extents;

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use base::{DiskId, NodeId, Timestamp};
-use play::crash::{CrashDisks, DiskState, FilePart, Images, Recording};
+use lab_backend::crash::{CrashDisks, DiskState, FilePart, Images, Recording};
 use runtime::mounts::linux_partition;
 
 use super::replay::Replay;

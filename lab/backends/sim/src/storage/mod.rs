@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, NodeId};
-use play::LabState;
+use lab_backend::LabState;
 use scsi::{Command, InitiatorPort, Isid, Lun, NexusId, Outcome, Sense, SenseKey, asc};
 use surroundings::net::Networks;
 use surroundings::storage::{ANSWER_DEADLINE, DiskPaths, Rule};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use file::model::{Action, Fault, Operation};
 use file::words::Context;
-use play::random::Generator;
+use lab_session::random::Generator;
 
 /// One step of a plan. In a lab file it has `try: true`, so it may fail or have no effect.
 #[derive(Clone, Debug, PartialEq)]

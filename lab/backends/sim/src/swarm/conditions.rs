@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use base::{NodeSet, NodeStanding, NodeState, QuorumState};
+use lab_backend::checkers::is_active;
 use middle::database::Hive;
 use middle::settings::Settings;
 use middle::settings::votes::{self, WitnessId};
 use node::NodeSnapshot;
-use play::checkers::is_active;
 use serde::{Deserialize, Serialize};
 
 use crate::World;

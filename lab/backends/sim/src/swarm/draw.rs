@@ -6,9 +6,9 @@ use std::time::Duration;
 use base::Rng;
 use file::model::{Lab, Operation};
 use file::words::Context;
+use lab_session::random::Generator;
+use lab_session::random::catalog::{self, Class, Kind};
 use plan::Plan;
-use play::random::Generator;
-use play::random::catalog::{self, Class, Kind};
 
 use super::{Act, SwarmPlan, outline};
 use crate::world::Options;

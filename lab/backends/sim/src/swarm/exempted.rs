@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use play::Backend;
-use play::checkers::Reason;
+use lab_backend::Backend;
+use lab_backend::checkers::Reason;
 use serde::{Deserialize, Serialize};
 
 /// The exempted overlaps of one seed or of many.

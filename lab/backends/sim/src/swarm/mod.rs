@@ -26,8 +26,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use file::model::Lab;
-use play::millis::Millis;
-use play::report::FailureKind;
+use lab_backend::millis::Millis;
+use lab_report::report::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use crate::world::Options;

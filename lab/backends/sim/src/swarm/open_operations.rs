@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, Timestamp};
-use play::Session;
-use play::report::FailureKind;
-use play::words::command_text;
+use lab_backend::words::command_text;
+use lab_report::report::FailureKind;
+use lab_session::Session;
 
 use super::Failure;
 
@@ -65,7 +65,7 @@ impl OpenOperations {
 
 #[cfg(test)]
 mod tests {
-    use play::Backend;
+    use lab_backend::Backend;
 
     use super::*;
     use crate::Options;
@@ -90,7 +90,7 @@ mod tests {
             session.attempt(&offline.unwrap()).unwrap();
             let mut open = OpenOperations::default();
             let end = session.world().now() + END_MAX;
-            while session.run_to_change(end) == play::Stop::Changed {
+            while session.run_to_change(end) == lab_backend::Stop::Changed {
                 assert_eq!(open.check(&session), None);
             }
             assert_eq!(open.check(&session).is_some(), is_found, "{timeout}");

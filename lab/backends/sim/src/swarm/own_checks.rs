@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use file::edit::{Document, lasting_expectations, without_scenario};
 use file::model::Operation;
-use play::millis::Millis;
-use play::report::{FailureKind, RunReport, StepType, Verdict};
+use lab_backend::millis::Millis;
+use lab_report::report::{FailureKind, RunReport, StepType, Verdict};
 
 use super::text::{run_step, tried_steps};
 use super::{Act, Failure, SwarmPlan};
@@ -53,7 +53,7 @@ impl SwarmPlan {
             ..Options::new(self.seed)
         };
         let report = crate::play(lab, options).map_err(|why| why.to_string())?;
-        let is_unread = |it: &play::report::Unchecked| it.why.starts_with("workload ");
+        let is_unread = |it: &lab_report::report::Unchecked| it.why.starts_with("workload ");
         Ok(OwnChecks {
             failure: failure(&report),
             is_unverified: verifies && report.unchecked_invariants.iter().any(is_unread),

@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use base::{RequestId, Timestamp};
+use lab_backend::checkers::Violation;
+use lab_backend::{Backend, Stop};
+use lab_report::down::{History, Object};
+use lab_report::report::FailureKind;
 use plan::PlanError;
-use play::checkers::Violation;
-use play::down::{History, Object};
-use play::report::FailureKind;
-use play::{Backend, Stop};
 
 use super::open_operations::OpenOperations;
 use super::own_checks::OwnChecks;

@@ -16,8 +16,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{Rng, Timestamp};
+use lab_backend::Backend;
 use plan::PlanError;
-use play::Backend;
 
 use super::phases::{Agenda, Run, in_order};
 use super::{Act, Failure, SwarmPlan, caught, run_caught};

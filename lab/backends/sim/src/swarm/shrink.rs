@@ -149,8 +149,8 @@ impl<E, R: FnMut(&[usize]) -> Result<Trial, E>> Search<R> {
 
 #[cfg(test)]
 mod tests {
-    use play::millis::Millis;
-    use play::report::FailureKind;
+    use lab_backend::millis::Millis;
+    use lab_report::report::FailureKind;
 
     use super::*;
 

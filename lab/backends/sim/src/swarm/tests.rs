@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use file::words::Context;
-use play::random::{Generator, catalog};
+use lab_session::random::{Generator, catalog};
 
 use super::*;
 
@@ -85,7 +85,7 @@ fn every_template_gives_valid_steps_and_every_operation_has_one() {
 fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
     let notices = |world: &crate::World| -> Vec<String> {
         let all = world.log.entries().iter();
-        let own = all.filter(|it| matches!(it.what, play::log::What::Notice(..)));
+        let own = all.filter(|it| matches!(it.what, lab_backend::log::What::Notice(..)));
         own.map(|it| format!("{:?} {:?}", it.at, it.what)).collect()
     };
     for seed in 1..=12 {
@@ -97,8 +97,12 @@ fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
         let problems = file::render::render(&checked, false);
         let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
         let mut session = crate::open(lab, Options::new(seed)).unwrap();
-        let report = play::play_in(&mut session, seed, &mut |_| {});
-        assert_eq!(report.verdict, play::report::Verdict::Passed, "seed {seed}");
+        let report = lab_player::play_in(&mut session, seed, &mut |_| {});
+        assert_eq!(
+            report.verdict,
+            lab_report::report::Verdict::Passed,
+            "seed {seed}"
+        );
         let (own, saved) = (
             notices(&run_kept(&plan).unwrap().1),
             notices(session.world()),

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use file::edit::{Document, quote, without_scenario};
 use file::model::{Lab, Start, StepKind};
-use play::down::Object;
-use play::report::FailureKind;
+use lab_report::down::Object;
+use lab_report::report::FailureKind;
 
 use super::{Act, ActKind, Failure, SwarmPlan, phases};
 use crate::world::Options;

@@ -1,14 +1,14 @@
 //! The first stage of the liveness phase: all faults have ended, and nobody helps. Every node and
-//! role has to come back, unless a rule of [`play::down`] keeps it down.
+//! role has to come back, unless a rule of [`lab_report::down`] keeps it down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::Timestamp;
+use lab_backend::Backend;
+use lab_report::down::{self, Down, Object, Rule};
+use lab_report::report::FailureKind;
 use plan::Plan;
-use play::Backend;
-use play::down::{self, Down, Object, Rule};
-use play::report::FailureKind;
 
 use super::Failure;
 use super::phases::Run;

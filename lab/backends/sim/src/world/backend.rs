@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use base::{DiskId, NodeClusterState, NodeId, RequestId, ResourceId, Timestamp};
 use bottom::txlog::FileName;
+use lab_backend::backend::{FaultCommand, MachineCommand};
+use lab_backend::checkers::Change;
+use lab_backend::log::WorldEvent;
+use lab_backend::{Backend, LabState, MachineSeen, Stop, Unable, memory};
+use lab_session::Session;
+use lab_session::session::{SessionCopy, SessionHooks};
 use node::Event;
-use play::backend::{FaultCommand, MachineCommand};
-use play::checkers::Change;
-use play::log::WorldEvent;
-use play::session::{SessionCopy, SessionHooks};
-use play::{Backend, LabState, MachineSeen, Session, Stop, Unable, memory};
 use surroundings::files::{FileAnswer, FileIo};
 use surroundings::names::Clocks;
 use surroundings::net::{Rule, Station};

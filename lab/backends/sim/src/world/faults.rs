@@ -1,11 +1,11 @@
-//! Applies fault commands to the simulated networks, disks and resources; [`play::faults`] has the
+//! Applies fault commands to the simulated networks, disks and resources; [`lab_backend::faults`] has the
 //! rules.
 
 use std::time::Duration;
 
 use base::{DiskFence, DiskId, NetworkId, NodeId, ResourceId};
-use play::backend::FaultCommand;
-use play::{Backend, faults};
+use lab_backend::backend::FaultCommand;
+use lab_backend::{Backend, faults};
 use surroundings::net::Station;
 use target::Intrusion;
 use top::restype::Check;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use base::{HostId, NodeId};
+use lab_backend::checkers::Change;
+use lab_backend::{Backend, io_hold};
 use node::Event;
-use play::checkers::Change;
-use play::{Backend, io_hold};
 use surroundings::contents::Contents;
 use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};

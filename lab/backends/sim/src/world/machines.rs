@@ -1,14 +1,14 @@
-//! Applies machine commands in the simulator; [`play::machines`] has the rules.
+//! Applies machine commands in the simulator; [`lab_backend::machines`] has the rules.
 
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, StartMode, Timestamp};
 use bottom::txlog::FileName;
+use lab_backend::Backend;
+use lab_backend::backend::MachineCommand;
+use lab_backend::checkers::Change;
+use lab_backend::log::WorldEvent;
 use node::{Event, NodeConfig};
-use play::Backend;
-use play::backend::MachineCommand;
-use play::checkers::Change;
-use play::log::WorldEvent;
 use surroundings::damage::damaged;
 
 use super::{ForNode, Happening, World};

@@ -26,8 +26,8 @@ use std::collections::BTreeMap;
 use base::{HostId, IoId, NetworkId, NodeId, NodeSet, Rng, Timestamp};
 use bottom::share::ShareRequest;
 use bottom::txlog::FileName;
+use lab_backend::{Due, LabState};
 use node::{Effect, Event, Frame};
-use play::{Due, LabState};
 use surroundings::net::Arrival;
 use top::rcm::HostCommand;
 

@@ -2,8 +2,8 @@
 //! state or a new disk holder, to the trace, the log and the invariant checkers.
 
 use base::{DiskId, NodeId, Notice, RequestId, ResourceState};
-use play::checkers::Change;
-use play::{Backend, faults, machines};
+use lab_backend::checkers::Change;
+use lab_backend::{Backend, faults, machines};
 use top::api::{AdminCommand, AdminReply};
 
 use super::World;

@@ -3,9 +3,9 @@
 
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
+use lab_backend::checkers::Change;
+use lab_backend::{Backend, machines};
 use node::{Effect, Event, Frame};
-use play::checkers::Change;
-use play::{Backend, machines};
 use scsi::{Command, Outcome};
 use surroundings::net::Load;
 use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};

@@ -5,9 +5,9 @@ use std::time::Duration;
 use base::{NetworkId, NodeId, NodeSet, Now, Timestamp};
 use bottom::netft::Routine;
 use bottom::txlog::DiskOutcome;
+use lab_backend::checkers::Change;
+use lab_backend::{Backend, Stop, machines};
 use node::{Event, Frame, Node};
-use play::checkers::Change;
-use play::{Backend, Stop, machines};
 
 use super::server::FRAMES_HELD_MAX;
 use super::{ForNode, Happening, World};
@@ -19,7 +19,7 @@ impl World {
     /// Runs until an observable change, at most to `limit`.
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
         let before = self.state.changes;
-        play::update_products(self);
+        lab_backend::update_products(self);
         if self.state.changes != before {
             return Stop::Changed;
         }
@@ -37,7 +37,7 @@ impl World {
             if !self.touched.is_empty() || self.state.outside.has_changes() {
                 self.observe();
             }
-            play::update_products(self);
+            lab_backend::update_products(self);
             if self.state.changes != before || (is_review && self.stops_at_reviews) {
                 return Stop::Changed;
             }

@@ -10,10 +10,10 @@ use base::{
 };
 use bottom::netft::Heartbeat;
 use bottom::txlog::{DiskOutcome, DiskRequest};
+use lab_backend::log::WorldEvent;
+use lab_backend::{faults, machines};
 use node::{NodeConfig, NodeSnapshot};
 use plan::Plan;
-use play::log::WorldEvent;
-use play::{faults, machines};
 use surroundings::net::Rule;
 use surroundings::{Fault, MachineFault, RunState};
 
@@ -274,8 +274,9 @@ fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_incarnation() {
     world.run_to(seconds(5));
     machines::reboot(&mut world, node(3));
     world.run_to(seconds(6));
-    let ended = |entry: &play::log::Entry| {
-        entry.what == play::log::What::World(WorldEvent::ServiceEnded(node(3), HaltReason::Stopped))
+    let ended = |entry: &lab_backend::log::Entry| {
+        entry.what
+            == lab_backend::log::What::World(WorldEvent::ServiceEnded(node(3), HaltReason::Stopped))
     };
     assert!(world.log.entries().iter().any(ended));
     world.run_to(seconds(10) + world.plan.times.boot);

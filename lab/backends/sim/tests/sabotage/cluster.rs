@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, QuorumModel, Timestamp};
 use file::model::Lab;
+use lab_backend::{Backend, faults, requests};
 use plan::Plan;
-use play::{Backend, faults, requests};
 use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::Fault;

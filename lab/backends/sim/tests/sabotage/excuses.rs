@@ -3,7 +3,7 @@
 //! start.
 
 use base::{DiskId, NodeSet, QuorumModel, StartMode};
-use play::{faults, machines, requests};
+use lab_backend::{faults, machines, requests};
 use sim::World;
 use sim::shape::Shape;
 use surroundings::Fault;

@@ -20,10 +20,10 @@ use cluster::{
     cut_off, formed, formed_of, found, isolate, moves, node, owner, runs, shape, unfenced,
 };
 use file::model::{Lab, ResourceKind};
+use lab_backend::checkers::Checkers;
+use lab_backend::{Backend, faults, machines, requests};
 use libtest_mimic::{Arguments, Failed, Trial};
 use plan::Plan;
-use play::checkers::Checkers;
-use play::{Backend, faults, machines, requests};
 use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::script::{Behaviour, Scope};

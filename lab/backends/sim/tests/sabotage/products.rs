@@ -2,8 +2,8 @@
 //! replicated disks.
 
 use file::model::SqlFault;
-use play::checkers::Reason;
-use play::{Backend, faults, requests};
+use lab_backend::checkers::Reason;
+use lab_backend::{Backend, faults, requests};
 use sim::{Options, World};
 use surroundings::products::ProductFault;
 use surroundings::{Fault, MachineFault};

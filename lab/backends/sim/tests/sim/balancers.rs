@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 /// Plays steps on a role whose address has these properties, on a network with these keys.
 fn play(network: &str, properties: &str, steps: &str) -> RunReport {

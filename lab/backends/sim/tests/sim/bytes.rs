@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Notice, Now, QuorumModel, Timestamp};
+use lab_backend::{AdminCommand, Backend, faults, requests};
 use middle::database::Value;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 use plan::Plan;
-use play::{AdminCommand, Backend, faults, requests};
 use sim::shape::Shape;
 use sim::{Options, Service, World};
 use surroundings::net::Rule;

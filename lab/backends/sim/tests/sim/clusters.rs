@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::{NodeId, QuorumModel, ResourceState, Timestamp};
+use lab_backend::{Backend, machines};
 use plan::Plan;
-use play::{Backend, machines};
 use sim::shape::Shape;
 use sim::{Options, World};
 

@@ -9,10 +9,10 @@ use std::thread;
 use std::time::Duration;
 
 use base::{Generation, NodeId, NodeSet, QuorumModel, Timestamp};
+use lab_backend::{Backend, faults};
 use middle::settings::votes::voters;
 use middle::settings::{Settings, Witness};
 use plan::Plan;
-use play::{Backend, faults};
 use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::{Fault, MachineFault, storage};

@@ -5,11 +5,11 @@ use std::time::Duration;
 use base::{
     DiskId, NetworkId, NodeId, NodeSet, Notice, QuorumModel, QuorumState, ResourceState, Timestamp,
 };
+use lab_backend::backend::MachineCommand;
+use lab_backend::{Backend, faults, machines, requests};
+use lab_report::report::Verdict;
 use middle::settings::Witness;
 use plan::Plan;
-use play::backend::MachineCommand;
-use play::report::Verdict;
-use play::{Backend, faults, machines, requests};
 use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::Fault;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use file::model::{BackendKind, Lab};
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::Options;
 
 fn labs(folder: &str) -> Vec<PathBuf> {

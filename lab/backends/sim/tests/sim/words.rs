@@ -1,7 +1,7 @@
 //! Words of lab files whose effect shows in a run: each is played with and without what it says.
 
 use file::model::Lab;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 /// A file server in a domain whose controller is a machine of its own, and a client.

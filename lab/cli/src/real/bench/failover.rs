@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use anyhow::bail;
 use clap::Args;
 use file::model::Lab;
-use play::Session;
-use play::report::{Failover as Found, Phases, RunReport, Verdict};
-use play::statistics::percentile;
+use lab_report::report::{Failover as Found, Phases, RunReport, Verdict};
+use lab_report::statistics::percentile;
+use lab_session::Session;
 use serde_json::{Value, json};
 use sim::Options;
 
@@ -117,11 +117,11 @@ impl Failover {
         let mut silent = |_: &_| {};
         let Some(machines) = backend.machines() else {
             let mut session = sim::open(lab.clone(), Options::new(seed))?;
-            return Ok(play::play_in(&mut session, seed, &mut silent));
+            return Ok(lab_player::play_in(&mut session, seed, &mut silent));
         };
         let live = local::build_silently(lab, seed, machines)?;
         let mut session = Session::on(lab.clone(), live, seed);
-        Ok(play::play_in(&mut session, seed, &mut silent))
+        Ok(lab_player::play_in(&mut session, seed, &mut silent))
     }
 
     fn document(&self, lab: &Lab, rows: &[Row<'_>]) -> Value {

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use anyhow::{Context, bail};
-use play::description::guid;
+use lab_session::description::guid;
 
 /// The module of the cluster's cmdlets.
 pub(super) const NAME: &str = "FailoverClusters";

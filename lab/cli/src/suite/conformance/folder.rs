@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use conformance::{Earlier, Report, Row, Verdict};
-use play::report::Verdict as Status;
+use lab_report::report::Verdict as Status;
 use quick_junit::TestSuite;
 use serde::Serialize;
 

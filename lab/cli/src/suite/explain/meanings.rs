@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn every_row_is_of_a_property_and_every_property_with_a_key_has_one() {
-        let all = play::words::properties();
+        let all = lab_backend::words::properties();
         for (name, ..) in MEANINGS {
             assert!(all.iter().any(|it| it.name == *name), "{name}");
         }

@@ -14,9 +14,9 @@ use std::time::Duration;
 use audit::{Audit, Subject};
 use file::model::{Lab, Witness};
 use file::words::Context;
+use lab_report::report::{StepType, Verdict};
 use page::run_request::RequestedAct;
 use page::{RunRequest, builder};
-use play::report::{StepType, Verdict};
 use sim::swarm::Swarm;
 
 /// Returns the shipped labs that have a cluster, which is what Windows has words for.

@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use base::{GroupState, code};
 use file::model::Operation;
+use lab_backend::Backend;
+use lab_backend::observation::authority;
+use lab_report::report::FailureKind;
 use middle::database::Value;
-use play::Backend;
-use play::observation::authority;
-use play::report::FailureKind;
 use top::api::AdminReply;
 
 use crate::swarm::phases::{Begun, Run};

@@ -2,7 +2,7 @@
 
 use base::{Generation, QuorumModel};
 use file::words::Context;
-use play::random::catalog::OPERATIONS;
+use lab_session::random::catalog::OPERATIONS;
 
 use super::draw::{TRIGGER_AT, plan};
 use super::*;

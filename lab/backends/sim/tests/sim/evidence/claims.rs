@@ -1,6 +1,6 @@
 //! Expectations that hold until a fault, and must not hold after it.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use crate::evidence::{assert_ends, run};
 

@@ -3,8 +3,8 @@
 //! A relation that depends on how machines become stations also runs with a planted fault in the
 //! plan, and has to find it.
 
+use lab_report::report::{StepType, Verdict};
 use plan::Plan;
-use play::report::{StepType, Verdict};
 use sim::{Options, World};
 
 use crate::evidence::generated::{Generated, Machine, Role};
@@ -23,7 +23,11 @@ fn outcome(text: &str, seed: u64, plant: Plant) -> Vec<Verdict> {
     let mut plan = Plan::new(&lab).unwrap();
     plant(&mut plan);
     let world: World = World::new(plan, Options::new(seed));
-    let run = play::play_in(&mut play::Session::on(lab, world, seed), seed, &mut |_| {});
+    let run = lab_player::play_in(
+        &mut lab_session::Session::on(lab, world, seed),
+        seed,
+        &mut |_| {},
+    );
     let expectations = run.steps.iter().filter(|it| it.step == StepType::Expect);
     let expectations = expectations.map(|it| it.verdict);
     [run.verdict].into_iter().chain(expectations).collect()

@@ -7,7 +7,7 @@ mod not_passed;
 mod targets;
 
 use file::model::Lab;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 /// Ends when `app` is online on n1; `idle` has never been online.
 const LAB: &str = include_str!("evidence.lab.yaml");

@@ -1,6 +1,6 @@
 //! The labs of `fixtures/not-passed` and `fixtures/passed` end as their first line says.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 #[test]
 fn labs_that_have_no_right_to_pass_do_not() {

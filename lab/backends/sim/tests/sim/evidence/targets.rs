@@ -1,6 +1,6 @@
 //! A fault lists its targets, and one that was not hit makes the run inconclusive.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 use crate::evidence::{LAB, assert_ends, run, run_in};
 

@@ -2,11 +2,19 @@
 
 use std::path::Path;
 
-/// All that it may name of the package `play`: the raw state of the world, and its log.
+const EVALUATOR: [&str; 5] = [
+    "lab_backend::",
+    "lab_report::",
+    "lab_session::",
+    "lab_player::",
+    "crate::",
+];
+
+/// All that it may name of the evaluator's packages: the raw state of the world, and its log.
 const ALLOWED: [&str; 3] = [
-    "use play::Backend;",
-    "use play::LabState;",
-    "use play::log::{What, WorldEvent};",
+    "use lab_backend::Backend;",
+    "use lab_backend::LabState;",
+    "use lab_backend::log::{What, WorldEvent};",
 ];
 
 /// Methods of that state which say whether something works, and the modules that do.
@@ -38,7 +46,7 @@ fn the_oracle_uses_nothing_of_the_evaluator() {
     for file in files {
         let source = std::fs::read_to_string(&file).unwrap();
         for line in source.lines().filter(|it| !it.trim().starts_with("//")) {
-            let leaves_the_folder = line.contains("play::") || line.contains("crate::");
+            let leaves_the_folder = EVALUATOR.iter().any(|it| line.contains(it));
             let is_shared = (leaves_the_folder && !ALLOWED.contains(&line))
                 || FORBIDDEN.iter().any(|it| line.contains(it));
             assert!(!is_shared, "{}: {line}", file.display());

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use file::Severity;
 use file::model::Lab;
-use play::report::{RunReport, Step, StepType, Verdict};
-use play::{Backend, Stop};
+use lab_backend::{Backend, Stop};
+use lab_report::report::{RunReport, Step, StepType, Verdict};
 
 use crate::oracle::reference::{Objection, Reading, Record, Rule};
 
@@ -115,7 +115,7 @@ fn watch(lab: &Lab) -> Watched {
     };
     let mut session = sim::open(lab.clone(), options).unwrap();
     let record = RefCell::new(Record::new(lab));
-    let report = play::play_watched(
+    let report = lab_player::play_watched(
         &mut session,
         options.seed,
         &mut |step| {

@@ -1,7 +1,7 @@
 //! Properties of the verdicts: idle time changes none unless a timer of the cluster explains it,
 //! and neither a stricter expectation nor an added one turns a failure into a pass.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use super::trial::{self, Class, Outcome};
 

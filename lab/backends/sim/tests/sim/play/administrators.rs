@@ -1,6 +1,6 @@
 //! Labs in the words of administrators, and what their expectations can ask for.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const LISTING: &str =

@@ -1,6 +1,6 @@
 //! Steps with `try: true`, and `do: request`.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 fn verdict(step: &str) -> Result<Verdict, String> {

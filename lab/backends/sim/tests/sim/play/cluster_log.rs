@@ -13,9 +13,9 @@ scenario: [{{ run: 2m }}, {steps}]"
     );
     let lab = file::check("log.lab.yaml", text.as_bytes()).lab.unwrap();
     let mut session = sim::open(lab, Options::new(1)).unwrap();
-    play::prepare(&mut session);
+    lab_player::prepare(&mut session);
     let world = session.world();
-    let logs = play::cluster_log::of_all(&world.plan, world.log.entries(), base::WallTime(0));
+    let logs = lab_report::cluster_log::of_all(&world.plan, world.log.entries(), base::WallTime(0));
     logs.into_iter().map(|it| it.1).collect()
 }
 

@@ -1,6 +1,6 @@
 //! Faults of single entry points, and on chosen nodes.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 const LAB: &str = "lab: 6

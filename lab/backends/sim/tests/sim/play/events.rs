@@ -1,6 +1,6 @@
 //! The events of the shipped labs come from their faults.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use super::spelling::verdict;
 

@@ -1,6 +1,6 @@
 //! A node that has missed its eviction is waited for, also by a node that joins after it.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 /// The update removes n5 long before heartbeats are missed. Its own outcome is unknown.
 const LAB: &str = "lab: 6

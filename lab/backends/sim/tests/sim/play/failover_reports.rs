@@ -1,6 +1,6 @@
 //! What a report says of a failback, and of a forced failover.
 
-use play::report::RunReport;
+use lab_report::report::RunReport;
 
 fn run(role: &str, rest: &str) -> RunReport {
     let text = format!(

@@ -1,7 +1,7 @@
 //! I/O waits while a disk is out of reach, and fails only when its timer expires.
 
-use play::checkers::Reason;
-use play::report::{RunReport, Verdict};
+use lab_backend::checkers::Reason;
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const TWO_PORTALS: &str = "portals: [{ network: lan, address: 10.0.0.200 }, \
@@ -136,7 +136,7 @@ fn a_held_write_does_not_land_after_another_node_has_taken_the_disk() {
         let steps = format!("{steps}\n  - expect: {{ cluster: quorate }}");
         let lab = lab(&text("PDORemovePeriod: 10m,", &steps));
         let mut session = sim::open(lab, Options::new(1)).unwrap();
-        let report = play::play_in(&mut session, 1, &mut |_| {});
+        let report = lab_player::play_in(&mut session, 1, &mut |_| {});
         assert_eq!(report.verdict, Verdict::Passed, "{:#?}", report.steps);
         let world = session.world();
         (

@@ -1,6 +1,6 @@
 //! A node whose report of a loss arrives after it has found its peer again.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 /// n1 sends heartbeats at 108 ms past each second, n2 at 212 ms. The first cut takes five of n2's
 /// and four of n1's, so only n2 loses its peer, and finds it again at once. n1 hears of that a

@@ -1,6 +1,6 @@
 //! The lease of a primary replica depends on its own node alone.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const CUT_OFF: &str = "

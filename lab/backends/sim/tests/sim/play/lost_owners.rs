@@ -1,7 +1,7 @@
 //! Overlaps with a lost owner: findings without the wait, and none with it.
 
-use play::checkers::Reason;
-use play::report::{RunReport, Verdict};
+use lab_backend::checkers::Reason;
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const WAIT: &str = "regroup: { wait-for-lost-owner: true }";

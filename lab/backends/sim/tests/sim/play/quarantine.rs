@@ -1,6 +1,6 @@
 //! Quarantine does not depend on when a node comes back.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 /// The service of n5 dies three times, and is restarted after so many milliseconds. `first` is a

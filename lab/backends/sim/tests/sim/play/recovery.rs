@@ -1,7 +1,7 @@
 //! The cluster recovers without an administrator, or the summary names the rule that prevents it.
 
-use play::down::Rule;
-use play::report::Verdict;
+use lab_report::down::Rule;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 const APP: &str = "resources: { app: { type: generic-application, command: sleep 9 } }";

@@ -1,7 +1,7 @@
 //! Replicated disks: who takes over, what clients feel, and which writes are lost.
 
 use file::model::Lab;
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::Options;
 
 const TEMPLATE: &str =

@@ -4,7 +4,7 @@ use base::property::NONE;
 use file::model::Lab;
 use file::properties::{CLUSTER, GROUP, NETWORK, RESOURCE, Unit};
 use file::{Rule, Severity};
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 use super::spelling::{lab, text};
@@ -122,7 +122,7 @@ fn a_step_takes_its_value_as_the_key_does() {
 
 #[test]
 fn zero_and_the_largest_number_reach_the_cluster() {
-    use play::session::{Of, Told};
+    use lab_session::session::{Of, Told};
     let resource = Of::Resource("web".into(), "prog".into());
     for (mark, of, name, values) in [
         (

@@ -2,7 +2,7 @@
 
 use base::NodeId;
 use file::model::{PartitionShape, Selector};
-use play::session::{Cut, Unfit};
+use lab_session::session::{Cut, Unfit};
 use sim::{Options, Session};
 use surroundings::net::Station;
 
@@ -23,7 +23,7 @@ fn session(seed: u64) -> Session {
     let mut session = sim::open(lab, Options::new(seed)).unwrap();
     session.run_until(std::time::Duration::from_secs(60), |it| {
         let seen = it.observe();
-        seen.quorate().len() == 5 && seen.owner(play::CORE_GROUP).is_some()
+        seen.quorate().len() == 5 && seen.owner(lab_backend::CORE_GROUP).is_some()
     });
     session
 }

@@ -2,7 +2,7 @@
 
 use file::model::{Failback, Lab};
 use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Unit};
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 const PATCHING: &str = include_str!("../../../../../../topologies/patching.lab.yaml");
@@ -46,7 +46,7 @@ pub(super) fn verdict(text: &str) -> Verdict {
 
 #[test]
 fn the_cluster_has_each_property_as_the_file_gives_it() {
-    use play::session::{Of, Told};
+    use lab_session::session::{Of, Told};
     let objects = [
         ("cluster", CLUSTER, Of::Cluster),
         ("node", NODE, Of::Node("n3".into())),

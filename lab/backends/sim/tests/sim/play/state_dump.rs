@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use play::state_dump::StateDump;
+use lab_report::state_dump::StateDump;
 use sim::Options;
 
 const LAB: &str = "

@@ -1,8 +1,8 @@
 //! What the words of a scenario mean, shown with small labs.
 
 use file::model::Lab;
-use play::report::{Answered, FailureKind, RunReport, StepType, Verdict};
-use play::{Asking, Pupil, play_lesson};
+use lab_player::{Asking, Pupil, play_lesson};
+use lab_report::report::{Answered, FailureKind, RunReport, StepType, Verdict};
 use sim::{Options, play};
 
 const HEAD: &str = "

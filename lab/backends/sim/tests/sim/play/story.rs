@@ -1,6 +1,6 @@
 //! The reasons that the story gives are those of the run.
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 /// Plays the steps, and then a check that sees their last fault and holds whatever they do.

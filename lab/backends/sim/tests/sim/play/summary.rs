@@ -1,8 +1,8 @@
 //! The summary has what decided a run: quorum, failures, event numbers and every long wait.
 
-use play::report::RunReport;
-use play::story::Topic;
-use play::summary::{Line, Row, shorten};
+use lab_report::report::RunReport;
+use lab_report::story::Topic;
+use lab_report::summary::{Line, Row, shorten};
 use sim::{Options, play};
 
 const WEB: &str = "roles: { web: { PreferredOwners: [n1],

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use base::code;
 use file::model::Action;
-use play::report::Verdict;
-use play::session::{Of, Told};
-use play::{Backend, Session};
+use lab_backend::Backend;
+use lab_report::report::Verdict;
+use lab_session::Session;
+use lab_session::session::{Of, Told};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply};
 use top::rcm::model::ResourceSettings;

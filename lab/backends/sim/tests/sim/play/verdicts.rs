@@ -1,7 +1,7 @@
 //! A run passes only for what was checked, and its report says what was not.
 
-use play::checkers::Reason;
-use play::report::{RunReport, Verdict};
+use lab_backend::checkers::Reason;
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 const LAB: &str = "

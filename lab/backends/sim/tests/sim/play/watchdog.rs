@@ -1,6 +1,6 @@
 //! What a run says of the watchdogs of the cluster service and of its resource hosts.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 use sim::{Options, play};
 
 const HANG: &str = "node: n3, do: hang";

@@ -1,10 +1,10 @@
 //! Changes of NodeWeight and DynamicQuorum never take quorum from the cluster that makes them.
 
 use base::{NodeId, NodeSet, QuorumModel};
+use lab_backend::checkers::is_active;
+use lab_backend::{Backend, machines, requests};
 use middle::database::Value;
 use middle::settings::{Settings, votes};
-use play::checkers::is_active;
-use play::{Backend, machines, requests};
 use sim::shape::Shape;
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply, Object};

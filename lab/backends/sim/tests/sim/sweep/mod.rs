@@ -9,7 +9,7 @@ use std::time::Duration;
 use base::{Notice, ResourceId, ResourceState, Timestamp};
 use file::model::Lab;
 use file::words::Context;
-use play::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, What, WorldEvent};
 use sim::swarm::{Act, ActKind, Swarm, SwarmPlan, run_kept};
 
 use faults::Fault;

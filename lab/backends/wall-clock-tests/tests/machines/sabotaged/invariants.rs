@@ -1,9 +1,9 @@
 //! The ownership invariants on real processes: each finds its planted fault in a lab whose
 //! expectations all hold, and the same lab passes without one.
 
+use lab_backend::checkers::Reason;
+use lab_report::report::{RunReport, Verdict};
 use libtest_mimic::Trial;
-use play::checkers::Reason;
-use play::report::{RunReport, Verdict};
 
 use crate::sabotaged::labs::{On, broken, findings, play};
 

@@ -5,10 +5,11 @@ use std::sync::{Arc, Mutex};
 
 use base::{Incarnation, Now, Timestamp};
 use lab::{Live, LiveOptions};
+use lab_player::play_in;
+use lab_report::report::RunReport;
+use lab_session::Session;
 use node::{Effect, Event, Node, NodeConfig, NodeSnapshot};
 use plan::Plan;
-use play::report::RunReport;
-use play::{Session, play_in};
 use runtime::Between;
 use sim::{Options, Service, World};
 

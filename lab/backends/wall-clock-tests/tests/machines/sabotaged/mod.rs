@@ -20,9 +20,9 @@ use std::path::PathBuf;
 use base::Generation;
 use conformance::{BackendSubject, Factory, Refusal, Subject, Verdict, all_cases, run_case};
 use lab::{Backend, Live, LiveOptions};
+use lab_session::Session;
 use libtest_mimic::{Failed, Trial};
 use plan::Plan;
-use play::Session;
 
 /// A planted fault.
 struct Plant {

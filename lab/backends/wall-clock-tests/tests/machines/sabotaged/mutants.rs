@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use file::model::{Claim, Expectation, GroupClaim, Step, StepKind, Timing};
+use lab_report::report::{RunReport, StepType, Verdict};
 use libtest_mimic::Trial;
-use play::report::{RunReport, StepType, Verdict};
 use serde_json::Value;
 
 use crate::sabotaged::labs::{On, broken, findings, play, read};

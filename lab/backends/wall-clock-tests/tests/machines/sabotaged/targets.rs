@@ -1,8 +1,8 @@
 //! The comparison of a fault's targets with what the backend observes, proven by a planted fault: a
 //! cluster service that reports its end and goes on running.
 
+use lab_report::report::Verdict;
 use libtest_mimic::Trial;
-use play::report::Verdict;
 
 use crate::sabotaged::labs::{On, findings, play_at};
 

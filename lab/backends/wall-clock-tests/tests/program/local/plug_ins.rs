@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use conformance::{BackendSubject, Of, Subject, Told};
 use lab::{Backend, Live, LiveOptions};
+use lab_session::Session;
 use plan::Plan;
-use play::Session;
 
 use crate::local::bench::{Bench, LAB, shown_group, wait};
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use base::restype::Runner;
 use base::{DiskId, GroupId, NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState};
 use file::model::{GuestState, ReplicaRole, Workload, WorkloadKind};
+use lab_backend::Backend;
 use node::NodeSnapshot;
-use play::Backend;
 use surroundings::storage::Rule;
 use top::rcm::ResourceParameters;
 

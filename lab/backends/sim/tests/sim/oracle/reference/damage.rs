@@ -7,8 +7,8 @@ use base::{
     EntryName, NodeId, NodeSet, Notice, ProductEvent, ResourceId, ResourceState, Timestamp,
 };
 use file::model::SqlFault;
-use play::LabState;
-use play::log::{What, WorldEvent};
+use lab_backend::LabState;
+use lab_backend::log::{What, WorldEvent};
 use surroundings::net::Rule;
 use surroundings::products::ProductFault;
 use surroundings::script::{Behaviour, Scope};

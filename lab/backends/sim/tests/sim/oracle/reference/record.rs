@@ -9,7 +9,7 @@ use std::time::Duration;
 use base::{GroupId, NodeId, ResourceState, Timestamp};
 use file::Position;
 use file::model::{Action, Claim, Ending, Expectation, Lab, Step, StepKind};
-use play::Backend;
+use lab_backend::Backend;
 
 use super::answer::Answer;
 use super::claims::Memory;

@@ -11,8 +11,8 @@ use std::time::Duration;
 use admin::snapshot::ResourceInfo;
 use admin::{ResourceState, Snapshot};
 use base::RequestId;
-use play::Backend;
-use play::report::Verdict;
+use lab_backend::Backend;
+use lab_report::report::Verdict;
 use sim::{Options, Session};
 use top::api::AdminReply;
 
@@ -119,7 +119,7 @@ impl Cluster {
     }
 
     fn database(&self) -> middle::database::Hive {
-        let member = play::observation::authority(self.0.world()).unwrap();
+        let member = lab_backend::observation::authority(self.0.world()).unwrap();
         (*member.hive).clone()
     }
 

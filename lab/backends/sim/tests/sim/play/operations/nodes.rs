@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, StartMode, code};
+use lab_backend::{Backend, machines, requests};
 use middle::settings::{NodeSettings, Settings, votes};
-use play::{Backend, machines, requests};
 use top::api::{AdminCommand, AdminReply};
 
 use super::{Cluster, LAB, MINUTE, failure};

@@ -1,6 +1,6 @@
 //! How operations end, and what steps make of that.
 
-use play::report::{RunReport, Step, Verdict};
+use lab_report::report::{RunReport, Step, Verdict};
 use sim::Options;
 
 use super::read;

@@ -1,6 +1,6 @@
 //! An operation has to do its job, and a fault of calls has to meet one.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use super::{assert_ends, assert_fails, assert_passes};
 

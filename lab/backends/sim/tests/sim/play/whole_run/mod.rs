@@ -7,7 +7,7 @@ mod polled;
 mod serving;
 mod settling;
 
-use play::report::{RunReport, Verdict};
+use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
 /// Every role is online on n1, and the cluster has been quiet for a minute.

@@ -1,6 +1,6 @@
 //! The clock of expectations, packet loss, and the limits of clients.
 
-use play::report::Verdict::{self, Failed, Inconclusive, Passed};
+use lab_report::report::Verdict::{self, Failed, Inconclusive, Passed};
 
 use super::one_rule::CLIENT;
 

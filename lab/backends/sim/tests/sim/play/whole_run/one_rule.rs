@@ -1,6 +1,6 @@
 //! Expectations about the settled cluster, clients and times.
 
-use play::report::Verdict::{self, Failed, Inconclusive, Passed};
+use lab_report::report::Verdict::{self, Failed, Inconclusive, Passed};
 
 pub(super) const CLIENT: &str = "\nworkload: [{ name: c, kind: connect, from: cli, target: fs }]";
 

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState, Timestamp};
 use file::model::{Lab, Selector, Step, StepKind};
+use lab_backend::Stop;
+use lab_backend::observation::GroupSeen;
+use lab_report::report::Verdict;
+use lab_session::claims::{ClusterView, Emulated, Membership, NodeView, Observed, Truth};
+use lab_session::operation::Underway;
+use lab_session::session::{Mark, Unfit};
+use lab_session::{ClusterUnderTest, Rest};
 use plan::Plan;
-use play::claims::{ClusterView, Emulated, Membership, NodeView, Observed, Truth};
-use play::observation::GroupSeen;
-use play::operation::Underway;
-use play::report::Verdict;
-use play::session::{Mark, Unfit};
-use play::{ClusterUnderTest, Rest, Stop};
 
 const POLL: Duration = Duration::from_secs(1);
 
@@ -69,7 +70,7 @@ impl ClusterUnderTest for Polled<'_> {
             underway
                 .poll(self.0.0.world_mut())?
                 .error()
-                .map_or(Ok(()), |it| Err(play::claims::Mismatch::False(it))),
+                .map_or(Ok(()), |it| Err(lab_session::claims::Mismatch::False(it))),
         )
     }
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
@@ -84,7 +85,7 @@ impl ClusterUnderTest for Polled<'_> {
 fn verdict(steps: &str) -> Verdict {
     let lab = super::lab(steps);
     let mut session = sim::open(lab.clone(), sim::Options::new(1)).unwrap();
-    play::play_on(&mut Polled(Emulated(&mut session), None), &mut |_| {})
+    lab_player::play_on(&mut Polled(Emulated(&mut session), None), &mut |_| {})
         .conclude(&lab, &Plan::new(&lab).unwrap(), &[])
         .0
 }

@@ -1,6 +1,6 @@
 //! Expectations and workloads read the state of the disk, process, guest or replica itself.
 
-use play::report::Verdict;
+use lab_report::report::Verdict;
 
 use super::{assert_ends, assert_fails, assert_passes};
 

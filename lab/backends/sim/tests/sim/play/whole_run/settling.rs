@@ -1,6 +1,6 @@
 //! What was true before a fault is no evidence about it.
 
-use play::report::{StepType, Verdict};
+use lab_report::report::{StepType, Verdict};
 
 use super::{assert_fails, assert_passes, run};
 

@@ -1,0 +1,21 @@
+//! Finds the disks of resources in a plan.
+
+use base::{DiskId, ResourceId};
+use plan::Plan;
+
+/// Returns the disk of a disk resource.
+#[must_use]
+pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
+    plan.model.resources.get(&resource)?.parameters.disk()
+}
+
+/// Returns the disks that a resource depends on, and the volume of a virtual machine.
+pub fn data_disks(plan: &Plan, resource: ResourceId) -> impl Iterator<Item = DiskId> {
+    let providers = plan.model.providers_of(resource, |_| true).into_iter();
+    let volume = plan
+        .products
+        .machines
+        .get(&resource)
+        .and_then(|it| it.volume);
+    providers.filter_map(|it| disk_of(plan, it)).chain(volume)
+}

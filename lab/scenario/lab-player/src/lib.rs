@@ -1,0 +1,13 @@
+//! Runs the whole scenario of a lab, and gives the verdict. Start with [`play_in`].
+//!
+//! The player takes the steps in order, watches expectations, runs drills, and grades lessons and
+//! tickets. [`workload`] has the clients that ask the cluster meanwhile.
+
+mod player;
+pub mod workload;
+
+pub use player::{
+    Act, Acts, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Played, Pupil, RoleOutage,
+    Watcher, ahead, picture, play_in, play_lesson, play_on, play_until, play_watched, play_with,
+    prepare,
+};

@@ -1,0 +1,257 @@
+//! Runs a `do` step: sends the action to an available member and checks how it ends.
+
+use std::time::Duration;
+
+use admin::Operation;
+use base::Timestamp;
+use file::model::{Action, Ending, ReplicaState};
+use lab_report::report::Verdict;
+use lab_session::ClusterUnderTest;
+use lab_session::operation::{OPERATION_MAX, Outcome, Underway};
+use lab_session::session::Unfit;
+use top::api::AdminReply;
+
+use super::Player;
+
+/// The timeout for finding a member to ask and, if the step does not wait for the end of the
+/// operation, for the reply.
+const ANSWER_MAX: Duration = Duration::from_secs(90);
+
+/// A step's verdict with its reason.
+type Decision = (Verdict, Option<String>);
+
+/// An action whose replies or outcome are awaited.
+pub(super) struct Answers<'s> {
+    action: &'s Action,
+    ending: Ending,
+    row: usize,
+    /// The operation; `None` while no member can be asked. After each loss of a node, the cluster
+    /// accepts no calls for some seconds, until it has a new membership view.
+    underway: Option<Underway>,
+    since: Timestamp,
+}
+
+impl<'s> Answers<'s> {
+    /// Creates the wait for `action`, which is the step in this row of the report.
+    pub(super) fn to(action: &'s Action, ending: Ending, row: usize, now: Timestamp) -> Self {
+        Self {
+            action,
+            ending,
+            row,
+            underway: None,
+            since: now,
+        }
+    }
+
+    /// Returns when the step has to be polled even if nothing changes.
+    pub(super) fn deadline(&self) -> Timestamp {
+        let next = self.underway.as_ref().and_then(Underway::deadline);
+        next.unwrap_or(Timestamp::NEVER)
+            .min(self.since + self.timeout())
+    }
+
+    fn waits_for_end(&self) -> bool {
+        matches!(self.ending, Ending::Succeeds | Ending::Fails(_))
+    }
+
+    fn timeout(&self) -> Duration {
+        match self.underway {
+            Some(_) if self.waits_for_end() => OPERATION_MAX,
+            _ => ANSWER_MAX,
+        }
+    }
+
+    /// Advances the step; returns whether it is over.
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
+        let decision = self.decision(player.target);
+        let is_late = player.now() >= self.since + self.timeout();
+        let late = || self.timed_out(player.target);
+        let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
+            return false;
+        };
+        player.decide(self.row, verdict, why);
+        if matches!(
+            self.ending,
+            Ending::Succeeds | Ending::Fails(_) | Ending::Refused(_)
+        ) && *self.action != Action::Heal
+        {
+            player.note_check(self.ending != Ending::Succeeds);
+        }
+        if (self.ending, verdict) == (Ending::Accepted, Verdict::Passed) {
+            let unwatched = self.underway.take().map(|it| (self.row, it));
+            player.unawaited.extend(unwatched);
+        }
+        true
+    }
+
+    fn decision(&mut self, target: &mut dyn ClusterUnderTest) -> Option<Decision> {
+        if self.underway.is_none() {
+            if self.synchronizing(target).is_some() {
+                return None;
+            }
+            match target.session_mut()?.act(self.action) {
+                Ok(underway) => self.underway = Some(underway),
+                Err(Unfit::NobodyToAsk) => return None,
+                Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
+            }
+        }
+        if matches!(self.ending, Ending::Succeeds | Ending::Accepted)
+            && self
+                .underway
+                .as_mut()
+                .zip(target.world_mut())
+                .is_some_and(|(it, world)| it.retries(world))
+        {
+            return None;
+        }
+        if !matches!(self.ending, Ending::Fails(_)) {
+            let replied = self.by_replies(target)?;
+            if replied.0 != Verdict::Passed || !self.waits_for_end() {
+                return Some(replied);
+            }
+        }
+        let outcome = target.outcome(self.underway.as_mut()?)?;
+        Some(match (self.ending, &outcome) {
+            (Ending::Fails(_), Outcome::Succeeded) => failed("it has succeeded".to_owned()),
+            (Ending::Fails(wanted), Outcome::Refused(it) | Outcome::Failed(it))
+                if wanted.is_none_or(|code| it.code == Some(code)) =>
+            {
+                self.doubt(target).unwrap_or(PASSED)
+            }
+            _ => outcome.error().map_or(PASSED, failed),
+        })
+    }
+
+    /// Returns the target node of an availability group's planned failover, if the step expects
+    /// success and the synchronous replica there is still catching up. SQL Server would refuse the
+    /// failover until then.
+    fn synchronizing(&self, target: &dyn ClusterUnderTest) -> Option<&'s str> {
+        let Operation::FailOverAvailabilityGroup {
+            group,
+            to,
+            allow_data_loss: false,
+        } = self
+            .action
+            .operation()
+            .filter(|_| self.ending == Ending::Succeeds)?
+        else {
+            return None;
+        };
+        let session = target.session()?;
+        let (group, node) = (session.group(group).ok()?, session.node(to).ok()?);
+        let world = session.world();
+        let catches_up = |id| {
+            let replica = world.plan.products.sql.get(&id)?.replica(node)?;
+            let state = world.outside.products().availability_group(id)?.state(node);
+            Some(replica.is_synchronous && state == ReplicaState::Synchronizing)
+        };
+        let mut resources = world.plan.model.of_group(group);
+        resources
+            .any(|(id, _)| catches_up(id) == Some(true))
+            .then_some(to)
+    }
+
+    /// Returns the verdict from the replies alone, as soon as one reply is wrong or all have come.
+    fn by_replies(&self, target: &dyn ClusterUnderTest) -> Option<Decision> {
+        let requests = self.underway.as_ref()?.requests();
+        let replies = || {
+            requests
+                .iter()
+                .filter_map(|it| target.session()?.answer(*it))
+        };
+        let wrong = match requests {
+            [] => self.wrong(&self.underway.as_ref()?.own_reply()),
+            _ => replies().find_map(|it| self.wrong(it)),
+        };
+        let is_complete = replies().count() == requests.len();
+        let right = || self.doubt(target).unwrap_or(PASSED);
+        wrong.map(failed).or_else(|| is_complete.then(right))
+    }
+
+    /// Describes how a reply differs from the expected one; `None` if it matches.
+    fn wrong(&self, reply: &AdminReply) -> Option<String> {
+        match (reply, self.ending, self.action) {
+            (AdminReply::Refused { code, .. }, Ending::Refused(wanted), _)
+                if wanted.is_none_or(|it| it == *code) =>
+            {
+                None
+            }
+            (AdminReply::Refused { code, reason, .. }, ..) => {
+                Some(format!("the cluster refused with error {code}: {reason}"))
+            }
+            (_, Ending::Refused(Some(code)), _) => {
+                Some(format!("it was not refused with error {code}"))
+            }
+            (_, Ending::Refused(None), _) => Some("it was not refused".to_owned()),
+            (AdminReply::Data { bytes }, _, Action::ExpectPage { value, .. }) => {
+                let found = lab_session::session::page_text(bytes);
+                (found != *value).then(|| format!("`{found}` was read, not `{value}`"))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns an inconclusive verdict if the step expects any error, and the error leaves open
+    /// whether the action was carried out.
+    fn doubt(&self, target: &dyn ClusterUnderTest) -> Option<Decision> {
+        let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
+        let mut requests = self
+            .underway
+            .as_ref()
+            .filter(|_| takes_any)?
+            .requests()
+            .iter();
+        requests.find_map(|it| match target.session()?.answer(*it)? {
+            AdminReply::Refused {
+                reason,
+                definite: false,
+                ..
+            } => Some((
+                Verdict::Inconclusive,
+                Some(format!("its outcome is unknown: {reason}")),
+            )),
+            _ => None,
+        })
+    }
+
+    fn timed_out(&self, target: &dyn ClusterUnderTest) -> Decision {
+        let seconds = self.timeout().as_secs();
+        let why = match &self.underway {
+            None if let Some(node) = self.synchronizing(target) => {
+                format!("the replica on {node} is still SYNCHRONIZING after {seconds} s")
+            }
+            None => Unfit::NobodyToAsk.to_string(),
+            Some(underway) if self.waits_for_end() => {
+                let what = target.waits_for(underway);
+                format!("it has not ended within {seconds} s: still waiting for {what}")
+            }
+            Some(_) => format!("no answer came within {seconds} s"),
+        };
+        (Verdict::Inconclusive, Some(why))
+    }
+}
+
+const PASSED: Decision = (Verdict::Passed, None);
+
+fn failed(why: String) -> Decision {
+    (Verdict::Failed, Some(why))
+}
+
+impl Player<'_> {
+    /// Polls the operations whose steps passed without waiting for their end, and adds a warning to
+    /// the step's report row if an operation fails.
+    pub(super) fn watch_unawaited(&mut self) {
+        let rows = &mut self.rows;
+        self.unawaited.retain_mut(|(row, underway)| {
+            let outcome = self.target.outcome(underway);
+            if let Some((row, error)) = rows.get_mut(*row).zip(outcome.as_ref()) {
+                row.warning = error.error();
+            }
+            outcome.is_none()
+        });
+    }
+
+    pub(super) fn unawaited_deadline(&self) -> Option<Timestamp> {
+        self.unawaited.iter().filter_map(|it| it.1.deadline()).min()
+    }
+}

@@ -1,0 +1,294 @@
+//! Computes from the log how long each phase of each failover took.
+
+mod trigger;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{
+    DiskId, GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceState, StateChangeCause,
+    Timestamp,
+};
+use lab_backend::log::{Entry, What, moves};
+use lab_backend::millis::Millis;
+use lab_report::assumed;
+use lab_report::report::{Failover, Phases};
+use plan::Plan;
+use top::rcm::model::ResourceSettings;
+
+/// Returns the phases and durations of each move of a group.
+pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
+    let index = Index::of(entries, plan);
+    let describe = |(place, group, (from, to), cause): (_, _, _, StateChangeCause)| {
+        let places = index.about(group, to);
+        let moved = Move {
+            entries: &places.iter().map(|it| &entries[*it]).collect::<Vec<_>>(),
+            plan,
+            place: places.partition_point(|it| *it < place),
+            group,
+            from,
+            to,
+        };
+        moved.describe(cause)
+    };
+    moves(entries).map(describe).collect()
+}
+
+/// The moves that a log entry can be relevant to.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Topic {
+    /// Any move.
+    All,
+    Group(GroupId),
+    /// Any move to this node.
+    Target(NodeId),
+}
+
+/// The indexes of log entries by topic, so that a move reads only the relevant ones.
+struct Index(BTreeMap<Topic, Vec<usize>>);
+
+impl Index {
+    fn of(entries: &[Entry], plan: &Plan) -> Self {
+        let disk = |it: &ResourceSettings| Some((it.parameters.disk()?, it.group));
+        let disks: BTreeMap<DiskId, GroupId> =
+            plan.model.resources.values().filter_map(disk).collect();
+        let mut places: BTreeMap<Topic, Vec<usize>> = BTreeMap::new();
+        for (place, entry) in entries.iter().enumerate() {
+            if let Some(topic) = topic(entry, plan, &disks) {
+                places.entry(topic).or_default().push(place);
+            }
+        }
+        Self(places)
+    }
+
+    fn about(&self, group: GroupId, to: NodeId) -> Vec<usize> {
+        let topics = [Topic::All, Topic::Group(group), Topic::Target(to)];
+        let mut places: Vec<usize> = topics
+            .iter()
+            .filter_map(|it| self.0.get(it))
+            .flatten()
+            .copied()
+            .collect();
+        places.sort();
+        places
+    }
+}
+
+fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Option<Topic> {
+    let What::Notice(node, notice) = &entry.what else {
+        return Some(Topic::All);
+    };
+    Some(match notice {
+        Notice::PeerLost { .. } => Topic::All,
+        Notice::ViewInstalled { .. } | Notice::QuorumCounted { .. } => Topic::Target(*node),
+        Notice::GroupMoved { group, .. }
+        | Notice::GroupState { group, .. }
+        | Notice::LostOwnerAwaited { group, .. } => Topic::Group(*group),
+        Notice::LooksAliveFailed { resource }
+        | Notice::IsAliveFailed { resource }
+        | Notice::EntryPointTimedOut { resource, .. }
+        | Notice::OfProduct {
+            resource,
+            event:
+                ProductEvent::GuestReady
+                | ProductEvent::DatabasesRecovered
+                | ProductEvent::ProbeAnswered
+                | ProductEvent::GuestSaved
+                | ProductEvent::GuestResumed,
+        }
+        | Notice::ResourceState { resource, .. } => {
+            Topic::Group(plan.model.resources.get(resource)?.group)
+        }
+        Notice::DiskLost { disk } | Notice::DiskHeld { disk } => Topic::Group(*disks.get(disk)?),
+        _ => return None,
+    })
+}
+
+struct Move<'a> {
+    /// The log entries that can be relevant to the move.
+    entries: &'a [&'a Entry],
+    plan: &'a Plan,
+    /// The index of the move in `entries`.
+    place: usize,
+    group: GroupId,
+    from: NodeId,
+    to: NodeId,
+}
+
+impl Move<'_> {
+    fn describe(&self, cause: StateChangeCause) -> Failover {
+        let began = self.trigger(cause);
+        let start = self.entries[began].at;
+        let committed = self.entries[self.place].at;
+        let before = &self.entries[began..=self.place];
+        let after = &self.entries[self.place..];
+        let detected = first(before, |entry| self.is_symptom(entry));
+        let viewed = first(before, |entry| self.is_view(entry));
+        let held = last(before, |entry| self.is_quorum(entry)).filter(|_| viewed.is_some());
+        let next = self.next_move();
+        let online = first(after, |entry| self.is_online(entry)).filter(|at| *at <= next);
+        let until = online.unwrap_or(next);
+        let disks = last(before, |entry| self.is_disk(entry));
+        let disks = last(after, |entry| entry.at <= until && self.is_disk(entry)).or(disks);
+        let waited = self.wait_end(began, until);
+        let ready = online.and_then(|at| {
+            last(after, |entry| {
+                entry.at <= next && self.ends_warm_up(entry, at)
+            })
+        });
+        let end = ready.or(online);
+        let mut clock = PhaseClock(start);
+        let phases = Phases {
+            detection: clock.lap(detected),
+            regroup: clock.lap(viewed),
+            quorum: clock.lap(held),
+            placement: clock.lap(Some(committed)),
+            arbitration: clock.lap(disks),
+            emulator_wait: clock.lap(waited),
+            online: clock.lap(online),
+            ready: clock.lap(ready),
+        };
+        let (names, total) = (
+            &self.plan.names,
+            end.map(|at| Millis::from(at.since(start))),
+        );
+        Failover {
+            group: names.of_group(self.group),
+            from: names.of_node(self.from),
+            to: names.of_node(self.to),
+            cause: cause.label(),
+            at: start.into(),
+            phases,
+            total,
+            assumed: end.and_then(|end| {
+                Millis::nonzero(assumed::among(
+                    self.entries[began..].iter().copied(),
+                    self.plan,
+                    self.group,
+                    start..end,
+                ))
+            }),
+            predicted: total
+                .zip(phases.emulator_wait)
+                .map(|(all, wait)| Millis(((all.0 - wait.0) * 1e3).round() / 1e3)),
+        }
+    }
+
+    /// Returns when the new owner's wait for the lost owner to stop ended; `None` if there was no
+    /// such wait, or it had not ended by `until`.
+    fn wait_end(&self, began: usize, until: Timestamp) -> Option<Timestamp> {
+        let entries = self.entries[began..].iter().take_while(|it| it.at <= until);
+        let own = entries.filter_map(|entry| match &entry.what {
+            What::Notice(node, notice) if *node == self.to => Some((entry.at, notice)),
+            _ => None,
+        });
+        let ends = own.filter_map(|(at, notice)| match notice {
+            Notice::LostOwnerAwaited { group, span, .. } if *group == self.group => {
+                Some(at + *span)
+            }
+            _ => None,
+        });
+        ends.last().filter(|it| *it <= until)
+    }
+
+    /// Returns when the group moves again.
+    fn next_move(&self) -> Timestamp {
+        let again = |entry: &&&Entry| {
+            matches!(&entry.what, What::Notice(_, Notice::GroupMoved { group, from, .. })
+                if *group == self.group && *from == Some(self.to))
+        };
+        let after = self.entries[self.place..].iter().skip(1);
+        after
+            .into_iter()
+            .find(again)
+            .map_or(Timestamp::NEVER, |entry| entry.at)
+    }
+
+    /// Returns whether an entry ends a boot, a recovery or a wait for probes that belongs to the
+    /// start after which the group was `online`.
+    fn ends_warm_up(&self, entry: &Entry, online: Timestamp) -> bool {
+        let What::Notice(_, Notice::OfProduct { resource, event }) = entry.what else {
+            return false;
+        };
+        let Plan { times, probes, .. } = self.plan;
+        let longest = match event {
+            ProductEvent::ProbeAnswered => {
+                times.database_recovery.max(times.guest_boot) + probes.longest_wait(resource)
+            }
+            _ => assumed::warm_up(event, self.plan),
+        };
+        online < entry.at && entry.at <= online + longest
+    }
+
+    fn is_symptom(&self, entry: &Entry) -> bool {
+        let What::Notice(node, notice) = &entry.what else {
+            return false;
+        };
+        match notice {
+            Notice::PeerLost { peer, .. } => *peer == self.from && *node != self.from,
+            Notice::LooksAliveFailed { resource }
+            | Notice::IsAliveFailed { resource }
+            | Notice::EntryPointTimedOut { resource, .. }
+            | Notice::ResourceState {
+                resource,
+                to: ResourceState::Failed,
+                ..
+            } => *node == self.from && self.has(*resource),
+            Notice::DiskLost { disk } => *node == self.from && self.disks().any(|it| it == *disk),
+            _ => false,
+        }
+    }
+
+    fn is_view(&self, entry: &Entry) -> bool {
+        matches!(&entry.what, What::Notice(node, Notice::ViewInstalled { members, .. })
+            if *node == self.to && !members.contains(self.from))
+    }
+
+    fn is_quorum(&self, entry: &Entry) -> bool {
+        matches!(&entry.what, What::Notice(node, Notice::QuorumCounted { held: true, .. })
+            if *node == self.to)
+    }
+
+    fn is_disk(&self, entry: &Entry) -> bool {
+        matches!(&entry.what, What::Notice(node, Notice::DiskHeld { disk })
+            if *node == self.to && self.disks().any(|it| it == *disk))
+    }
+
+    fn is_online(&self, entry: &Entry) -> bool {
+        matches!(&entry.what, What::Notice(node, Notice::GroupState { group, state })
+            if *node == self.to && *group == self.group && *state == GroupState::Online)
+    }
+
+    fn has(&self, resource: base::ResourceId) -> bool {
+        let settings = self.plan.model.resources.get(&resource);
+        settings.is_some_and(|it| it.group == self.group)
+    }
+
+    fn disks(&self) -> impl Iterator<Item = DiskId> + '_ {
+        let of_group = self.plan.model.of_group(self.group);
+        of_group.filter_map(|(_, settings)| settings.parameters.disk())
+    }
+}
+
+/// A lap timer for consecutive phases. The time of a skipped phase goes to the next one.
+struct PhaseClock(Timestamp);
+
+impl PhaseClock {
+    fn lap<T: From<Duration>>(&mut self, at: Option<Timestamp>) -> Option<T> {
+        let at = at.filter(|at| *at >= self.0)?;
+        let span = at.since(self.0);
+        self.0 = at;
+        Some(span.into())
+    }
+}
+
+fn first(entries: &[&Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
+    entries.iter().find(|entry| is(entry)).map(|entry| entry.at)
+}
+
+fn last(entries: &[&Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
+    entries
+        .iter()
+        .rfind(|entry| is(entry))
+        .map(|entry| entry.at)
+}

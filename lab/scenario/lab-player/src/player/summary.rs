@@ -1,0 +1,325 @@
+//! Builds the report of a run, with its verdict and the list of what was not checked.
+
+use base::Timestamp;
+use file::model::{Invariant, Keep, Lab, Skipped};
+use lab_backend::Applications;
+use lab_backend::backend::Backend;
+use lab_backend::checkers::{Overlap, Violation};
+use lab_report::database_text;
+use lab_report::report::crash::CrashState;
+use lab_report::report::writes::StepRef;
+use lab_report::report::{
+    Broken, Exempted, Failover, FailureKind, Finding, RunLog, RunReport, Step, StepType, Unchecked,
+    VERSION, Verdict, WorkloadSeen,
+};
+use lab_session::Session;
+
+use super::downtime::RoleOutage;
+use super::{Player, failover, limits};
+use crate::workload::{Disruption, Record};
+
+/// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
+/// Checkers that belong to no such invariant always run.
+pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
+    let rule = match checker {
+        "single-owner" | "stop-deadline" => Invariant::SingleOwner,
+        "reservation" => Invariant::OneReservationHolder,
+        "one-primary" | "stale-life" => Invariant::NoSplitBrain,
+        "dependency-order" => Invariant::DependencyOrder,
+        "replica-tags" | "durability" | "update-order" | "db-references" => Invariant::DbConverges,
+        "epochs" => Invariant::EpochMonotonic,
+        "address-unique" => Invariant::AddressUnique,
+        "name-owned-once" => Invariant::NameOwnedOnce,
+        "votes" => Invariant::VotesAddUp,
+        "no-leaks" | "bounds" => Invariant::NoLeaks,
+        _ => return true,
+    };
+    rules.contains(&rule)
+}
+
+/// The results of a scenario that has been played.
+#[derive(Debug)]
+pub struct Played {
+    /// The steps, as a report has them.
+    pub steps: Vec<Step>,
+    clients: Vec<Record>,
+    /// The outages of roles that exceed the lab's limit.
+    outages: Vec<RoleOutage>,
+    disruptions: Vec<(usize, Timestamp)>,
+    unchecked_fault: Option<usize>,
+    crash_state: Option<CrashState>,
+}
+
+impl Played {
+    pub(super) fn of(player: Player<'_>) -> Self {
+        let downtime = player.downtime.iter().zip(player.target.world());
+        Self {
+            outages: downtime
+                .flat_map(|(it, world)| it.too_long(world))
+                .collect(),
+            steps: player.rows,
+            clients: player.clients,
+            disruptions: player.disruptions,
+            unchecked_fault: player.unchecked_fault,
+            crash_state: player.crash_state,
+        }
+    }
+
+    /// Adds a step that the target has made by itself, and that may have lost writes.
+    pub fn add_disruption(&mut self, step: Step) {
+        let at = Timestamp::ZERO + step.at.duration();
+        self.disruptions.push((self.steps.len(), at));
+        self.steps.push(step);
+    }
+
+    /// Returns the verdict of a run of [`play_on`](super::play_on), a reason if no single step
+    /// explains it, and what its clients have seen. `starts` are the failovers and restarts that
+    /// polls have shown.
+    pub fn conclude(
+        &mut self,
+        lab: &Lab,
+        plan: &plan::Plan,
+        starts: &[(base::GroupId, lab_report::report::writes::FailoverRef)],
+    ) -> (Verdict, Option<String>, Vec<WorkloadSeen>) {
+        let steps = self.disruptions();
+        let failures = Vec::from_iter(
+            self.clients
+                .iter_mut()
+                .filter_map(|it| it.assess_outside(&steps, plan, starts)),
+        );
+        let seen = Vec::from_iter(self.clients.iter().map(Record::seen));
+        let (verdict, why) = match failures.is_empty() {
+            true => self.verdict_with(self.doubt(lab, &seen).or_else(|| self.unmeasured(lab, &[]))),
+            false => (Verdict::Failed, Some(failures.join("; "))),
+        };
+        (verdict, why, seen)
+    }
+
+    /// Ends the lab and reports the run.
+    pub(super) fn report(mut self, session: &mut Session, lab: &Lab, seed: u64) -> RunReport {
+        session.world_mut().finish_checks();
+        // Measure first: taking the lab down takes time, and ends the processes that limits apply
+        // to.
+        let disruptions = self.disruptions();
+        for record in &mut self.clients {
+            record.assess(&disruptions, session.world());
+        }
+        let mut report = self.report_so_far(session.world(), lab, seed);
+        session.world_mut().end_lab();
+        let violations = session.world().checkers.violations().iter().map(broken);
+        report.violations.splice(0..0, violations);
+        let doubt = session
+            .world()
+            .malfunction()
+            .or_else(|| self.doubt(lab, &report.workloads))
+            .or_else(|| self.unmeasured(lab, &report.failovers))
+            .or_else(|| report.settings.doubt());
+        (report.verdict, report.why) = self.verdict_with(doubt);
+        report.failure = match report.verdict {
+            _ if !report.violations.is_empty() => Some(FailureKind::Safety),
+            Verdict::Failed => Some(FailureKind::Expectation),
+            _ => None,
+        };
+        if report.failure.is_some() {
+            (report.verdict, report.why) = (Verdict::Failed, None);
+        }
+        report.steps = self.steps;
+        report
+    }
+
+    fn verdict_with(&self, doubt: Option<String>) -> (Verdict, Option<String>) {
+        let any = |verdict| self.steps.iter().any(|it| it.verdict == verdict);
+        match doubt {
+            _ if any(Verdict::Failed) => (Verdict::Failed, None),
+            _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
+            None => (Verdict::Passed, None),
+            why => (Verdict::Inconclusive, why),
+        }
+    }
+
+    /// Returns why a run without failures is inconclusive, if it is.
+    fn doubt(&self, lab: &Lab, workloads: &[WorkloadSeen]) -> Option<String> {
+        if let Some(why) = workloads.iter().find_map(WorkloadSeen::inconclusive) {
+            return Some(why);
+        }
+        let skipped = self.steps.iter().find(|it| it.is_skipped_unexpectedly());
+        if let Some(step) = skipped.filter(|_| lab.skipped == Skipped::Inconclusive) {
+            let place = step.place();
+            return Some(format!(
+                "the step in {place} was skipped; use another backend, or name the backends that \
+                 it is for with `backends`"
+            ));
+        }
+        let has_rule = lab.invariants.failover_max.is_some()
+            || lab.workloads.iter().any(|it| !it.verify.is_empty());
+        let is_checked_at_end = has_rule && !self.disruptions.is_empty();
+        if self.expectations(Verdict::Passed) == 0 && !is_checked_at_end {
+            return Some("no expectation was checked".to_owned());
+        }
+        if let Some(row) = self.unchecked_fault.filter(|_| !is_checked_at_end) {
+            return Some(format!(
+                "every check ended before the cluster noticed the fault in {}; add an `expect` \
+                 after it",
+                self.steps[row].place()
+            ));
+        }
+        let is_heard = |name: &str, it: &Record| it.name() == name && it.longest().is_some();
+        let mut names = lab.workloads.iter().map(|it| &it.name);
+        let unheard = names.find(|name| !self.clients.iter().any(|it| is_heard(name, it)));
+        unheard.map(|name| format!("workload {name} never had an answer"))
+    }
+
+    /// Describes a limit or `verify` rule of the lab file for which the run has no measurement.
+    fn unmeasured(&self, lab: &Lab, failovers: &[Failover]) -> Option<String> {
+        let rules = self.clients.iter().flat_map(Record::unchecked);
+        let mut all = rules.chain(limits::unchecked(lab, failovers, &self.outages));
+        let Unchecked { invariant, why } = all.next()?;
+        Some(format!("`{invariant}` was not checked: {why}"))
+    }
+
+    fn expectations(&self, verdict: Verdict) -> usize {
+        let counts = |it: &&Step| it.step == StepType::Expect && it.verdict == verdict;
+        self.steps.iter().filter(counts).count()
+    }
+
+    /// Returns the faults and disruptive actions that were carried out.
+    fn disruptions(&self) -> Vec<Disruption> {
+        let disruption = |(row, at): &(usize, Timestamp)| {
+            // A random fault that found nothing to break also has the verdict Passed, but unlike a
+            // fault that hit, it has a `detail`.
+            let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
+            let row = self.steps.get(*row).filter(is_done)?;
+            let key = format!("{}:", row.step.label());
+            // A step written in YAML's flow style has its keyword in its text already.
+            let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
+            let step = StepRef {
+                at: row.at,
+                place: row.place(),
+                text: match has_key {
+                    true => row.text.clone(),
+                    false => format!("{key} {}", row.text),
+                },
+            };
+            let (at, is_fault) = (*at, row.step == StepType::Fault);
+            Some(Disruption { at, is_fault, step })
+        };
+        self.disruptions.iter().filter_map(disruption).collect()
+    }
+
+    fn unchecked(&self, world: &dyn Backend, lab: &Lab, failovers: &[Failover]) -> Vec<Unchecked> {
+        let checker = |invariant| Unchecked {
+            invariant,
+            why: match is_wanted(invariant, &lab.invariants.rules) {
+                true => format!("backend {} cannot check it", world.info.name),
+                false => "turned off in the lab file".to_owned(),
+            },
+        };
+        let mut all: Vec<Unchecked> = world
+            .checkers
+            .unchecked()
+            .iter()
+            .copied()
+            .map(checker)
+            .collect();
+        all.extend(limits::unchecked(lab, failovers, &self.outages));
+        all.extend(self.clients.iter().flat_map(Record::unchecked));
+        all.sort_by(|one, other| (&one.why, one.invariant).cmp(&(&other.why, other.invariant)));
+        all
+    }
+
+    /// Builds the report without the steps, the verdict and the checkers' violations.
+    fn report_so_far(&self, world: &dyn Backend, lab: &Lab, seed: u64) -> RunReport {
+        let (entries, plan) = (world.log.entries(), &world.plan);
+        let failovers = failover::breakdown(entries, plan);
+        let mut violations = limits::exceeded(lab, &failovers, &self.outages, world);
+        violations.extend(self.clients.iter().flat_map(Record::broken));
+        let applications = world.applications();
+        let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);
+        let programs = Some(plan.program_names()).filter(|it| !it.is_empty());
+        let not_tested = programs.filter(|_| applications.is_none()).map(|it| {
+            format!(
+                "backend `{}` leaves out the programs ({it})",
+                world.info.name
+            )
+        });
+        RunReport {
+            not_tested,
+            lab_errors: world.errors.clone(),
+            overload: world.overload(),
+            settings: lab_report::report::Settings::of(lab, &self.steps),
+            program_failures: applications.map(Applications::failures).unwrap_or_default(),
+            program_logs: logged.map(Applications::logs).unwrap_or_default(),
+            version: VERSION,
+            lab: lab.name.clone(),
+            seed,
+            generation: lab.cluster.generation,
+            backend: world.info.name,
+            speed: Some(world.clock_speed()).filter(|it| *it > 1),
+            verdict: Verdict::Inconclusive,
+            why: None,
+            skipped_expectations: self.expectations(Verdict::NotApplicable),
+            failure: None,
+            trace: world.trace_hash(),
+            elapsed: world.now().into(),
+            unchecked_invariants: self.unchecked(world, lab, &failovers),
+            exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
+            findings: Finding::all(world),
+            failovers,
+            workloads: self.clients.iter().map(|it| it.seen_in(world)).collect(),
+            crash_state: self.crash_state.clone(),
+            violations,
+            log: RunLog::of(world),
+            databases: match lab.report.keep_database {
+                Some(_) => databases(world),
+                None => Vec::new(),
+            },
+            steps: Vec::new(),
+        }
+    }
+}
+
+fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
+    overlaps.retain(|it| !it.exempt.reason.is_finding());
+    overlaps.sort_by_key(|it| it.from);
+    let row = |it: Overlap| Exempted {
+        invariant: it.checker,
+        reason: it.exempt.reason,
+        at: it.from.into(),
+        took: it.length(end).into(),
+        what: it.exempt.what,
+    };
+    overlaps.into_iter().map(row).collect()
+}
+
+/// Returns the name and the cluster database, as text, of each running node.
+fn databases(world: &dyn Backend) -> Vec<(String, String)> {
+    let nodes = world.live().iter();
+    let shown = nodes.filter_map(|node| {
+        let snapshot = world.snapshot(node)?;
+        let name = world.plan.names.of_node(node);
+        Some((name, database_text::text(&snapshot.hive)))
+    });
+    shown.collect()
+}
+
+/// Converts a violation to a row of a report.
+fn broken(violation: &Violation) -> Broken {
+    Broken {
+        invariant: violation.checker.to_owned(),
+        clause: violation.clause.to_owned(),
+        at_us: violation.at.0 / 1_000,
+        what: violation.what.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excepted_invariant_is_not_checked() {
+        assert!(is_wanted("single-owner", &Invariant::STANDARD));
+        assert!(!is_wanted("single-owner", &[Invariant::DbConverges]));
+        assert!(is_wanted("states", &[]));
+    }
+}

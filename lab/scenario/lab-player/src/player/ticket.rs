@@ -1,0 +1,276 @@
+//! A ticket that a student works on: plays its set-up, watches for harm, and grades a copy of the
+//! lab.
+
+mod grading;
+mod service;
+
+use std::cell::OnceCell;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use admin::{TicketGrade, TicketInfo};
+use base::Timestamp;
+use file::model::{Lab, Start, Step, StepKind, Ticket};
+use lab_backend::log::{What, WorldEvent};
+use lab_backend::words::fault_text;
+use lab_report::report::{self, Verdict};
+use lab_session::Session;
+use lab_session::claims::Emulated;
+use lab_session::session::SessionCopy;
+
+use super::{Acts, Downtime, Nobody, Player, Watcher};
+use crate::workload::Record;
+use grading::Standard;
+use service::Identity;
+
+/// A ticket whose set-up has been played.
+#[derive(Clone)]
+pub struct OpenTicket {
+    seed: u64,
+    /// The lab's clients, which have run since the set-up began.
+    clients: Vec<Record>,
+    downtime: Downtime,
+    origin: Shared<Origin>,
+    /// The ticket's deadline, until it has come.
+    deadline: Option<Timestamp>,
+    /// A copy of the lab as it was at the deadline.
+    at_deadline: Option<Shared<SessionCopy>>,
+}
+
+/// What the copies of a ticket have in common. A session cannot be read by two threads at once.
+type Shared<T> = Arc<Mutex<T>>;
+
+fn locked<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The lab as the student has found it.
+struct Origin {
+    broken: SessionCopy,
+    /// The resources that it had before or after the set-up.
+    known: Vec<Identity>,
+    /// Played when the first grade is asked for.
+    standard: OnceCell<Option<Standard>>,
+}
+
+impl std::fmt::Debug for OpenTicket {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("OpenTicket")
+            .field("seed", &self.seed)
+            .finish_non_exhaustive()
+    }
+}
+
+impl OpenTicket {
+    /// Lets a simulated cluster form and settle. If the lab has a ticket, plays its set-up and
+    /// returns it.
+    ///
+    /// # Errors
+    /// A step of the set-up does not pass.
+    pub fn set_up(session: &mut Session, seed: u64) -> Result<Option<Self>, String> {
+        let Some(ticket) = session.lab().ticket.clone() else {
+            play(session, &[], seed, false);
+            return Ok(None);
+        };
+        let mut known = Vec::from_iter(Identity::all(&session.world().plan));
+        let (failed, clients) = play(session, &ticket.setup, seed, true);
+        if let Some(row) = failed {
+            return Err(format!(
+                "the ticket's set-up fails in {}: {}",
+                row.place(),
+                row.detail.unwrap_or_default()
+            ));
+        }
+        known.extend(Identity::all(&session.world().plan));
+        let origin = Origin {
+            broken: session.copy().ok_or("a ticket needs the simulator")?,
+            known,
+            standard: OnceCell::new(),
+        };
+        Ok(Some(Self {
+            seed,
+            clients,
+            downtime: Downtime::of_all_outages(session.world()),
+            origin: Arc::new(Mutex::new(origin)),
+            deadline: ticket.deadline.map(|it| session.world().now() + it),
+            at_deadline: None,
+        }))
+    }
+
+    /// Runs the clients. Call it after every change, and at [`Self::due`].
+    pub fn poll(&mut self, session: &mut Session) {
+        self.clients
+            .iter_mut()
+            .for_each(|it| it.work(session.world_mut()));
+        self.downtime.check(session.world());
+        let now = session.world().now();
+        if self.deadline.take_if(|it| *it <= now).is_some() {
+            self.at_deadline = session.copy().map(Mutex::new).map(Arc::new);
+        }
+    }
+
+    /// Returns when a client has to run even if nothing changes.
+    #[must_use]
+    pub fn due(&self) -> Option<Timestamp> {
+        let clients = self.clients.iter().filter_map(Record::next);
+        clients.chain(self.deadline).min()
+    }
+
+    /// Describes the ticket, with the result of its test if `is_graded`. The lab stays as it is.
+    pub fn describe(&self, session: &mut Session, is_graded: bool) -> Option<TicketInfo> {
+        let ticket = session.lab().ticket.clone()?;
+        Some(TicketInfo {
+            grade: match is_graded {
+                true => Some(self.grade(session, &ticket)?),
+                false => None,
+            },
+            complaint: ticket.complaint,
+            hints: ticket.hints,
+        })
+    }
+
+    fn grade(&self, session: &mut Session, ticket: &Ticket) -> Option<TicketGrade> {
+        let Origin {
+            broken,
+            known,
+            standard,
+        } = &*locked(&self.origin);
+        let standard =
+            standard.get_or_init(|| Standard::of(&**broken, &ticket.repair, known, self.seed));
+        let standard = standard.as_ref()?;
+        let deletions = standard.deletions(session);
+        let failure = (deletions
+            .first()
+            .map(|it| format!("every service is kept: {it}")))
+        .or_else(|| session.with_copy(|it| self.failed_test(it, standard, &ticket.test))?)
+        .or_else(|| session.with_copy(|it| standard.failure(it))?)
+        .or_else(|| self.missed_deadline(standard, ticket));
+        let mut harm = session.with_copy(|it| self.harm(it))?;
+        harm.extend(deletions);
+        let forced = session.forced_nodes();
+        if !forced.is_empty() && !standard.forces_quorum() {
+            harm.push(format!(
+                "{} was started with ForceQuorum without need, which risks a split brain and the \
+                 loss of changes to the configuration",
+                session.world().plan.names.of_nodes(forced)
+            ));
+        }
+        Some(TicketGrade {
+            failure,
+            harm,
+            cause: ticket.cause.clone(),
+        })
+    }
+
+    fn missed_deadline(&self, standard: &Standard, ticket: &Ticket) -> Option<String> {
+        let mut copy = copy_of(&**locked(self.at_deadline.as_ref()?))?;
+        let why = self.failed_test(&mut copy, standard, &ticket.test)?;
+        let deadline = file::span_text(ticket.deadline?);
+        Some(format!(
+            "the cluster is repaired within {deadline}: by then this did not hold: {why}"
+        ))
+    }
+
+    /// Plays the ticket's own test, and returns why it does not pass.
+    fn failed_test(
+        &self,
+        copy: &mut Session,
+        standard: &Standard,
+        test: &[Step],
+    ) -> Option<String> {
+        standard.restore_names(copy);
+        let known = copy.world().log.entries().len();
+        let (row, clients) = play(copy, test, self.seed, true);
+        let Some(row) = row else {
+            return losses(clients, copy).pop();
+        };
+        let name = test
+            .iter()
+            .rfind(|it| (it.position.line, it.position.column) <= (row.line, row.column))
+            .and_then(|it| it.name.as_ref());
+        Some(format!(
+            "{}: {}{}",
+            name.unwrap_or(&row.text),
+            row.detail.unwrap_or_default(),
+            circumstances(copy, known)
+        ))
+    }
+
+    fn harm(&self, copy: &mut Session) -> Vec<String> {
+        let roles = self
+            .downtime
+            .by_role(copy.world())
+            .into_iter()
+            .filter(|it| !it.outages_ms.is_empty());
+        let outages = roles.map(|it| {
+            let seconds = it.outages_ms.iter().sum::<u64>().div_ceil(1_000);
+            format!(
+                "{} was down for {seconds} s{}",
+                it.role,
+                if it.is_down { ", and still is" } else { "" }
+            )
+        });
+        outages.chain(losses(self.clients.clone(), copy)).collect()
+    }
+}
+
+/// Describes the last fault after the first `known` log entries, and a loss of quorum. The student
+/// sees neither, since they have happened to a copy.
+fn circumstances(copy: &Session, known: usize) -> String {
+    let world = copy.world();
+    let mut entries = world.log.entries().iter().skip(known).rev();
+    let fault = entries.find_map(|it| match &it.what {
+        What::World(WorldEvent::Fault(_, fault)) => Some(fault_text(fault, &world.plan.names)),
+        _ => None,
+    });
+    let quorum = match copy.observer().quorate().is_empty() {
+        true => "; no node has quorum",
+        false => "",
+    };
+    let fault = fault.map(|it| format!(" (the test's last fault: {it})"));
+    format!("{quorum}{}", fault.unwrap_or_default())
+}
+
+fn copy_of(session: &Session) -> Option<Box<Session>> {
+    Some(session.copy()?)
+}
+
+fn losses(clients: Vec<Record>, session: &mut Session) -> Vec<String> {
+    let broken = clients.into_iter().flat_map(|mut it| {
+        it.read_back(session.world_mut());
+        it.assess(&[], session.world());
+        it.broken()
+    });
+    broken.map(|it| it.what).collect()
+}
+
+/// Plays steps on the settled cluster. Returns the first that did not pass, and the clients.
+fn play(
+    session: &mut Session,
+    steps: &[Step],
+    seed: u64,
+    has_clients: bool,
+) -> (Option<report::Step>, Vec<Record>) {
+    // A lab without steps would be watched for minutes.
+    let scenario = [steps, &[Step::manual(StepKind::Run(Duration::ZERO), "")]].concat();
+    let lab = Lab {
+        scenario,
+        start: Start::Settled,
+        ..session.lab().clone()
+    };
+    let (mut target, mut pupil) = (Emulated(session), Nobody);
+    let (progress, watch): (_, &mut Watcher<'_>) = (&mut |_: &report::Step| {}, &mut |_| true);
+    let mut player = Player::new(&mut target, (progress, watch, &mut pupil));
+    player.seed = seed;
+    if has_clients {
+        player.create_clients(&lab);
+    }
+    player.play(&lab, &Acts::default());
+    (
+        player
+            .rows
+            .into_iter()
+            .find(|it| it.verdict != Verdict::Passed && !it.for_other_backends),
+        player.clients,
+    )
+}

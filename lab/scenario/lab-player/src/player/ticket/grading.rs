@@ -1,0 +1,228 @@
+//! The checks that every ticket has besides its own test.
+//!
+//! The author's repair sets the standard: a student's lab has to give clients what the lab gives
+//! them after that repair, and no more.
+
+use std::cell::OnceCell;
+use std::time::Duration;
+
+use admin::{Kind, ObjectRef, Operation, Value};
+use base::{GroupId, NodeId};
+use file::Position;
+use file::model::{Fault, FaultKind, NodeFault, Selector, Step};
+use lab_backend::serving;
+use lab_session::Session;
+use lab_session::session::SessionCopy;
+use lab_session::settling::Rest;
+
+use super::service::{Identity, Provider, Service, roles};
+use super::{copy_of, play};
+
+/// The longest wait for a service, which outlasts the isolation of a host and the boot of a guest.
+const OUTAGE_MAX: Duration = Duration::from_secs(600);
+
+/// The time between a repair and the next failure, in which replicas catch up.
+const QUIET: Duration = Duration::from_secs(300);
+
+/// What the author's repair achieves.
+pub(super) struct Standard {
+    repaired: SessionCopy,
+    services: Vec<Service>,
+    /// The services that some loss of a node takes down even so.
+    fragile: OnceCell<Vec<String>>,
+}
+
+impl Standard {
+    /// Plays the repair on a copy of the broken lab. `known` are all resources that it has had.
+    pub(super) fn of(
+        broken: &Session,
+        repair: &[Step],
+        known: &[Identity],
+        seed: u64,
+    ) -> Option<Self> {
+        let mut stored = broken.copy()?;
+        let repaired: &mut Session = &mut *stored;
+        play(repaired, repair, seed, true);
+        settle(repaired);
+        repaired.run_until(OUTAGE_MAX, |it| {
+            let (world, model) = (it.world(), &it.world().plan.model);
+            let is_wanted = |role| model.of_group(role).any(|it| model.is_kept_online(it.0));
+            roles(&world.plan).all(|it| !is_wanted(it.0) || serving::group(world, it.0).is_ok())
+        });
+        repaired.run_until(QUIET, |_| false);
+        Some(Self {
+            services: Service::all(repaired.world(), known),
+            fragile: OnceCell::new(),
+            repaired: stored,
+        })
+    }
+
+    fn repaired(&self) -> &Session {
+        &*self.repaired
+    }
+
+    /// Returns whether the author's repair forces quorum.
+    pub(super) fn forces_quorum(&self) -> bool {
+        !self.repaired().forced_nodes().is_empty()
+    }
+
+    /// Describes each service whose role, or a resource that its clients need, was deleted.
+    pub(super) fn deletions(&self, lab: &Session) -> Vec<String> {
+        let providers = Provider::all(&self.services, &lab.world().plan);
+        let deletion = |service: &Service| {
+            let name = &service.name;
+            match providers.iter().find(|it| it.service.name == *name) {
+                Some(it) => Some(format!("{name} has lost its resource {}", it.missing()?)),
+                None => Some(format!("{name} was deleted")),
+            }
+        };
+        let needed = self.services.iter().filter(|it| it.is_needed());
+        needed.filter_map(deletion).collect()
+    }
+
+    /// Gives the roles and resources of a copy the names that the ticket's test uses.
+    pub(super) fn restore_names(&self, copy: &mut Session) {
+        let (mut groups, mut resources) = (Vec::new(), Vec::new());
+        for provider in Provider::all(&self.services, &copy.world().plan) {
+            groups.push((provider.role, provider.service.name.clone()));
+            resources.extend(provider.original_names().map(|it| (it.0, it.1.to_owned())));
+        }
+        for (id, name) in groups {
+            let names = &copy.world().plan.names;
+            let old = names.of_group(id);
+            rename(copy, Kind::Group, "", &old, &name);
+        }
+        for (id, name) in resources {
+            let path = copy.world().plan.names.of_resource(id);
+            if let Some((role, old)) = path.split_once('/') {
+                rename(copy, Kind::Resource, &format!("{role}/"), old, &name);
+            }
+        }
+    }
+
+    /// Returns why a copy does not serve all clients, now and after the loss of any one node.
+    pub(super) fn failure(&self, copy: &mut Session) -> Option<String> {
+        let providers = self.needed(copy);
+        if let Some((name, why)) = outages(copy, &providers).first() {
+            return Some(format!("the clients of {name} are served: {why}"));
+        }
+        if let Some(pinned) = providers.iter().find_map(|it| self.pinning(copy, it)) {
+            return Some(pinned);
+        }
+        copy.run_until(QUIET, |_| false);
+        let nodes = copy.observer().quorate();
+        nodes.iter().find_map(|node| {
+            let mut down = outages_without(copy, node, &providers).into_iter();
+            let (name, why) = down.find(|it| !self.fragile().contains(&it.0))?;
+            let node = copy.world().plan.names.of_node(node);
+            Some(format!("{name} survives the loss of {node}: {why}"))
+        })
+    }
+
+    /// Returns the providers of the services that have clients.
+    fn needed(&self, lab: &Session) -> Vec<Provider<'_>> {
+        let mut providers = Provider::all(&self.services, &lab.world().plan);
+        providers.retain(|it| it.service.is_needed());
+        providers
+    }
+
+    /// Describes a role that can run on one node only, although the cluster has more. No loss of a
+    /// node shows that while the others are down.
+    fn pinning(&self, lab: &Session, provider: &Provider<'_>) -> Option<String> {
+        let name = &provider.service.name;
+        let original = self.repaired().world().plan.names.group(name)?;
+        let node = only_owner(lab, provider.role)?;
+        let node = lab.world().plan.names.of_node(node);
+        only_owner(self.repaired(), original)
+            .is_none()
+            .then(|| format!("{name} survives the loss of {node}: it can run on no other node"))
+    }
+
+    fn fragile(&self) -> &[String] {
+        self.fragile.get_or_init(|| {
+            let (lab, providers) = (self.repaired(), self.needed(self.repaired()));
+            let nodes = lab.observer().quorate();
+            let down = nodes
+                .iter()
+                .flat_map(|it| outages_without(lab, it, &providers));
+            down.map(|it| it.0).collect()
+        })
+    }
+}
+
+/// Returns the only possible owner of a role in a cluster of several nodes.
+fn only_owner(lab: &Session, role: GroupId) -> Option<NodeId> {
+    let world = lab.world();
+    let member = world.snapshot(lab.observer().quorate().first()?)?;
+    let nodes = middle::settings::Settings::read(&member.hive).nodes;
+    let owners = (world.plan.model).possible_owners(role, nodes.keys().copied().collect());
+    owners
+        .first()
+        .filter(|_| owners.len() == 1 && nodes.len() > 1)
+}
+
+/// Renames a group, or a resource whose path begins with `prefix`. An object that has the new name
+/// makes way.
+fn rename(copy: &mut Session, kind: Kind, prefix: &str, old: &str, new: &str) {
+    if old == new {
+        return;
+    }
+    let displaced = format!("{new} (displaced)");
+    for (old, new) in [(new, displaced.as_str()), (old, new)] {
+        let operation = Operation::SetProperty {
+            target: ObjectRef {
+                kind,
+                name: Some(format!("{prefix}{old}")),
+            },
+            name: "Name".to_owned(),
+            value: Value::Text(new.to_owned()),
+        };
+        // If a name cannot be restored, the ticket's test reports the object as missing.
+        if let Ok(mut underway) = copy.operate(&operation) {
+            let limit = copy.world().now() + OUTAGE_MAX;
+            while underway.poll(copy.world_mut()).is_none() && copy.world().now() < limit {
+                copy.run_to_change(limit);
+            }
+            settle(copy);
+        }
+    }
+}
+
+/// Returns the services that stay down on a copy of the lab in which a node loses power.
+fn outages_without(lab: &Session, node: NodeId, all: &[Provider<'_>]) -> Vec<(String, String)> {
+    let fault = Fault {
+        position: Position::default(),
+        kind: FaultKind::Node {
+            nodes: Selector::Name(lab.world().plan.names.of_node(node)),
+            fault: NodeFault::PowerOff,
+        },
+        heal_after: None,
+        may_miss: true,
+        waits: true,
+        outlasts_write: false,
+    };
+    let copy = copy_of(lab).and_then(|mut it| it.inject(&fault).is_ok().then_some(it));
+    copy.map(|mut it| outages(&mut it, all)).unwrap_or_default()
+}
+
+/// Waits for the services, and returns the name of each that stays down, with the reason.
+fn outages(lab: &mut Session, providers: &[Provider<'_>]) -> Vec<(String, String)> {
+    settle(lab);
+    lab.run_until(OUTAGE_MAX, |lab| {
+        providers.iter().all(|it| it.outage(lab.world()).is_none())
+    });
+    let down = |it: &Provider<'_>| {
+        let why = it.outage(lab.world())?;
+        Some((it.service.name.clone(), why.to_string()))
+    };
+    providers.iter().filter_map(down).collect()
+}
+
+fn settle(lab: &mut Session) {
+    let limit = lab.world().now() + OUTAGE_MAX;
+    while let Some(next) = lab.unsettled_until(Rest::Settled)
+        && lab.world().now() < limit
+    {
+        lab.run_to_change(next.min(limit));
+    }
+}

@@ -1,0 +1,410 @@
+//! Tracks an expectation while it is checked, in a scenario or against a running lab. An
+//! expectation's claim is the condition that must hold. The cluster has settled when it has
+//! finished reacting to all faults.
+
+mod states;
+
+use std::time::Duration;
+
+use base::{GroupId, Timestamp};
+use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
+use lab_session::ClusterUnderTest;
+use lab_session::claims::{self, Found, Mismatch, Truth};
+use lab_session::settling::Rest;
+
+use super::caveat::Caveat;
+use super::client_limit::CLIENT_POLL;
+use super::exec::{Probe, Schedule};
+use super::facts::Facts;
+use super::leftover::may_be_leftover;
+use super::polled;
+use crate::workload::Record;
+use states::{Deadline, Evidence, History, NextCheck, State};
+
+/// How long after `within` the success of a command still counts.
+const LAST_RUN: Duration = Duration::from_secs(1);
+/// The interval at which an unknown claim is checked while nothing changes.
+const REGROUP_POLL: Duration = Duration::from_secs(1);
+
+/// An expectation that is being checked.
+#[derive(Debug)]
+pub(super) struct Watch {
+    expectation: Expectation,
+    began: Timestamp,
+    state: State,
+    history: History,
+    deadline: Deadline,
+    next_check: NextCheck,
+    evidence: Evidence,
+    /// When a provisional claim stopped holding.
+    lost_at: Option<Timestamp>,
+    pub(super) caveat: Option<Caveat>,
+    /// The command of an `exec`.
+    probe: Option<Probe>,
+    /// For a claim about many groups: the group that failed the last check, at which the next check
+    /// begins.
+    blocker: GroupId,
+}
+
+impl Watch {
+    pub(super) fn new(expectation: Expectation, now: Timestamp) -> Self {
+        let probe = match &expectation.claim {
+            Claim::Exec {
+                command,
+                nodes,
+                exit,
+                timeout,
+            } => Some(Probe::new(command, nodes, *exit, *timeout)),
+            _ => None,
+        };
+        let Timing { within, mode, .. } = expectation.timing;
+        let evidence = match mode {
+            Mode::Settled => Evidence::Provisional(None),
+            Mode::Recovery => Evidence::Unchecked,
+            Mode::Once | Mode::Immediate => Evidence::Immediate,
+        };
+        let is_open = within.is_none() && matches!(mode, Mode::Settled | Mode::Once);
+        Self {
+            expectation,
+            began: now,
+            state: match is_open && mode == Mode::Settled && probe.is_some() {
+                true => State::Postponed,
+                false => State::Waiting,
+            },
+            history: History::NeverFalse,
+            deadline: match is_open {
+                true => Deadline::Recovery(now),
+                false => Deadline::CountedFrom(now),
+            },
+            next_check: NextCheck::Decision,
+            evidence,
+            lost_at: None,
+            caveat: None,
+            probe,
+            blocker: GroupId(0),
+        }
+    }
+
+    /// Counts `within` from an earlier time.
+    pub(super) fn counted_from(mut self, start: Timestamp) -> Self {
+        if self.expectation.timing.within.is_some() {
+            self.deadline = Deadline::CountedFrom(start);
+        }
+        self
+    }
+
+    /// Goes on with these times after an action; `for` counts from `now`.
+    pub(super) fn after_action(mut self, timing: Timing, now: Timestamp) -> Self {
+        self.expectation.timing = timing;
+        if self.holds() {
+            self.state = State::Holding(now);
+        }
+        self
+    }
+
+    pub(super) fn expectation(&self) -> &Expectation {
+        &self.expectation
+    }
+
+    pub(super) fn began(&self) -> Timestamp {
+        self.began
+    }
+
+    pub(super) fn holds_since(&self) -> Option<Timestamp> {
+        match self.state {
+            State::Holding(since) => Some(since),
+            _ => None,
+        }
+    }
+
+    /// Returns how much of its `within` the claim took to come true.
+    pub(super) fn true_after(&self) -> Option<Duration> {
+        let since = self.holds_since().filter(|it| *it <= self.first_by())?;
+        self.expectation
+            .timing
+            .within?
+            .checked_sub(self.first_by().since(since))
+    }
+
+    /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
+    pub(super) fn is_recovery(&self) -> bool {
+        self.expectation.timing.mode == Mode::Recovery
+    }
+
+    /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
+    /// During a regroup, a claim about state that the members must agree on is not failed.
+    pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Truth {
+        let found = facts.check(&self.expectation.claim, &mut self.blocker);
+        found.or_else(|why| {
+            match self.expectation.timing.mode != Mode::Once
+                && claims::awaits_regroup(self.claim(), facts.target)
+            {
+                true => Ok(()),
+                false => Err(why),
+            }
+        })
+    }
+
+    pub(super) fn claim(&self) -> &Claim {
+        &self.expectation.claim
+    }
+
+    /// Returns whether the claim has come true, rather than held from before.
+    pub(super) fn has_seen_effect(&self) -> bool {
+        self.history == History::CameTrue || self.claim().is_event()
+    }
+
+    pub(super) fn holds(&self) -> bool {
+        self.holds_since().is_some()
+    }
+
+    /// Returns whether the command of an `exec` claim is running.
+    pub(super) fn is_running(&self) -> bool {
+        self.probe.as_ref().is_some_and(Probe::is_running)
+    }
+
+    /// Returns the `command` workload that the claim is about.
+    pub(super) fn client<'r>(&self, clients: &'r [Record]) -> Option<&'r Record> {
+        let Claim::Workload { name, .. } = &self.expectation.claim else {
+            return None;
+        };
+        let mut all = clients.iter();
+        all.find(|it| it.name() == name && it.runs_commands())
+    }
+
+    /// Returns when the expectation has to be polled even if nothing changes.
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        match (&self.probe, self.next_check) {
+            (Some(probe), _) if self.state != State::Postponed => probe.deadline(self.schedule()),
+            (_, NextCheck::Decision) => self.decided_at(),
+            (_, NextCheck::Retry(at)) => Some(at),
+            (_, NextCheck::Write) => None,
+        }
+    }
+
+    /// Checks the expectation now; returns its result once that is known.
+    pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
+        let result = self.collect(facts);
+        if let Some(found) = &result {
+            let loss = Caveat::of_loss(self.expectation.timing, found.is_ok(), facts.target);
+            self.caveat = loss.or(self.caveat.filter(|_| found.is_ok()));
+        }
+        let schedule = self.schedule();
+        if let (None, Some(probe)) = (&result, &mut self.probe)
+            && self.state != State::Postponed
+        {
+            probe.start_if_due(facts.target, schedule);
+        }
+        result
+    }
+
+    /// Polls like [`Self::poll`], but starts no command.
+    pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
+        let now = facts.target.now();
+        if matches!(self.deadline, Deadline::Recovery(at) if at <= now) {
+            let next = facts.unsettled_until(Rest::Recovered).unwrap_or(now);
+            self.deadline = Deadline::Recovery(next);
+            let is_down = self.history > History::NeverFalse && !self.holds();
+            if is_down
+                && next > now
+                && self.claim().is_served_anywhere()
+                && facts.unsettled_until(Rest::Settled).is_none()
+            {
+                self.caveat = Some(Caveat::AwaitedReturn);
+            }
+            if self.state == State::Postponed && next <= now {
+                self.state = State::Waiting;
+            }
+        }
+        self.next_check = NextCheck::Decision;
+        if self.holds() || now >= self.first_by() {
+            // A failure may be final now, so check the groups from the start: the message should
+            // name the first group that fails.
+            self.blocker = GroupId(0);
+        }
+        let found = match &mut self.probe {
+            Some(probe) => {
+                let found = probe.result(facts.target.shell()?)?;
+                found
+                    .and_then(|()| self.check_in_time(facts.target))
+                    .map_err(Mismatch::False)
+            }
+            None => facts.check(&self.expectation.claim, &mut self.blocker),
+        };
+        let is_limited = matches!(
+            self.claim(),
+            Claim::Workload {
+                pause_max: Some(_),
+                ..
+            }
+        );
+        let is_new = found.is_ok() && !self.holds() && is_limited;
+        let client = self.client(facts.clients).filter(|_| is_new);
+        if client.is_some_and(|it| !it.has_written_since(self.began)) {
+            self.next_check = NextCheck::Write;
+            return None;
+        }
+        if found.is_ok() && self.state == State::Overdue {
+            return Some(Err(polled::between_polls()));
+        }
+        if found.is_ok() {
+            // Success counts even after the deadline: had the claim been false at the deadline, the
+            // poll at that time would have failed it.
+            return self.note_holding(facts).then_some(found);
+        }
+        let why = found.err()?;
+        self.note_mismatch(why, facts).map(Err)
+    }
+
+    /// Records that the claim does not hold now; returns the reason if that ends the expectation.
+    fn note_mismatch(&mut self, why: Mismatch, facts: &mut Facts<'_>) -> Option<Mismatch> {
+        let now = facts.target.now();
+        // While a claim is unknown, it counts as what it was before.
+        let timing = self.expectation.timing;
+        // Only a member of a quorate view regroups, so that is known without an earlier check.
+        let was_quorate = matches!(
+            self.claim(),
+            Claim::Cluster {
+                is: ClusterState::Quorate,
+                ..
+            }
+        );
+        let is_lasting = timing.mode == Mode::Settled
+            || timing.always
+            || (timing.held_for.is_some() && was_quorate);
+        if (self.holds() || (is_lasting && self.history == History::NeverFalse))
+            && claims::awaits_regroup(self.claim(), facts.target)
+        {
+            self.next_check = NextCheck::Retry(now + REGROUP_POLL);
+            return None;
+        }
+        self.history = self.history.max(History::WasFalse);
+        let has_held = self.holds();
+        if has_held {
+            self.state = State::Waiting;
+        }
+        self.evidence = match self.evidence {
+            Evidence::Unchecked => Evidence::Own,
+            Evidence::Provisional(_) => {
+                self.lost_at = has_held.then_some(now).or(self.lost_at);
+                Evidence::Provisional(None)
+            }
+            other => other,
+        };
+        let is_broken = has_held && self.expectation.timing.always;
+        let is_over = is_broken || (now >= self.first_by() && !self.is_running());
+        if is_over
+            && !is_broken
+            && timing.within.is_some()
+            && self.probe.is_none()
+            && facts.target.observed_at() < self.first_by()
+        {
+            (self.state, self.next_check) = (State::Overdue, NextCheck::Retry(now + CLIENT_POLL));
+            return None;
+        }
+        let may_be_missed = timing.mode == Mode::Once
+            && facts.target.session().is_none()
+            && !self.claim().is_event();
+        is_over.then(|| match why {
+            Mismatch::False(it) if may_be_missed => {
+                Mismatch::Unknown(format!("{it}; polls can miss a passing state"))
+            }
+            Mismatch::False(it) => Mismatch::False(self.explain(it)),
+            Mismatch::Unknown(_) => why,
+        })
+    }
+
+    /// Records that the claim holds now; returns whether the expectation has passed.
+    fn note_holding(&mut self, facts: &mut Facts<'_>) -> bool {
+        let now = facts.target.now();
+        if self.history == History::WasFalse {
+            self.history = History::CameTrue;
+        }
+        let is_first_check = self.evidence == Evidence::Unchecked;
+        if self.is_recovery() && !self.holds() && (is_first_check || self.evidence == Evidence::Own)
+        {
+            self.evidence = match may_be_leftover(self.claim(), is_first_check, facts.target) {
+                true => Evidence::Provisional(None),
+                false => Evidence::Own,
+            };
+        }
+        let (since, timing) = (self.holds_since().unwrap_or(now), self.expectation.timing);
+        self.state = State::Holding(since);
+        if timing.always || now < since + timing.held_for.unwrap_or_default() {
+            return false;
+        }
+        let stops_waiting = self.is_recovery()
+            && now >= self.first_by()
+            && facts.target.reaction().is_none_or(|it| !it.is_undetected);
+        if let Evidence::Provisional(next_check) = &mut self.evidence
+            && next_check.is_none_or(|it| it <= now)
+        {
+            *next_check = facts
+                .unsettled_until(Rest::Settled)
+                .filter(|_| !stops_waiting);
+        }
+        !matches!(self.evidence, Evidence::Provisional(Some(_)))
+    }
+
+    fn explain(&self, found: String) -> String {
+        let hint = match self.expectation.timing.mode {
+            Mode::Settled
+                if self.history == History::CameTrue || self.claim().is_about_failure() =>
+            {
+                "; for a passing state add `once: true`"
+            }
+            _ => "",
+        };
+        match self.lost_at {
+            Some(at) => format!(
+                "{found}; it held only until the cluster had reacted, at {:.1} s{hint}",
+                at.since(Timestamp::ZERO).as_secs_f64()
+            ),
+            None => found,
+        }
+    }
+
+    /// Fails a command that has succeeded only after `within`. The last run starts at the end of
+    /// `within`, and may take up to [`LAST_RUN`].
+    fn check_in_time(&self, target: &dyn ClusterUnderTest) -> Found {
+        let (now, within) = (target.now(), self.expectation.timing.within);
+        let is_late = now > self.first_by() + LAST_RUN + target.lateness();
+        if let Some(within) = within
+            && is_late
+            && !self.holds()
+        {
+            let took = (now.since(self.first_by()) + within).as_secs_f64();
+            return Err(format!("the command succeeded only after {took:.1} s"));
+        }
+        Ok(())
+    }
+
+    /// Returns the time by which the claim must begin to hold.
+    fn first_by(&self) -> Timestamp {
+        match self.deadline {
+            Deadline::CountedFrom(at) => at + self.expectation.timing.within.unwrap_or_default(),
+            Deadline::Recovery(at) => at,
+        }
+    }
+
+    /// Returns when the expectation is decided if nothing changes.
+    fn decided_at(&self) -> Option<Timestamp> {
+        let timing = self.expectation.timing;
+        match self.holds_since() {
+            Some(_) if let Evidence::Provisional(Some(next_check)) = self.evidence => {
+                Some(next_check)
+            }
+            Some(_) if timing.always => None,
+            Some(since) => Some(since + timing.held_for.unwrap_or_default()),
+            None => Some(self.first_by()),
+        }
+    }
+
+    fn schedule(&self) -> Schedule {
+        Schedule {
+            waits_until: (!self.holds()).then(|| self.first_by()),
+            decided_at: self.decided_at(),
+            within: self.expectation.timing.within.unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! What a client has seen: its answers and its outages.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::Workload;
+use lab_backend::backend::{Backend, Look};
+use lab_backend::millis::Millis;
+use lab_report::assumed::assumed_part;
+use lab_report::report::{ClientOutage, WorkloadSeen};
+
+use super::{Obstacle, Record, Worker};
+
+/// How often the reason for an outage is looked up, which costs more than a request.
+const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
+
+impl Record {
+    pub(super) fn see(&mut self, (at, answers): Look) {
+        self.last = self.last.max(at);
+        self.tried_at = self.tried_at.max(at);
+        match (answers, self.silent_since) {
+            (true, Some(since)) => {
+                self.outages.push((since, at.since(since)));
+                self.silent_since = None;
+            }
+            (false, None) if self.answered => self.silent_since = Some(at),
+            _ => {}
+        }
+        self.answered |= answers;
+        if answers {
+            self.answered_at = at;
+        }
+    }
+
+    /// Records why a modelled client has had no answer at a time.
+    pub(super) fn note_obstacle(&mut self, at: Timestamp, backend: &dyn Backend) {
+        if (self.silent_since.is_some() || !self.answered)
+            && at < self.obstacle_found_at + OBSTACLE_EVERY
+        {
+            return;
+        }
+        self.obstacle_found_at = at;
+        let obstacle = match &self.worker {
+            Worker::Probing(it) => it.path.obstacle(backend),
+            Worker::Writing(it) => it.path.obstacle(backend),
+            Worker::Sql(it) => it.path.obstacle(backend),
+            _ => return,
+        };
+        if self.obstacles.last().is_none_or(|it| it.1 != obstacle) {
+            self.obstacles.push((at, obstacle));
+        }
+    }
+
+    /// Returns the reason for the largest part of an outage, if the client is modelled.
+    pub(crate) fn cause_of(&self, outage: Range<Timestamp>) -> Option<Obstacle> {
+        let (mut parts, mut end) = (BTreeMap::<_, Duration>::new(), outage.end);
+        let before = &self.obstacles[..self.obstacles.partition_point(|it| it.0 < end)];
+        for &(at, obstacle) in before.iter().rev() {
+            *parts.entry(obstacle).or_default() += end.since(at.max(outage.start));
+            end = at;
+            if at <= outage.start {
+                break;
+            }
+        }
+        Some(parts.into_iter().max_by_key(|it| it.1)?.0)
+    }
+
+    /// Returns whether its latest unanswered request waited for a timer of its own.
+    pub(crate) fn awaits_own_timer(&self) -> bool {
+        self.obstacles.last().is_some_and(|it| it.1.expires())
+    }
+
+    /// Returns whether the client's latest attempt was answered, and the answer came after `time`.
+    pub(crate) fn is_answered_after(&self, time: Timestamp) -> bool {
+        self.silent_since.is_none() && self.answered_at > time
+    }
+
+    /// Returns the length so far of an outage that has not ended.
+    pub(crate) fn open_outage(&self) -> Option<Duration> {
+        self.silent_since.map(|it| self.last.since(it))
+    }
+
+    pub(crate) fn answered_at(&self) -> Timestamp {
+        self.answered_at
+    }
+
+    pub(crate) fn tried_at(&self) -> Timestamp {
+        self.tried_at
+    }
+
+    pub(crate) fn interval(&self) -> Duration {
+        self.workload.every
+    }
+
+    pub(crate) fn is_modelled(&self) -> bool {
+        !matches!(self.worker, Worker::Commands(_) | Worker::Unable)
+    }
+
+    pub(crate) fn awaits_first_answer(&self) -> bool {
+        !self.answered && !matches!(self.worker, Worker::Unable)
+    }
+
+    /// Returns whether it has `verify` rules, and is in an outage that keeps it from checking them.
+    pub(crate) fn is_unverified(&self) -> bool {
+        !self.workload.verify.is_empty() && self.silent_since.is_some()
+    }
+
+    /// Returns whether its server is back, and the client is still on its way to that address. With
+    /// `is_final`, a client that has to read its data back also waits for its DNS cache to expire.
+    pub(crate) fn is_reconnecting(&self, backend: &dyn Backend, is_final: bool) -> bool {
+        let after_ttl = is_final && self.is_unverified();
+        match &self.worker {
+            Worker::Writing(it) => it.path.will_reconnect(backend, after_ttl),
+            Worker::Sql(it) => it.path.will_reconnect(backend, after_ttl),
+            _ => false,
+        }
+    }
+
+    /// Returns the longest outage, including an ongoing one; `None` before the first answer.
+    pub(crate) fn longest(&self) -> Option<Duration> {
+        self.longest_in(Timestamp::ZERO..Timestamp::NEVER)
+    }
+
+    /// Like [`Self::longest`], of the outages that begin in a period. One that began earlier counts
+    /// from the start of the period.
+    pub(crate) fn longest_in(&self, period: Range<Timestamp>) -> Option<Duration> {
+        let own = self
+            .all_outages()
+            .filter(|it| it.start < period.end && it.end > period.start);
+        let lengths = own.map(|it| it.end.since(it.start.max(period.start)));
+        let wait = self
+            .command_client()
+            .map(|it| it.longest_wait(period.start, self.last));
+        self.answered
+            .then(|| lengths.chain(wait).max().unwrap_or_default())
+    }
+
+    /// Returns the whole length of the outage that was under way at a time.
+    pub(crate) fn outage_around(&self, at: Timestamp) -> Option<Duration> {
+        let outage = self.all_outages().find(|it| it.start < at && at < it.end)?;
+        Some(outage.end.since(outage.start))
+    }
+
+    pub(crate) fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
+        let over = self.outages.iter().map(|(at, took)| *at..*at + *took);
+        over.chain(self.silent_since.map(|since| since..self.last))
+    }
+
+    /// Returns [`Self::seen`] with the assumed part of each outage.
+    pub(crate) fn seen_in(&self, backend: &dyn Backend) -> WorkloadSeen {
+        let (mut seen, plan) = (self.seen(), &backend.plan);
+        let role = self
+            .workload
+            .target
+            .as_ref()
+            .and_then(|it| plan.names.group(&it.0));
+        for (outage, time) in seen.outages.iter_mut().zip(self.all_outages()) {
+            outage.assumed =
+                role.and_then(|it| Millis::nonzero(assumed_part(&backend.log, plan, it, time)));
+        }
+        seen
+    }
+
+    pub(crate) fn seen(&self) -> WorkloadSeen {
+        let Workload {
+            name,
+            from,
+            kind,
+            target,
+            ..
+        } = &self.workload;
+        let outages = self
+            .all_outages()
+            .map(|it| (it.start, it.end.since(it.start)));
+        let target = match (target, &self.workload.commands) {
+            (Some((group, resource)), _) => format!("{group}/{resource}"),
+            (None, Some(commands)) => file::secrets::program_of(&commands.write).to_owned(),
+            (None, None) => "the cluster".to_owned(),
+        };
+        WorkloadSeen {
+            name: name.clone(),
+            from: from.clone(),
+            kind: kind.label(),
+            target,
+            writes: self.writes.clone(),
+            answered: self.answered,
+            longest_outage_s: Millis::from(self.longest().unwrap_or_default()).seconds(),
+            outages: outages
+                .map(|(at, took)| ClientOutage {
+                    at: at.into(),
+                    took: took.into(),
+                    assumed: None,
+                    cause: self.cause_of(at..at + took).map(|it| it.to_string()),
+                })
+                .collect(),
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Finds the part of an outage that rests on the lab's assumed start times, not on the cluster.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use base::{GroupId, NodeId, Notice, ProductEvent, ResourceState, Timestamp};
+use lab_backend::log::{Entry, Log, What, WorldEvent};
+use plan::Plan;
+
+/// Returns how much of an outage of a role was spent in the boot of the node that took the role,
+/// in the start of the role's resources, databases and guests, and in saving and restoring guests.
+#[must_use]
+pub fn assumed_part(log: &Log, plan: &Plan, role: GroupId, outage: Range<Timestamp>) -> Duration {
+    let entries = log.entries();
+    let first = entries.partition_point(|it| it.at < outage.start);
+    among(&entries[first..], plan, role, outage)
+}
+
+/// Like [`assumed_part`], from entries in their order that begin with the outage.
+pub fn among<'e>(
+    entries: impl IntoIterator<Item = &'e Entry>,
+    plan: &Plan,
+    role: GroupId,
+    outage: Range<Timestamp>,
+) -> Duration {
+    let (times, mut periods) = (plan.times, Vec::new());
+    let mut boots: BTreeMap<NodeId, Timestamp> = BTreeMap::new();
+    let mut starting = BTreeMap::new();
+    let own = |id| plan.model.resources.get(id).filter(|it| it.group == role);
+    for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
+        if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
+            match to {
+                ResourceState::OnlinePending => starting.insert(*resource, entry.at),
+                _ => starting.remove(resource),
+            };
+        }
+        let took = match &entry.what {
+            What::World(WorldEvent::PowerOn(node)) => {
+                boots.insert(*node, entry.at);
+                continue;
+            }
+            What::Notice(
+                node,
+                Notice::ResourceState {
+                    resource,
+                    to: ResourceState::Online,
+                    ..
+                },
+            ) if let Some(it) = own(resource) => {
+                periods.extend(
+                    boots
+                        .remove(node)
+                        .map(|at| (at, entry.at.min(at + times.boot))),
+                );
+                times.online(it.kind())
+            }
+            What::Notice(_, Notice::OfProduct { resource, event }) if own(resource).is_some() => {
+                let memory = plan.memory.get(resource).copied();
+                match event {
+                    ProductEvent::GuestSaved => times.save(memory),
+                    // A guest also resumes after a pause, but then its resource has not waited.
+                    ProductEvent::GuestResumed
+                        if starting
+                            .get(resource)
+                            .is_some_and(|it| entry.at.since(*it) >= times.restore(memory)) =>
+                    {
+                        times.restore(memory)
+                    }
+                    _ => warm_up(*event, plan),
+                }
+            }
+            _ => continue,
+        };
+        periods.push((entry.at - took, entry.at));
+    }
+    periods.sort();
+    let (mut sum, mut counted_to) = (Duration::ZERO, outage.start);
+    for (from, to) in periods {
+        sum += to.since(from.max(counted_to).min(to));
+        counted_to = counted_to.max(to);
+    }
+    sum
+}
+
+/// Returns the length of the boot or recovery that an event ends; zero for other events.
+pub fn warm_up(event: ProductEvent, plan: &Plan) -> Duration {
+    match event {
+        ProductEvent::GuestReady => plan.times.guest_boot,
+        ProductEvent::DatabasesRecovered => plan.times.database_recovery,
+        _ => Duration::ZERO,
+    }
+}

@@ -1,0 +1,113 @@
+//! The disks in a snapshot, with their resources, their reservation holders, and each node's access
+//! to shared volumes.
+
+use std::collections::BTreeMap;
+
+use admin::VolumeState;
+use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess, server_of};
+use base::DiskId;
+use file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
+use lab_backend::backend::Backend;
+use middle::settings::Witness;
+use plan::Plan;
+use surroundings::volumes::is_shared;
+use top::api::{Described, Object};
+use top::rcm::ResourceParameters;
+
+use super::objects::disk_guid;
+
+/// Returns the folder of the Cluster Shared Volume whose resource has this name.
+#[must_use]
+pub fn volume_path(resource: &str) -> String {
+    format!("{}\\{resource}", base::property::SHARED_VOLUMES_ROOT)
+}
+
+/// Describes every disk of the plan.
+pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
+    let plan = &world.plan;
+    let path = |resource: &Described| Some(volume_path(resource.entry.name.split_once('/')?.1));
+    let disk = |disk: &plan::Disk| {
+        let name = plan.names.of_disk(disk.id);
+        let user = user(world, objects, disk.id);
+        let bytes = disk.blocks * u64::from(disk.block_bytes);
+        DiskInfo {
+            name,
+            id: disk_guid(plan, disk.id),
+            number: disk.id.0,
+            array: plan.names.of_array(disk.array),
+            lun: disk.lun,
+            size: bytes,
+            block_size: disk.block_bytes,
+            resource: user.map(|it| it.entry.name.clone()),
+            holder: world.holder(disk.id).map(|node| plan.names.of_node(node)),
+            path: user.filter(|_| is_shared(plan, disk.id)).and_then(path),
+            volume: volumes(world, disk.id).filter(|_| is_shared(plan, disk.id)),
+        }
+    };
+    plan.disks.iter().map(disk).collect()
+}
+
+/// Describes the file shares and cloud accounts that can be witnesses; shares have a UNC path.
+pub(super) fn endpoints(lab: &Lab, plan: &Plan) -> Vec<EndpointInfo> {
+    let has_endpoint = matches!(plan.settings.witness, Witness::Share | Witness::Cloud);
+    let in_use = plan.witness_share().filter(|_| has_endpoint);
+    let endpoint = |endpoint: &Endpoint| EndpointInfo {
+        name: endpoint.name.clone(),
+        path: share_path(endpoint),
+        cloud: endpoint.kind == EndpointKind::CloudBlob,
+        witness: in_use.is_some_and(|it| it.endpoint == endpoint.name),
+    };
+    lab.endpoints.iter().map(endpoint).collect()
+}
+
+/// Returns the UNC path of an endpoint that is a share.
+pub(crate) fn share_path(endpoint: &Endpoint) -> Option<String> {
+    let host = match &endpoint.host {
+        EndpointHost::Node(node) => Some(node.as_str()),
+        EndpointHost::Address { .. } | EndpointHost::Internet => None,
+    };
+    match &endpoint.kind {
+        EndpointKind::SmbShare { path } => Some(unc(&endpoint.name, host, path)),
+        EndpointKind::CloudBlob => None,
+    }
+}
+
+/// Returns the UNC path of a share. An endpoint that an administrator has added is named by its
+/// path. Any other gives its name to its server, unless that is a `machine` of the lab.
+pub(super) fn unc(endpoint: &str, machine: Option<&str>, path: &str) -> String {
+    let host = server_of(endpoint).or(machine).unwrap_or(endpoint);
+    format!("\\\\{host}\\{}", path.trim_matches(['\\', '/']))
+}
+
+/// Returns the Physical Disk resource of a disk.
+fn user<'d>(
+    world: &dyn Backend,
+    objects: &[&'d Described],
+    wanted: DiskId,
+) -> Option<&'d Described> {
+    let resources = &world.plan.model.resources;
+    let stands_for = |it: &&&'d Described| {
+        let Object::Resource { resource } = it.entry.object else {
+            return false;
+        };
+        let parameters = resources.get(&resource).map(|it| &it.parameters);
+        matches!(parameters, Some(ResourceParameters::PhysicalDisk { disk, .. }) if *disk == wanted)
+    };
+    objects.iter().find(stands_for).copied()
+}
+
+/// Returns the state of a cluster shared volume on each running node; `None` for other disks.
+fn volumes(world: &dyn Backend, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
+    let mut nodes = BTreeMap::new();
+    for node in world.live().iter() {
+        let known = world.snapshot(node).and_then(|it| it.volumes.get(&disk));
+        if let Some(known) = known {
+            let state = VolumeAccess {
+                state: VolumeState::from_label(known.state.label()),
+                coordinator: known.is_coordinator,
+            };
+            nodes.insert(world.plan.names.of_node(node), state);
+        }
+    }
+    (!nodes.is_empty()).then_some(nodes)
+}

@@ -1,0 +1,83 @@
+//! Checks whether a fault has hit a machine or its processes.
+
+use lab_backend::backend::{Backend, MachineSeen};
+use surroundings::MachineFault;
+use surroundings::net::Station;
+
+use super::{Finding, Named};
+
+#[derive(Clone, Debug)]
+pub(super) struct Probe {
+    station: Station,
+    /// `None` switches the machine on.
+    fault: Option<MachineFault>,
+    before: MachineSeen,
+}
+
+pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Backend) -> Named {
+    let before = world.inspect(station);
+    let known = fault.and_then(|it| known(it, &before));
+    let probe = Probe {
+        station,
+        fault,
+        before,
+    };
+    let name = world.plan.names.of_machine(station.0.into());
+    let probe = known.map_or(super::Probe::Machine(probe), super::Probe::Known);
+    (name, probe)
+}
+
+/// Returns the result if the state before the fault already determines it.
+fn known(fault: MachineFault, before: &MachineSeen) -> Option<Finding> {
+    use MachineFault as F;
+    let (is_off, has_service) = (before.boot.is_none(), !before.services.is_empty());
+    Some(match fault {
+        F::PowerOff | F::ShutDown if is_off => Finding::hit("it was off already"),
+        F::StopService if !has_service => Finding::hit("its cluster service was stopped already"),
+        F::DatabaseDamaged(_) => Finding::hit("the files of its cluster database are rewritten"),
+        F::ClockJumps(_) | F::ClockRuns(_) => Finding::hit("its clock is set"),
+        F::DiskFails => Finding::Told("its own disk refuses writes".to_owned()),
+        _ if is_off => Finding::missed("it has no power"),
+        F::KillService | F::ServiceHangs if !has_service => {
+            Finding::missed("its cluster service does not run")
+        }
+        F::KillService | F::ServiceHangs if before.is_paused => Finding::missed("it is frozen"),
+        F::KillService | F::Freeze if before.is_hung => {
+            Finding::missed("its cluster service hangs")
+        }
+        _ => return None,
+    })
+}
+
+impl Probe {
+    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+        let (before, now) = (&self.before, world.inspect(self.station));
+        let is_service_gone = before.services.is_disjoint(&now.services);
+        let went_down = now.boot != before.boot && is_service_gone;
+        let (is_hit, hit, pending) = match self.fault {
+            None => (now.boot.is_some(), "it has power", "it has no power"),
+            Some(MachineFault::Crash | MachineFault::Reboot) => {
+                (went_down, "it went down", "it still runs")
+            }
+            Some(MachineFault::Freeze) => (now.is_paused, "it stands still", "it still runs"),
+            Some(MachineFault::StopService | MachineFault::KillService) => (
+                is_service_gone,
+                "the process of its cluster service is gone",
+                "its cluster service still runs",
+            ),
+            Some(MachineFault::KillMonitors) => (
+                before.hosts.is_disjoint(&now.hosts),
+                "the processes of its resource hosts are gone",
+                "a resource host still runs",
+            ),
+            Some(MachineFault::ServiceHangs) => {
+                return Finding::shown(now.is_hung, "its cluster service hangs");
+            }
+            Some(_) => (went_down, "it is off", "it still runs"),
+        };
+        match is_hit {
+            true => Finding::hit(hit),
+            false => Finding::Pending(pending.to_owned()),
+        }
+    }
+}
