@@ -102,7 +102,7 @@ impl Earlier {
             )
         };
         let mut json: serde_json::Value =
-            serde_json::from_str(&html::data_of(text)).map_err(damaged)?;
+            serde_json::from_str(&report_html::data_of(text)).map_err(damaged)?;
         if json["version"].as_u64().is_some_and(|it| it > 1) {
             return Err("it is from a newer looksalive".to_owned());
         }

@@ -335,7 +335,7 @@ struct Reader {
 impl Reader {
     fn read(&self, more: &str) -> Result<(), Refusal> {
         let text = format!("{}{more}", self.lab);
-        let checked = file::check("case", text.as_bytes());
+        let checked = lab_file::check("case", text.as_bytes());
         if checked.is_good() {
             return Ok(());
         }
@@ -441,7 +441,7 @@ impl Subject for Reader {
 #[test]
 fn every_lab_fault_and_action_of_every_case_is_a_good_lab_file() {
     for case in all_cases() {
-        for generation in depth::sample(9, case.generations.iter().rev()) {
+        for generation in test_depth::sample(9, case.generations.iter().rev()) {
             let mut seen = healthy();
             let witness = WitnessSeen {
                 state: crate::WitnessState::Online,

@@ -6,7 +6,7 @@
 use arbitrary::Arbitrary;
 use scsi::pr::{FullStatus, InAction, Keys, Registrant};
 use scsi::{InitiatorPort, Isid, Lun, Status};
-use target::{Config, Function, MemoryStore, PortId, Request, Target, TaskTag, UnitConfig};
+use scsi_target::{Config, Function, MemoryStore, PortId, Request, Target, TaskTag, UnitConfig};
 
 /// The target's name.
 pub const NAME: &str = "iqn.2024-01.example:fuzz";

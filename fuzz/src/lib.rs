@@ -15,7 +15,7 @@ use scsi::iscsi::negotiation::Parameters;
 use scsi::iscsi::pdu::{Header, IMMEDIATE, Opcode};
 use scsi::iscsi::{chap::Credentials, frame::Framing, text};
 use scsi::{InitiatorPort, Isid, Lun};
-use target::{Connection, MemoryStore, PortId, Portal, Progress, SaveFailed, Target, Vault};
+use scsi_target::{Connection, MemoryStore, PortId, Portal, Progress, SaveFailed, Target, Vault};
 
 /// A vault (the store for persistent reservations) that stores nothing: persistence across power
 /// loss is not tested here.

@@ -1,7 +1,7 @@
 //! Lets the program carry the simulator's module, which its pages have inside them then.
 //! `cargo xtask site` makes it; `LOOKSALIVE_MODULE` is where it lies.
 //!
-//! Also lets it find its libraries in the images of users; see `lab::docker::inject`.
+//! Also lets it find its libraries in the images of users; see `lab_live::docker::inject`.
 //!
 //! Sets `cfg(live)` where labs of processes and containers are built: the feature `real`, on Linux.
 //!

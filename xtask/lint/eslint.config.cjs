@@ -7,7 +7,7 @@ module.exports = [
   { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
   {
     // The JScript of Windows runs it.
-    files: ["conformance/remote/src/windows/recorder.js"],
+    files: ["conformance/real-cluster/src/windows/recorder.js"],
     languageOptions: { ecmaVersion: 3, sourceType: "script" },
   },
 ];

@@ -92,7 +92,7 @@ impl Ignored {
     }
 
     /// Returns whether a path is ignored. A leading `/` anchors a pattern at the root: `/target`
-    /// does not match `emulator/logic/target`.
+    /// does not match `lab/cli/src/real/target`.
     fn covers(&self, path: &str) -> bool {
         let last = path.rsplit('/').next().unwrap_or(path);
         self.0.iter().any(|pattern| {
@@ -132,7 +132,7 @@ mod tests {
         assert!(
             ignored.covers("target") && ignored.covers("target-x") && ignored.covers("a/b.tmp")
         );
-        assert!(!ignored.covers("emulator/logic/target") && !ignored.covers("a/b.rs"));
+        assert!(!ignored.covers("lab/cli/src/real/target") && !ignored.covers("a/b.rs"));
     }
 
     #[test]

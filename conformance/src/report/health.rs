@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use admin::Defect;
+use admin_api::Defect;
 use serde::Serialize;
 
 /// The result of the health check with which every report on a real cluster opens.

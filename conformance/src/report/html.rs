@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
 
-use html::{Page, Text, Tone};
+use report_html::{Page, Text, Tone};
 
 use super::{Report, Row, counted};
 use crate::case::Verdict;
@@ -226,7 +226,7 @@ fn write_remarks(f: &mut Formatter<'_>, report: &Report, all: &[Report]) -> fmt:
             write!(
                 f,
                 "<section class=card>{}</section>",
-                html::list(&title, &lines)
+                report_html::list(&title, &lines)
             )
         }
     };
@@ -258,10 +258,13 @@ fn write_limits(f: &mut Formatter<'_>, report: &Report, all: &[Report]) -> fmt::
             .iter()
             .map(|(name, it)| format!("{name} {it}"));
         let title = format!("Settings of {}", name(report, all));
-        f.write_str(&html::list(&title, &Vec::from_iter(settings)))?;
+        f.write_str(&report_html::list(&title, &Vec::from_iter(settings)))?;
     }
     if let Some(resumed) = &report.resumed {
-        f.write_str(&html::list("From the interrupted run", &resumed.runs))?;
+        f.write_str(&report_html::list(
+            "From the interrupted run",
+            &resumed.runs,
+        ))?;
     }
     let unchecked = report.unchecked_line();
     unchecked.map_or(Ok(()), |it| write!(f, "<p class=muted>{}</p>", Text(&it)))

@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState, Timestamp};
-use file::model::Action;
 use lab_backend::checkers::Violation;
 use lab_backend::log::What;
 use lab_backend::observation::{authority, running_on};
 use lab_backend::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
+use lab_environment::tap::{FrameSeen, Tap};
+use lab_environment::{Check, RunState};
+use lab_file::model::Action;
 use lab_session::session::{Session, Unfit};
-use surroundings::tap::{FrameSeen, Tap};
-use surroundings::{Check, RunState};
 
 use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
 use crate::observation::{
@@ -22,7 +22,7 @@ use crate::observation::{
 };
 
 /// A function that builds a session from a lab and its text.
-type Build<W> = Box<dyn FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal>>;
+type Build<W> = Box<dyn FnMut(lab_file::model::Lab, &str) -> Result<Session<W>, Refusal>>;
 
 /// A lab on any backend, as a subject.
 pub struct BackendSubject<W: Backend> {
@@ -48,7 +48,7 @@ impl<W: Backend> std::fmt::Debug for BackendSubject<W> {
 impl<W: Backend> BackendSubject<W> {
     /// Creates a subject that has no lab yet.
     pub fn new(
-        build: impl FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal> + 'static,
+        build: impl FnMut(lab_file::model::Lab, &str) -> Result<Session<W>, Refusal> + 'static,
     ) -> Self {
         Self {
             build: Box::new(build),
@@ -86,8 +86,8 @@ impl<W: Backend> BackendSubject<W> {
 
 impl<W: Backend> Subject for BackendSubject<W> {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
-        let checked = file::check("case.lab.yaml", lab.as_bytes());
-        let rendered = || Refusal::Broken(file::render::render(&checked, false));
+        let checked = lab_file::check("case.lab.yaml", lab.as_bytes());
+        let rendered = || Refusal::Broken(lab_file::render::render(&checked, false));
         let model = checked.lab.clone().ok_or_else(rendered)?;
         self.elapsed = self.elapsed();
         self.finish()?;
@@ -267,7 +267,7 @@ fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
     let plan = &world.plan;
     seen.at = since_start(world.now());
     let before = std::mem::take(&mut seen.nodes);
-    let node = |member: &plan::Member| {
+    let node = |member: &lab_plan::Member| {
         let name = plan.names.of_node(member.id);
         let shown = node_seen(world, member.id, before.get(&name));
         (name, shown)
@@ -287,7 +287,7 @@ fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
         })
         .collect();
     seen.witness = witness_seen(world, authority);
-    let holder = |disk: &plan::Disk| {
+    let holder = |disk: &lab_plan::Disk| {
         let holder = world.holder(disk.id).map(|node| plan.names.of_node(node));
         (plan.names.of_disk(disk.id), holder)
     };
@@ -325,9 +325,9 @@ fn frame_seen(world: &dyn Backend, frame: &FrameSeen) -> Frame {
         request: frame.request,
         after: frame.after,
         protection: frame.protection.map(|protection| match protection {
-            surroundings::tap::Protection::Open => Protection::Open,
-            surroundings::tap::Protection::Signed => Protection::Signed,
-            surroundings::tap::Protection::Encrypted => Protection::Encrypted,
+            lab_environment::tap::Protection::Open => Protection::Open,
+            lab_environment::tap::Protection::Signed => Protection::Signed,
+            lab_environment::tap::Protection::Encrypted => Protection::Encrypted,
         }),
         is_named: frame.is_named,
         has_certificate: frame.has_certificate,

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use base::{EntryName, Notice};
-use plan::Plan;
+use lab_plan::Plan;
 
 use crate::observation::Call;
 

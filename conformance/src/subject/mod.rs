@@ -16,11 +16,11 @@ use base::Generation;
 use lab_backend::checkers::Checkers;
 
 pub use lab_backend::checkers::Violation;
+pub use lab_environment::Check;
 pub use lab_session::session::{Of, Told};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
-pub use surroundings::Check;
 
 /// A cluster under test: the simulator, a lab of processes or containers, or a real cluster.
 ///

@@ -53,7 +53,7 @@ impl Factory for Shaped {
     }
 }
 
-fn open(lab: file::model::Lab, _text: &str) -> Result<Session, Refusal> {
+fn open(lab: lab_file::model::Lab, _text: &str) -> Result<Session, Refusal> {
     let options = Options {
         trace_polls: true,
         record_frames: true,

@@ -18,7 +18,7 @@ struct Doubled {
 }
 
 impl Doubled {
-    fn build(&self, lab: file::model::Lab) -> sim::Session {
+    fn build(&self, lab: lab_file::model::Lab) -> sim::Session {
         let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
         let world = session.world_mut();
         world

@@ -1,5 +1,5 @@
 # Parts of the Windows agent, with objects that the real module has and a lab does not.
-. "$PSScriptRoot/../../../lab/backends/sessions/src/powershell/request.ps1"
+. "$PSScriptRoot/../../../lab/backends/remote-sessions/src/powershell/request.ps1"
 . "$PSScriptRoot/../../remote/src/windows/agent.ps1"
 
 function Assert-Same([string]$What, $Is, $Expected) {

@@ -15,7 +15,7 @@ fn needs_machine(row: &Row) -> bool {
 #[test]
 fn every_case_passes_on_every_release() {
     let all = Selection {
-        generation: depth::choose(Some(Generation::V2025), None),
+        generation: test_depth::choose(Some(Generation::V2025), None),
         ..Selection::default()
     };
     let nobody: Heard = Arc::new(|_| {});

@@ -8,7 +8,7 @@ use ::audit::{FailureKind, Options, Subject, Verdict};
 use base::Generation;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
-use file::Acceptance;
+use lab_file::Acceptance;
 
 use crate::contact::Contact;
 use crate::exit::Exit;
@@ -215,8 +215,8 @@ impl Audit {
 }
 
 /// Checks a lab file that has been read already, and prints its errors and warnings.
-fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<file::model::Lab> {
-    let checked = file::check_at(
+fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<lab_file::model::Lab> {
+    let checked = lab_file::check_at(
         &input.name,
         path.map_or("-".as_ref(), PathBuf::as_path),
         &input.bytes,

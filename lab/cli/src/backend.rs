@@ -1,7 +1,7 @@
 //! Chooses a lab's backend: the command line's, else the file's, else the command's default.
 
 use clap::ValueEnum;
-use file::model::{BackendKind, Lab};
+use lab_file::model::{BackendKind, Lab};
 
 /// Where a lab runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

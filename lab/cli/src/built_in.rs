@@ -3,8 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use file::Checked;
-use file::model::Lab;
+use lab_file::Checked;
+use lab_file::model::Lab;
 use page::shipped::{APPLICATIONS, FILES, SCRIPTS, TICKETS};
 
 use crate::output::files;
@@ -21,7 +21,7 @@ pub(crate) const ENDING: &str = ".lab.yaml";
 pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
     let overrides = &variables.overrides();
     if let Some(file) = file_of(path) {
-        let checked = file::check_path_with(&file, overrides)?;
+        let checked = lab_file::check_path_with(&file, overrides)?;
         let included = checked
             .lab
             .iter()
@@ -31,7 +31,7 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
         return Ok(checked);
     }
     if let Some(name) = find(path) {
-        let mut checked = file::check_among_with(
+        let mut checked = lab_file::check_among_with(
             name,
             &[&FILES[..], &APPLICATIONS, &TICKETS].concat(),
             overrides,
@@ -41,15 +41,15 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
         }
         return Ok(checked);
     }
-    match (lesson(path), file::check_path_with(path, overrides)) {
-        (Some(it), _) => Ok(file::check_with(
+    match (lesson(path), lab_file::check_path_with(path, overrides)) {
+        (Some(it), _) => Ok(lab_file::check_with(
             &format!("{}{ENDING}", it.name),
             it.text.as_bytes(),
             overrides,
         )),
         (None, Err(error)) if error.kind() == io::ErrorKind::NotFound => {
             let names = names();
-            let near = file::nearest(&path.to_string_lossy(), names.iter().map(String::as_str));
+            let near = lab_file::nearest(&path.to_string_lossy(), names.iter().map(String::as_str));
             let hint = near.map_or(LISTS.to_owned(), |it| format!("did you mean `{it}`?"));
             Err(io::Error::new(
                 error.kind(),

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use base::counted;
 use clap::Args;
-use file::model::{Lab, Unsupported};
-use file::{Checked, Severity};
-use plan::Plan;
+use lab_file::model::{Lab, Unsupported};
+use lab_file::{Checked, Severity};
+use lab_plan::Plan;
 use serde_json::{Value as Json, json};
 
 use crate::backend::Backend;
@@ -118,7 +118,7 @@ fn unsupported(lab: &Lab, backend: Backend) -> Option<Unsupported> {
 
 /// Reports a file's diagnostics as GitHub Actions annotations.
 fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::Result<()> {
-    let finding = |one: &file::Diagnostic, checked: &Checked| {
+    let finding = |one: &lab_file::Diagnostic, checked: &Checked| {
         let position = checked.source.position(one.span.start);
         let file = PathBuf::from(checked.source.name_at(one.span.start));
         let hint = one.hint.as_deref().unwrap_or_default();
@@ -135,14 +135,14 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
     let (findings, text) = match outcome {
         Ok(checked) => {
             let found = checked.diagnostics.iter().map(|one| finding(one, checked));
-            let text = file::render::render(checked, false);
+            let text = lab_file::render::render(checked, false);
             (found.collect(), format!("{text}{}\n", summary(checked)))
         }
         Err(error) => {
             let unreadable = Finding {
                 level: Level::Error,
                 place: None,
-                title: file::Rule::Unreadable.name().to_owned(),
+                title: lab_file::Rule::Unreadable.name().to_owned(),
                 message: format!("cannot read {}: {error}", path.display()),
             };
             (vec![unreadable], format!("{error}\n"))
@@ -168,7 +168,7 @@ pub(crate) fn load_with(path: &Path, variables: &Variables) -> Option<Lab> {
 /// Reads the plan for a real cluster like [`load_with`]. That cluster's own quorum applies, such as
 /// corosync's `two_node`, so the votes of the file get no warning.
 pub(crate) fn load_plan(path: &Path, variables: &Variables) -> Option<Lab> {
-    read(path, variables, Some(file::Rule::EvenVotes))?.lab
+    read(path, variables, Some(lab_file::Rule::EvenVotes))?.lab
 }
 
 /// Reads a lab file like [`load_with`], and warns about the backend that the flag, the file or the
@@ -200,7 +200,7 @@ fn warn(advice: &[String]) {
     }
 }
 
-fn read(path: &Path, variables: &Variables, waived: Option<file::Rule>) -> Option<Checked> {
+fn read(path: &Path, variables: &Variables, waived: Option<lab_file::Rule>) -> Option<Checked> {
     match built_in::read(path, variables) {
         Ok(mut checked) => {
             checked.diagnostics.retain(|it| Some(it.rule) != waived);
@@ -248,7 +248,7 @@ fn summary(checked: &Checked) -> String {
 }
 
 fn counts(checked: &Checked) -> (usize, usize) {
-    let is_error = |one: &&file::Diagnostic| one.severity == Severity::Error;
+    let is_error = |one: &&lab_file::Diagnostic| one.severity == Severity::Error;
     let errors = checked.diagnostics.iter().filter(is_error).count();
     (errors + checked.omitted, checked.diagnostics.len() - errors)
 }
@@ -261,7 +261,7 @@ fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>, advice: &[S
             let unreadable = json!({
                 "severity": "error", "file": name, "line": null, "column": null,
                 "message": error.to_string(),
-                "hint": null, "rule": file::Rule::Unreadable.name(),
+                "hint": null, "rule": lab_file::Rule::Unreadable.name(),
             });
             return json!({ "file": name, "verdict": "failed", "diagnostics": [unreadable] });
         }
@@ -283,7 +283,7 @@ fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>, advice: &[S
     })
 }
 
-fn diagnostic(one: &file::Diagnostic, checked: &Checked) -> Json {
+fn diagnostic(one: &lab_file::Diagnostic, checked: &Checked) -> Json {
     let position = checked.source.position(one.span.start);
     let severity = match one.severity {
         Severity::Error => "error",

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use clap::Args;
-use file::{May, RealCluster};
-use sessions::Finding;
+use lab_file::{May, RealCluster};
+use remote_sessions::Finding;
 
 use crate::output;
 
@@ -38,7 +38,7 @@ impl ClusterName {
     /// Returns the computer that is asked for the nodes; `None` if a file lists them.
     pub(crate) fn computer(&self) -> Option<&str> {
         match self {
-            Self::ThisNode => Some(sessions::THIS_NODE),
+            Self::ThisNode => Some(remote_sessions::THIS_NODE),
             Self::Computer(name) => Some(name),
             Self::File(_) => None,
         }
@@ -54,12 +54,12 @@ impl ClusterName {
     /// [`Finding`] instead of an error.
     pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
         let computer = match self {
-            Self::ThisNode => sessions::THIS_NODE,
+            Self::ThisNode => remote_sessions::THIS_NODE,
             Self::Computer(name) => name,
             Self::File(path) => {
                 let because = || format!("cannot read {}", path.display());
                 output::files::protect(path);
-                let (checked, cluster) = file::real_cluster(path).with_context(because)?;
+                let (checked, cluster) = lab_file::real_cluster(path).with_context(because)?;
                 output::diagnostics(&checked);
                 return Ok(Ok(cluster));
             }
@@ -67,7 +67,7 @@ impl ClusterName {
         // Allow only that the conformance suite creates groups of its own; a run asks the user
         // before doing so. Any other permission needs a subject file.
         let may = vec![May::OwnGroups];
-        Ok(sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
+        Ok(remote_sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
     }
 }
 

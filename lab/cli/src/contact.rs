@@ -15,8 +15,8 @@ use std::io::{self, Seek};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use remote_sessions::transcript;
 use serde::{Deserialize, Serialize};
-use sessions::transcript;
 
 #[cfg(not(feature = "suite"))]
 use self::no_bundle as bundle;

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use file::model::{Lab, Workload};
+use lab_file::model::{Lab, Workload};
 use serde::{Deserialize, Serialize};
 
 use crate::backend::Backend;
@@ -27,7 +27,7 @@ impl LeftOut {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
         let programs = session.world().plan.program_names();
         let workloads = lab.workloads.iter();
-        let lasting = file::edit::lasting_expectations(&lab.text).unwrap_or_default();
+        let lasting = lab_file::edit::lasting_expectations(&lab.text).unwrap_or_default();
         let is_checked = |it: &Workload| {
             !it.verify.is_empty() || lasting.contains(&format!("workload: {}\n", it.name))
         };

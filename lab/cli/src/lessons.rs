@@ -63,13 +63,13 @@ impl Lessons {
     }
 }
 
-fn named(lesson: &str) -> anyhow::Result<file::model::Lab> {
+fn named(lesson: &str) -> anyhow::Result<lab_file::model::Lab> {
     let found = course::lesson(lesson);
     found.with_context(|| format!("there is no lesson `{lesson}`; `looksalive lessons` lists them"))
 }
 
 /// Finds a lesson, and prints an error if there is none.
-fn known(lesson: &str) -> Option<file::model::Lab> {
+fn known(lesson: &str) -> Option<lab_file::model::Lab> {
     let found = named(lesson);
     found
         .inspect_err(|why| output::error(&why.to_string()))

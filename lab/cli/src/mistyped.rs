@@ -92,7 +92,7 @@ fn for_option(program: &Command, arguments: &[String]) -> Option<String> {
         }
         if command.get_name() == "new"
             && flag.starts_with("--")
-            && file::nearest(&name, options.clone()).is_none()
+            && lab_file::nearest(&name, options.clone()).is_none()
         {
             return Some(format!(
                 "choose a lab with `--from` or `--template`, then edit `{name}` in its file; \
@@ -137,6 +137,6 @@ pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> O
             format!("cluster {lower}")
         }
         _ if crate::built_in::names().contains(&lower) => format!("run {lower}"),
-        _ => format!("{prefix}{}", file::nearest(&lower, names)?),
+        _ => format!("{prefix}{}", lab_file::nearest(&lower, names)?),
     })
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use file::edit::{Document, quote};
+use lab_file::edit::{Document, quote};
 
 use crate::built_in::ENDING;
 use crate::exit::Exit;
@@ -85,7 +85,7 @@ impl New {
         };
         let name = self.name.strip_suffix(ENDING).unwrap_or(&self.name);
         let text = renamed(&model, name).map_err(anyhow::Error::msg)?;
-        let checked = file::check(name, text.as_bytes());
+        let checked = lab_file::check(name, text.as_bytes());
         if !checked.is_good() {
             output::diagnostics(&checked);
             return Ok(Exit::Usage);
@@ -120,5 +120,5 @@ fn renamed(text: &str, name: &str) -> Result<String, String> {
 
 #[test]
 fn the_lab_in_the_help_is_valid() {
-    assert!(file::check("help", COMMON_KEYS.as_bytes()).is_good());
+    assert!(lab_file::check("help", COMMON_KEYS.as_bytes()).is_good());
 }

@@ -59,17 +59,17 @@ pub(crate) fn error_text(text: &str) {
 }
 
 /// Says on standard error that a lab file was upgraded as it was loaded, if it was.
-pub(crate) fn upgrade_note(checked: &file::Checked) {
+pub(crate) fn upgrade_note(checked: &lab_file::Checked) {
     if let Some(note) = checked.upgrade_note() {
         error(&format!("warning: {note}"));
     }
 }
 
 /// Writes the errors and warnings of a lab file to standard error.
-pub(crate) fn diagnostics(checked: &file::Checked) {
+pub(crate) fn diagnostics(checked: &lab_file::Checked) {
     upgrade_note(checked);
     let width = terminal_size_of(io::stderr()).map(|(width, _)| width.0.into());
-    error_text(&file::render::render_fitted(
+    error_text(&lab_file::render::render_fitted(
         checked,
         colour_on_error(),
         width,

@@ -18,7 +18,7 @@ use again::Run;
 use anyhow::Context;
 use base::Timestamp;
 use clap::Args;
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_player::Acts;
 use sim::swarm::plan;
 use stepper::Stepper;

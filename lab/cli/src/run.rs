@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use file::model::{Keep, Lab, ReportFormat, Seed};
+use lab_file::model::{Keep, Lab, ReportFormat, Seed};
 use lab_report::report::{RunReport, Step, Verdict};
 use lab_session::Session;
 use page::html::{self, Contents};

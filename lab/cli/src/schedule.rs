@@ -10,9 +10,9 @@ use std::fmt;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Lab, RandomFaults, Step, StepKind};
-use file::position::Position;
 use lab_backend::Backend;
+use lab_file::model::{Lab, RandomFaults, Step, StepKind};
+use lab_file::position::Position;
 use lab_session::session::Drawn;
 
 /// The file name that reports show for generated steps; the line number is the fault's number.
@@ -139,7 +139,7 @@ impl Drawer<'_> {
             position,
             text: text.to_owned(),
             explain: None,
-            backends: file::model::Backends::default(),
+            backends: lab_file::model::Backends::default(),
             kind,
         }
     }

@@ -11,7 +11,7 @@ pub(crate) struct Schema {}
 
 impl Schema {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        output::print(&file::schema::json_schema())?;
+        output::print(&lab_file::schema::json_schema())?;
         Ok(Exit::Good)
     }
 }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use file::model::Lab;
+use lab_file::model::Lab;
 use serde_json::json;
 use sim::swarm::{Failure, SwarmPlan, Trial, plan, reduce, run_caught};
 
@@ -219,7 +219,7 @@ impl Shrink {
 /// Writes a plan as a lab file.
 pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
     let text = plan.to_lab_file().map_err(anyhow::Error::msg)?;
-    files::write(path, Kind::Lab, file::secrets::redacted(&text).text)?;
+    files::write(path, Kind::Lab, lab_file::secrets::redacted(&text).text)?;
     output::error(&format!("saved as {}", path.display()));
     Ok(())
 }
@@ -229,7 +229,7 @@ pub(crate) fn save(plan: &SwarmPlan, path: &Path) -> anyhow::Result<()> {
 pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec<String> {
     let is_simulated = backend.is_none_or(|it| it == Backend::Sim);
     let length = length.or(is_simulated.then_some(SIMULATED_LENGTH));
-    let length = length.map(|it| ["--for".to_owned(), file::span_text(it)]);
+    let length = length.map(|it| ["--for".to_owned(), lab_file::span_text(it)]);
     let backend = backend.map(|it| ["--backend", it.label()].map(str::to_owned));
     length.into_iter().chain(backend).flatten().collect()
 }

@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use file::model::Lab;
 use lab_backend::words;
+use lab_file::model::Lab;
 use serde_json::json;
 use sim::swarm::{Failure, Outcome, Swarm as Seeds, plan, run_kept};
 

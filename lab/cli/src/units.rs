@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let is_bare = text.bytes().all(|it| it.is_ascii_digit() || it == b'.');
     let unit = if is_bare { "s" } else { "" };
-    match file::parse_duration(&format!("{text}{unit}"))? {
+    match lab_file::parse_duration(&format!("{text}{unit}"))? {
         time if time.as_millis() == 0 => Err("it must not be zero".to_owned()),
         time if time <= Duration::from_secs(366 * 86_400) => Ok(time),
         _ => Err("it must not be longer than a year".to_owned()),

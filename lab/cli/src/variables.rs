@@ -1,8 +1,8 @@
 //! `--var NAME=VALUE`, for the commands that read a lab file.
 
 use clap::Args;
-use file::Overrides;
-use file::secrets::{HIDDEN, is_secret};
+use lab_file::Overrides;
+use lab_file::secrets::{HIDDEN, is_secret};
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Variables {

@@ -1,8 +1,8 @@
 //! The questions of a lab, for a page that shows them and checks answers against the run's result.
 //! The run is recorded as a list of frames, one for each moment with a change.
 
-use file::Position;
-use file::model::{Answer, Lab, Question, Step, StepKind};
+use lab_file::Position;
+use lab_file::model::{Answer, Lab, Question, Step, StepKind};
 use lab_player::ahead;
 use lab_report::report::{RunReport, StepType};
 use serde::Serialize;

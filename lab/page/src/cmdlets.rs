@@ -1,7 +1,7 @@
 //! Translates PowerShell cmdlets into steps of a lab file, so that users can solve a lesson's task
 //! as on a real cluster.
 
-use file::model::Lab;
+use lab_file::model::Lab;
 
 /// The supported cmdlets: the name, the lab file's action, and the key for the first argument.
 const CMDLETS: [(&str, &str, &str); 7] = [

@@ -4,11 +4,11 @@
 use std::fmt::Write;
 
 use base::GroupState;
-use file::edit::quote;
-use file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
 use lab_backend::observation::Observation;
+use lab_file::edit::quote;
+use lab_file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
+use lab_plan::Names;
 use lab_report::report::{RunReport, Step, StepType, Verdict};
-use plan::Names;
 
 /// The comment above the generated expectations, which describe the run's final state.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
@@ -16,8 +16,8 @@ const HINT: &str = "  # This is what came of it. Change it to what must be true.
 /// Returns the text of the lab file that repeats a run.
 pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: &Names) -> String {
     // The text has already been parsed, so it is valid YAML.
-    let mut text =
-        file::edit::without_scenario(&file::secrets::redacted(&lab.text).text).unwrap_or_default();
+    let mut text = lab_file::edit::without_scenario(&lab_file::secrets::redacted(&lab.text).text)
+        .unwrap_or_default();
     let _ = writeln!(text, "scenario:");
     let mut now = 0;
     let done = report.steps.iter();
@@ -210,7 +210,11 @@ mod tests {
         let set = r#"{ do: set, property: FailoverThreshold, value: 3, group: "SQL: A" }"#;
         assert!(copy.contains(set), "{copy}");
         assert!(copy.contains(r#"{ role: "SQL: A", is: "#), "{copy}");
-        let again = file::check("the copy", copy.as_bytes());
-        assert!(again.is_good(), "{}", file::render::render(&again, false));
+        let again = lab_file::check("the copy", copy.as_bytes());
+        assert!(
+            again.is_good(),
+            "{}",
+            lab_file::render::render(&again, false)
+        );
     }
 }

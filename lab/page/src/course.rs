@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use file::model::{Lab, StepKind};
+use lab_file::model::{Lab, StepKind};
 use serde::Serialize;
 
 use crate::recording::Card;
@@ -80,7 +80,7 @@ pub fn questions() -> BTreeMap<String, Vec<Question>> {
 /// Returns all lessons, parsed.
 pub fn labs() -> impl Iterator<Item = Lab> {
     // A test checks that every lesson is valid.
-    let lab = |text: &&str| file::check("a lesson", text.as_bytes()).lab;
+    let lab = |text: &&str| lab_file::check("a lesson", text.as_bytes()).lab;
     LESSONS.iter().filter_map(lab)
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use file::model::{BackendKind, Lab, Step, StepKind};
+use lab_file::model::{BackendKind, Lab, Step, StepKind};
 
 /// The virtual time after which a run ends, even if steps remain.
 pub(crate) const LENGTH_MAX: Duration = Duration::from_secs(24 * 3_600);

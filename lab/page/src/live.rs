@@ -1,8 +1,8 @@
 //! Records a running lab as frames, one for each moment with a change. The recording has no end,
 //! and a page fetches it incrementally.
 
-use file::model::Lab;
 use lab_backend::Backend;
+use lab_file::model::Lab;
 use lab_session::Session;
 use serde::Serialize;
 

@@ -7,8 +7,8 @@ mod kept;
 
 use std::time::Duration;
 
-use admin::Response;
-use administration::Server;
+use admin_api::Response;
+use admin_server::Server;
 use lab_backend::Backend;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ pub struct Request {
     #[serde(default)]
     pub trial: Option<Action>,
     /// Requests to that copy.
-    pub queries: Vec<admin::Request>,
+    pub queries: Vec<admin_api::Request>,
     /// Asks for the frames after this time, in milliseconds.
     #[serde(default)]
     pub since: Option<f64>,
@@ -53,7 +53,7 @@ pub struct Action {
     /// Its text for people, such as a cmdlet.
     pub text: String,
     /// The requests.
-    pub requests: Vec<admin::Request>,
+    pub requests: Vec<admin_api::Request>,
     /// The seconds that pass afterwards.
     pub seconds: u16,
 }
@@ -132,7 +132,7 @@ impl Request {
         let mut copy = lab.fork();
         let trial = self.trial.as_ref().map(|it| copy.perform(it, &mut |_| {}));
         answer.trial = trial.transpose()?;
-        let respond = |it: &admin::Request| copy.server.call(&mut copy.session, it.clone());
+        let respond = |it: &admin_api::Request| copy.server.call(&mut copy.session, it.clone());
         answer.responses = self.queries.iter().map(respond).collect();
         Ok(answer)
     }
@@ -184,7 +184,7 @@ impl Replay {
 
 impl Administered {
     /// Lets the cluster form, and plays the set-up of its ticket.
-    fn formed(lab: file::model::Lab, seed: u64) -> Result<Self, String> {
+    fn formed(lab: lab_file::model::Lab, seed: u64) -> Result<Self, String> {
         let lab = lab.varied(seed)?;
         if lab.ticket.is_some() {
             length::check(&lab)?;
@@ -196,7 +196,7 @@ impl Administered {
 
     /// Plays and records a run up to its time `until`.
     fn during_run(
-        lab: file::model::Lab,
+        lab: lab_file::model::Lab,
         run: &RunRequest,
         reel: &mut Reel,
     ) -> Result<Self, String> {
@@ -230,7 +230,7 @@ impl Administered {
         if session.world().now() + wait > base::Timestamp::ZERO + LENGTH_MAX {
             return Err(format!(
                 "a lab on the page runs for at most {}; undo a wait, or start it again",
-                file::span_text(LENGTH_MAX)
+                lab_file::span_text(LENGTH_MAX)
             ));
         }
         let mut outcome = Response::Done;
@@ -269,19 +269,20 @@ impl Administered {
 ///
 /// # Errors
 /// As [`Request::answer`], or the lab has no ticket.
-pub fn grade(lab: &str, seed: u32, history: Vec<Action>) -> Result<admin::TicketGrade, String> {
+pub fn grade(lab: &str, seed: u32, history: Vec<Action>) -> Result<admin_api::TicketGrade, String> {
     let request = Request {
         lab: lab.to_owned(),
         seed,
         history,
-        queries: vec![admin::Request::Ticket { grade: true }],
+        queries: vec![admin_api::Request::Ticket { grade: true }],
         ..Request::default()
     };
     match request.answer()?.responses.pop() {
         Some(Response::Ticket {
-            ticket: Some(admin::TicketInfo {
-                grade: Some(grade), ..
-            }),
+            ticket:
+                Some(admin_api::TicketInfo {
+                    grade: Some(grade), ..
+                }),
         }) => Ok(grade),
         _ => Err("this lab has no ticket".to_owned()),
     }

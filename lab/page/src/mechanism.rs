@@ -6,10 +6,10 @@ use std::time::Duration;
 use base::{NodeId, NodeSet, Notice, Timestamp};
 use lab_backend::Backend;
 use lab_backend::log::{Entry, What, WorldEvent};
+use lab_environment::{Fault, MachineFault, RunState};
+use lab_plan::Plan;
 use middle::settings::{Distance, Heartbeat, Settings};
-use plan::Plan;
 use serde::Serialize;
-use surroundings::{Fault, MachineFault, RunState};
 
 use crate::recording::millis;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::NetworkId;
 use lab_backend::Backend;
+use lab_environment::net::{Networks, Rule, Station, Stations};
 use serde::Serialize;
-use surroundings::net::{Networks, Rule, Station, Stations};
 
 /// The current faults of all networks of a lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use base::{Generation, GroupId, NetworkId, ResourceId};
 use lab_backend::Backend;
 use lab_backend::observation::authority;
+use lab_plan::Plan;
 use lab_session::description::value_text;
 use middle::database::Hive;
-use plan::Plan;
 use top::api::property::{NONE, Stored};
 use top::api::{Object, private};
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use base::Timestamp;
-use file::model::{Lab, Level};
 use lab_backend::Backend;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::words::{self, Event};
+use lab_file::model::{Lab, Level};
 use lab_report::report::{RunReport, StepType};
 use lab_report::story::{Sentence, Story, Topic};
 use lab_session::Session;
@@ -114,7 +114,7 @@ impl Card {
             title: lab.about.title.clone(),
             level: lab.about.level.map(Level::label),
             objectives: lab.about.objectives.clone(),
-            text: file::secrets::redacted(&lab.text).text,
+            text: lab_file::secrets::redacted(&lab.text).text,
         }
     }
 }
@@ -131,7 +131,7 @@ pub struct Chapter {
 }
 
 impl Chapter {
-    fn of(lab: &Lab, step: &file::model::Step) -> Self {
+    fn of(lab: &Lab, step: &lab_file::model::Step) -> Self {
         Self {
             file: lab.included_at(step.position).map(str::to_owned),
             line: step.position.line,

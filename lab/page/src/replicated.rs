@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use base::{DiskId, NodeSet};
-use file::model::Replication;
 use lab_backend::Backend;
-use plan::Plan;
+use lab_file::model::Replication;
+use lab_plan::Plan;
 use serde::Serialize;
 
 /// One copy of a replicated disk.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Lab, Seed, StepKind};
+use lab_file::model::{Lab, Seed, StepKind};
 use lab_player::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
 
@@ -168,13 +168,16 @@ impl RequestedAct {
         let at = moment(self.at)?;
         let (kind, text) = match (&self.fault, &self.step, self.offer) {
             (Some(words), None, None) => {
-                let mut fault = file::words::Context::of(&lab.text)?.fault(known, words)?;
-                fault.position = file::Position::default();
+                let mut fault = lab_file::words::Context::of(&lab.text)?.fault(known, words)?;
+                fault.position = lab_file::Position::default();
                 (StepKind::Fault(fault), words)
             }
             (None, Some(words), None) => {
-                let action = file::words::Context::of(&lab.text)?.action(known, words)?;
-                (StepKind::Do(action, file::model::Ending::Accepted), words)
+                let action = lab_file::words::Context::of(&lab.text)?.action(known, words)?;
+                (
+                    StepKind::Do(action, lab_file::model::Ending::Accepted),
+                    words,
+                )
             }
             (None, None, Some((line, place))) => {
                 let question = ask::question(&lab.scenario, line);
@@ -187,16 +190,16 @@ impl RequestedAct {
             }
             _ => return Err("an act has one of `fault`, `step` and `offer`".to_owned()),
         };
-        let step = file::model::Step::manual(kind, text);
+        let step = lab_file::model::Step::manual(kind, text);
         Ok(Act { at, step })
     }
 }
 
 /// Reads the text of a lab file. An error is ready to print.
 pub(crate) fn checked_lab(text: &str) -> Result<Lab, String> {
-    let mut checked = file::check("the lab", text.as_bytes());
+    let mut checked = lab_file::check("the lab", text.as_bytes());
     let lab = checked.lab.take();
-    lab.ok_or_else(|| file::render::render(&checked, false))
+    lab.ok_or_else(|| lab_file::render::render(&checked, false))
 }
 
 /// Converts a page's time, in milliseconds with decimals down to the nanosecond, to a timestamp.

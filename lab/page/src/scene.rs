@@ -7,16 +7,16 @@ use base::{
     GroupId, GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId,
     ResourceState,
 };
-use file::model::ReplicaRole;
 use lab_backend::Backend;
 use lab_backend::log::Entry;
 use lab_backend::observation::{NodeSeen, Observation, Observer, authority};
+use lab_environment::net::Rule;
+use lab_environment::{FaultId, RunState};
+use lab_file::model::ReplicaRole;
+use lab_plan::Names;
 use middle::quorum;
 use middle::settings::Settings;
-use plan::Names;
 use serde::Serialize;
-use surroundings::net::Rule;
-use surroundings::{FaultId, RunState};
 
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};

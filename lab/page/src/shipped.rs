@@ -1,6 +1,6 @@
 //! The labs and tickets that come with the program and with the page.
 
-use file::model::{Lab, Level};
+use lab_file::model::{Lab, Level};
 
 macro_rules! files {
     ($folder:literal: $($name:literal),* $(,)?) => {
@@ -93,7 +93,7 @@ pub const TICKETS: [(&str, &str); 15] = files!["tickets/":
 #[must_use]
 pub fn labs(files: &[(&str, &str)]) -> Vec<Lab> {
     let whole = files.iter().filter(|it| it.0.ends_with(".lab.yaml"));
-    let mut labs = Vec::from_iter(whole.filter_map(|it| file::check_among(it.0, files).lab));
+    let mut labs = Vec::from_iter(whole.filter_map(|it| lab_file::check_among(it.0, files).lab));
     labs.sort_by_key(|lab| lab.about.level.unwrap_or(Level::Intermediate));
     labs
 }

@@ -7,12 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, SharedMap};
-use file::model::GuestState;
 use lab_backend::Backend;
 use lab_backend::observation::{NodeSeen, authority, really_on};
 use lab_backend::serving::{self, OutageReason};
+use lab_environment::RunState;
+use lab_file::model::GuestState;
 use middle::object::GroupRow;
-use surroundings::RunState;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
 /// The inputs that all groups share.
@@ -131,7 +131,7 @@ impl Actual {
 #[cfg(test)]
 mod tests {
     use base::Timestamp;
-    use file::model::Lab;
+    use lab_file::model::Lab;
 
     use super::*;
     use crate::recording::Recorder;
@@ -179,7 +179,7 @@ scenario:
 
     #[test]
     fn the_frames_are_those_of_a_recorder_that_looks_at_every_group() {
-        depth::sample(8, labs(&FILES)).for_each(assert_same_frames);
+        test_depth::sample(8, labs(&FILES)).for_each(assert_same_frames);
         assert_same_frames(checked_lab(ADMINISTERED).unwrap());
     }
 }

@@ -2,8 +2,8 @@
 //! runs up to the question, and the user's commands replace the rest of the scenario. After each
 //! command the run waits for the task's goal, up to the goal's timeout.
 
-use file::Position;
-use file::model::{Action, Answer, Ending, Expectation, Lab, Step, StepKind};
+use lab_file::Position;
+use lab_file::model::{Action, Answer, Ending, Expectation, Lab, Step, StepKind};
 use lab_report::report::{RunReport, StepType, Verdict};
 use serde::Serialize;
 use sim::Options;
@@ -93,7 +93,7 @@ fn actions(lab: &Lab, commands: &str) -> Result<Vec<Action>, String> {
     if !(1..=COMMANDS_MAX).contains(&commands.clone().count()) {
         return Err(format!("a task takes 1 to {COMMANDS_MAX} commands"));
     }
-    let context = file::words::Context::of(&lab.text)?;
+    let context = lab_file::words::Context::of(&lab.text)?;
     let read = |command: &str| {
         let step = cmdlets::step(lab, command).transpose()?;
         context.action(&[], &braced(step.as_deref().unwrap_or(command)))

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use base::{NetworkId, NetworkState, QuorumModel};
-use file::model::{EndpointHost, Lab, NetworkRole, Witness};
 use lab_backend::observation::authority;
 use lab_backend::{Backend, CORE_GROUP};
+use lab_file::model::{EndpointHost, Lab, NetworkRole, Witness};
+use lab_plan::Plan;
 use middle::settings;
-use plan::Plan;
 use serde::Serialize;
 use top::rcm::ResourceParameters;
 
@@ -166,7 +166,7 @@ fn pathless(world: &dyn Backend) -> BTreeMap<String, Vec<String>> {
             .disk_paths
             .has_working_path(node, disk, &world.networks)
     };
-    let of_array = |(place, array): (usize, &plan::Array)| {
+    let of_array = |(place, array): (usize, &lab_plan::Array)| {
         let disks = || plan.disks.iter().filter(|it| it.array == place);
         let nodes = plan.settings.nodes.keys();
         let without = nodes.filter(|node| !disks().any(|it| has_path(**node, it.id)));
@@ -223,28 +223,28 @@ impl Topology {
 }
 
 fn capacities(plan: &Plan) -> BTreeMap<String, u64> {
-    let bytes = |it: &plan::Disk| it.blocks.saturating_mul(it.block_bytes.into());
+    let bytes = |it: &lab_plan::Disk| it.blocks.saturating_mul(it.block_bytes.into());
     plan.disks
         .iter()
         .map(|it| (plan.names.of_disk(it.id), bytes(it)))
         .collect()
 }
 
-fn array(array: &file::model::Array) -> Array {
+fn array(array: &lab_file::model::Array) -> Array {
     Array {
         name: array.name.clone(),
         networks: array.portals.iter().map(|it| it.network.clone()).collect(),
     }
 }
 
-fn site(site: &file::model::Site) -> Site {
+fn site(site: &lab_file::model::Site) -> Site {
     Site {
         name: site.name.clone(),
         preferred: site.preferred,
     }
 }
 
-fn network(network: &file::model::Network) -> Network {
+fn network(network: &lab_file::model::Network) -> Network {
     Network {
         name: network.name.clone(),
         subnet: format!("{}/{}", network.subnet.base, network.subnet.prefix_bits),
@@ -257,7 +257,7 @@ fn network(network: &file::model::Network) -> Network {
     }
 }
 
-fn router(router: &file::model::Router) -> Router {
+fn router(router: &lab_file::model::Router) -> Router {
     Router {
         name: router.name.clone(),
         joins: router.joins.clone(),
@@ -267,15 +267,15 @@ fn router(router: &file::model::Router) -> Router {
 
 /// Returns the members and spare servers in the order of their numbers, then all other machines.
 fn machines(lab: &Lab) -> Vec<Machine> {
-    let is_member = |node: &file::model::Node| lab.cluster.members.contains(&node.name);
+    let is_member = |node: &lab_file::model::Node| lab.cluster.members.contains(&node.name);
     let members = lab.cluster.members.iter().filter_map(|name| lab.node(name));
-    let is_spare = |node: &file::model::Node| lab.spares().any(|it| it.name == node.name);
+    let is_spare = |node: &lab_file::model::Node| lab.spares().any(|it| it.name == node.name);
     let others = lab
         .nodes
         .iter()
         .filter(|it| !is_member(it) && !is_spare(it));
     let others = lab.spares().chain(others);
-    let machine = |node: &file::model::Node| Machine {
+    let machine = |node: &lab_file::model::Node| Machine {
         name: node.name.clone(),
         site: node.site.clone(),
         networks: node.adapters.iter().map(|it| it.network.clone()).collect(),

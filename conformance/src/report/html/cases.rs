@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Formatter};
 
-use html::{Cell, Text, Tone};
+use report_html::{Cell, Text, Tone};
 
 use super::{Column, Drawings, open, sign};
 use crate::case::Verdict;

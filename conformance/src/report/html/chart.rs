@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::fmt::{self, Formatter};
 
-use html::{Cell, Text, Tone};
+use report_html::{Cell, Text, Tone};
 
 use super::{Column, ran, sign};
 use crate::measurement::Measurement;
@@ -163,7 +163,7 @@ fn write_values(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Result {
     write!(
         f,
         "<section class=card><h2>{title}</h2>{}</section>",
-        html::table(heads, cells)
+        report_html::table(heads, cells)
     )
 }
 

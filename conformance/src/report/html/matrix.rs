@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Formatter};
 
-use html::{Text, Tone};
+use report_html::{Text, Tone};
 
 use super::{Column, sign};
 use crate::case::Verdict;

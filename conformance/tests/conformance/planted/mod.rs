@@ -242,7 +242,7 @@ fn no_case_passes_on_a_cluster_that_nothing_can_be_done_to() {
         verdict_on(case, latest, Wrong::Deaf) == (Verdict::Passed, true)
     };
     let all = all_cases();
-    let tried = Vec::from_iter(depth::sample(8, &all));
+    let tried = Vec::from_iter(test_depth::sample(8, &all));
     let passing = tried.iter().filter(|it| passed(it));
     let passing: BTreeSet<&str> = passing.map(|it| it.id.as_str()).collect();
     let has = |id: &str, cases: &[&Case]| cases.iter().any(|it| it.id == id);

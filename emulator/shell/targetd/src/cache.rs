@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 
-use target::Fate;
+use scsi_target::Fate;
 
 /// The size of an atomic write.
 const SECTOR: u64 = 512;

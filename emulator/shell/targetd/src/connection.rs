@@ -5,7 +5,7 @@ use std::io::{self, IoSlice, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use target::{Closed, Connection, Progress};
+use scsi_target::{Closed, Connection, Progress};
 
 use crate::events::Event;
 use crate::input::Input;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use control::{Fields, duration, one};
 use scsi::Lun;
-use target::{Fault, Intrusion, PortId};
+use scsi_target::{Fault, Intrusion, PortId};
 
 use crate::options::check_name;
 use crate::shared::Shared;

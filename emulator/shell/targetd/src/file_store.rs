@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use rustix::fs::{FallocateFlags, SeekFrom, fallocate, seek};
-use target::{Extent, Fate, Store, StoreError};
+use scsi_target::{Extent, Fate, Store, StoreError};
 
 use crate::cache::Cache;
 

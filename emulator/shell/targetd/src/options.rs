@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use loopback::Users;
 use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
-use target::UnitConfig;
+use scsi_target::UnitConfig;
 
 /// The start-up options of a target.
 #[derive(Debug, Clone)]

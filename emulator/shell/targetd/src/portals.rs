@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use target::PortId;
+use scsi_target::PortId;
 
 /// The portals of a target: their listen addresses, and any names to report instead.
 #[derive(Debug)]

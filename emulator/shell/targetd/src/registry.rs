@@ -8,7 +8,7 @@ use parking_lot::{Condvar, Mutex};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Resource, getrlimit};
 use scsi::NexusId;
-use target::PortId;
+use scsi_target::PortId;
 
 /// The id of a connection in the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

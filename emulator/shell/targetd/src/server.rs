@@ -14,7 +14,9 @@ use durable::seal::Damage;
 use loopback::{Gate, Protocol};
 use scsi::iscsi::login::Policy;
 use scsi::iscsi::negotiation::Parameters;
-use target::{Config, ConfigError, Connection, ImageError, PortId, Portal, Target, UnitConfig};
+use scsi_target::{
+    Config, ConfigError, Connection, ImageError, PortId, Portal, Target, UnitConfig,
+};
 
 use crate::connection::ServedConnection;
 use crate::control::answer;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use scsi::{InitiatorPort, Isid, Lun, Outcome};
-use target::{Fault, Intrusion, Obligation, PortId, Target, Vault};
+use scsi_target::{Fault, Intrusion, Obligation, PortId, Target, Vault};
 
 use crate::cache::fates;
 use crate::control::LostPath;

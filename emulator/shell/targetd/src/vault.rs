@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use durable::seal::{self, Seal};
 use scsi::Lun;
-use target::{SaveFailed, Vault};
+use scsi_target::{SaveFailed, Vault};
 
 /// A folder of reservation records.
 #[derive(Debug, Clone)]

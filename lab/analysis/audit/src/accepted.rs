@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use file::Acceptance;
 use import::some_of;
+use lab_file::Acceptance;
 use serde::Serialize;
 
 /// An entry of the user's file, and whether it still applies.

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use admin::{DefectKind, Snapshot};
+use admin_api::{DefectKind, Snapshot};
 use base::restype::{ResourceKind, Runner};
 use base::{GroupId, GroupState, ResourceId, ResourceState};
-use file::model::{Lab, Seed};
 use import::Location;
 use lab_backend::{Backend, serving};
+use lab_file::model::{Lab, Seed};
 use lab_player::workload::CachedName;
 use lab_report::report::Step;
 use sim::{Options, Session, World};
@@ -221,7 +221,7 @@ impl Baseline {
         let mut resources = self.snapshot.iter().flat_map(|it| &it.resources);
         resources.any(|it| {
             it.group == role
-                && it.private.get("FailureConditionLevel") == Some(&admin::Value::Number(0))
+                && it.private.get("FailureConditionLevel") == Some(&admin_api::Value::Number(0))
         })
     }
 
@@ -255,7 +255,7 @@ fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
     let kinds = subject
         .defects()
         .chunk_by(|one, other| one.kind == other.kind);
-    let clause = |all: &[admin::Defect]| {
+    let clause = |all: &[admin_api::Defect]| {
         import::some_of(&Vec::from_iter(all.iter().map(|it| it.text.clone())))
     };
     kinds.map(|it| (it[0].kind, clause(it))).collect()
@@ -304,7 +304,8 @@ fn isolation(snapshot: &Snapshot) -> Duration {
         .iter()
         .filter_map(|it| it.properties.get("ResiliencyPeriod"));
     let all = of_groups.chain(snapshot.cluster.properties.get("ResiliencyDefaultPeriod"));
-    Duration::from_secs(all.filter_map(admin::Value::number).max().unwrap_or(0)).min(ISOLATION_MAX)
+    Duration::from_secs(all.filter_map(admin_api::Value::number).max().unwrap_or(0))
+        .min(ISOLATION_MAX)
 }
 
 fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
@@ -356,7 +357,7 @@ fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
     };
     let is_role = |it: &(&GroupId, &top::rcm::model::GroupSettings)| {
         it.0.0 != 0
-            && it.1.name != file::model::core::AVAILABLE_STORAGE
+            && it.1.name != lab_file::model::core::AVAILABLE_STORAGE
             && !subject.is_left_out(&it.1.name)
     };
     model

@@ -1,9 +1,9 @@
 //! Derives the cause of an outage from the failed component, for outages that none of the tried
 //! remedies (configuration changes) has prevented.
 
-use admin::{DefectKind, Snapshot, Value};
+use admin_api::{DefectKind, Snapshot, Value};
 use base::GroupId;
-use file::model::NetworkRole;
+use lab_file::model::NetworkRole;
 
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use admin::{Defect, DefectKind};
+use admin_api::{Defect, DefectKind};
 use base::{GroupId, NodeSet};
-use file::model::{CopyState, Replication};
 use import::some_of;
+use lab_file::model::{CopyState, Replication};
 use serde::Serialize;
 use sim::World;
 

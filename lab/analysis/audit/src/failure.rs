@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use admin::{InterfaceState, NetworkState, ResourceState, Snapshot};
+use admin_api::{InterfaceState, NetworkState, ResourceState, Snapshot};
 use serde::Serialize;
 
 use crate::baseline::Baseline;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use base::counted;
-use html::{Cell, Page, Text, Tone};
+use report_html::{Cell, Page, Text, Tone};
 
 use crate::report::{Finding, Played, PredictedOutage, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
@@ -112,7 +112,7 @@ impl Report {
                 Cell::plain(&outage),
             ]
         };
-        let table = html::table(
+        let table = report_html::table(
             ["Failure", "Survived", "Longest outage"],
             kinds.iter().map(row),
         );
@@ -140,7 +140,7 @@ impl Report {
             finding
                 .roles
                 .first()
-                .map(|_| html::table(["Role", "Outage"], rows)),
+                .map(|_| report_html::table(["Role", "Outage"], rows)),
         );
         if let Some(fix) = &finding.fix {
             let _ = write!(
@@ -155,7 +155,7 @@ impl Report {
                 .iter()
                 .map(|it| format!("<p>{}</p>", Text(it))),
         );
-        html + &html::lab_file(&finding.lab)
+        html + &report_html::lab_file(&finding.lab)
     }
 
     fn matrix(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
@@ -216,7 +216,7 @@ fn list((heading, lines): &Section) -> String {
         Some(source) => format!("{} ({source})", line.text),
         None => line.text.clone(),
     };
-    html::list(heading, &Vec::from_iter(lines.iter().map(text)))
+    report_html::list(heading, &Vec::from_iter(lines.iter().map(text)))
 }
 
 /// Returns the timeline of the failure with the index `at` in the report, as HTML.
@@ -232,7 +232,7 @@ fn replay(at: usize, played: &Played) -> String {
     };
     let rows =
         rows.map(|(second, what)| vec![Cell::plain(&format!("{second} s")), Cell::plain(what)]);
-    let table = html::table(
+    let table = report_html::table(
         ["Time", "Event"],
         rows.chain([vec![Cell::plain(""), Cell::plain(&last)]]),
     );

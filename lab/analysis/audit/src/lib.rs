@@ -67,7 +67,7 @@ pub struct Options {
     /// The node, role or site that has the array, or `outside`; overrides the listing.
     pub array_at: Option<String>,
     /// The findings and roles that the audit is not to fail for.
-    pub acceptance: file::Acceptance,
+    pub acceptance: lab_file::Acceptance,
 }
 
 impl Default for Options {
@@ -79,7 +79,7 @@ impl Default for Options {
             strict: false,
             witness_at: None,
             array_at: None,
-            acceptance: file::Acceptance::default(),
+            acceptance: lab_file::Acceptance::default(),
         }
     }
 }

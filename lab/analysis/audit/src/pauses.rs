@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use file::model::HoldTimer;
+use lab_file::model::HoldTimer;
 use serde::Serialize;
 use sim::World;
 

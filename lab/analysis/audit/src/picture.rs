@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use html::Text;
+use report_html::Text;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;
@@ -48,7 +48,7 @@ impl Picture {
             |name: &String| subject.name(name).to_owned(),
             baseline.snapshot.as_ref(),
         );
-        let node = |node: &admin::snapshot::NodeInfo| {
+        let node = |node: &admin_api::snapshot::NodeInfo| {
             let site = baseline
                 .zones
                 .members
@@ -62,7 +62,8 @@ impl Picture {
                 .into_iter()
                 .flat_map(|it| &it.interfaces)
                 .filter(|it| it.node == node.name);
-            let has_no_vote = node.properties.get("NodeWeight") == Some(&admin::Value::Number(0));
+            let has_no_vote =
+                node.properties.get("NodeWeight") == Some(&admin_api::Value::Number(0));
             Node {
                 name: real(&node.name),
                 site: site.map(|(name, _)| real(name)).unwrap_or_default(),

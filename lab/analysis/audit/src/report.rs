@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::Advice;
+use admin_api::Advice;
 use base::{GroupId, NodeId};
 use import::{Note, NoteKind};
 use serde::Serialize;
@@ -52,7 +52,7 @@ pub struct Report {
     /// The kinds of failures that the verdict is about.
     pub fail_on: Vec<FailureKind>,
     /// What is broken before any failure.
-    pub broken: Vec<admin::Defect>,
+    pub broken: Vec<admin_api::Defect>,
     /// The roles that run now, and were assessed.
     pub roles: Vec<String>,
     /// The differences between the simulated and the listed cluster. If there are any, no failure
@@ -272,7 +272,7 @@ impl Report {
             failures: Vec::new(),
             storage_pauses: baseline.pauses.clone(),
             picture: Picture::of(subject, baseline),
-            advice: listed.map(admin::advice).unwrap_or_default(),
+            advice: listed.map(admin_api::advice).unwrap_or_default(),
             notes,
         }
     }
@@ -455,13 +455,13 @@ fn not_running<'a>(
         subject.model().is_none(),
         baseline.roles.values().map(|it| &it.name).collect(),
     );
-    let starts = |it: &&file::model::Group| {
-        let is_held = it.priority == file::model::Priority::NoAutoStart
-            || it.cold_start != file::model::ColdStart::Always;
+    let starts = |it: &&lab_file::model::Group| {
+        let is_held = it.priority == lab_file::model::Priority::NoAutoStart
+            || it.cold_start != lab_file::model::ColdStart::Always;
         it.start
             && !is_held
             && !it.resources.is_empty()
-            && it.name != file::model::core::AVAILABLE_STORAGE
+            && it.name != lab_file::model::core::AVAILABLE_STORAGE
     };
     let groups = baseline
         .lab

@@ -2,7 +2,7 @@
 
 use std::cell::OnceCell;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 
 use crate::Error;
 use crate::baseline::Baseline;

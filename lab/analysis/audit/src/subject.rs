@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use admin::snapshot::ResourceInfo;
-use admin::{Defect, GroupState, ResourceState, Snapshot};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{Defect, GroupState, ResourceState, Snapshot};
 use base::Generation;
-use file::model::Lab;
 use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
+use lab_file::model::Lab;
 
 use crate::Error;
 
@@ -58,7 +58,7 @@ impl Subject {
     /// Keeps the listing of the cluster that this one is left of.
     fn part_of(mut self, whole: Arc<Snapshot>) -> Self {
         if let Some(real) = &mut self.real {
-            (real.defects, real.whole) = (admin::defects(&whole), whole);
+            (real.defects, real.whole) = (admin_api::defects(&whole), whole);
         }
         self
     }
@@ -113,7 +113,7 @@ impl Subject {
     ) -> Result<Self, Problem> {
         let text = model.setup_file()?;
         let real = Some(Real {
-            defects: admin::defects(&listed.snapshot),
+            defects: admin_api::defects(&listed.snapshot),
             whole: Arc::new(listed.snapshot.clone()),
             listed,
             generation,
@@ -148,11 +148,11 @@ impl Subject {
     /// The lab cannot be written without its scenario.
     pub fn of_lab(lab: &Lab) -> Result<Self, Error> {
         // Findings quote the lab, and the simulator needs no secret.
-        let own = file::secrets::redacted(&lab.text).text;
+        let own = lab_file::secrets::redacted(&lab.text).text;
         let text = match lab.scenario.as_slice() {
             [first] if first.name.as_deref() == Some(SETUP_STEP) => own,
             [first, ..] if first.name.as_deref() == Some(SETUP_STEP) => {
-                file::edit::with_first_step(&own).map_err(Error::Lab)?
+                lab_file::edit::with_first_step(&own).map_err(Error::Lab)?
             }
             _ => {
                 extended(
@@ -249,11 +249,11 @@ pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
         .zip(&texts)
         .map(|(name, it)| (name.as_str(), it.as_str()))
         .collect();
-    let checked = file::check_among(files.last().map_or("", |it| it.0), &files);
+    let checked = lab_file::check_among(files.last().map_or("", |it| it.0), &files);
     let error = checked
         .diagnostics
         .iter()
-        .find(|it| it.severity == file::Severity::Error);
+        .find(|it| it.severity == lab_file::Severity::Error);
     checked
         .lab
         .ok_or_else(|| Error::Lab(error.map(|it| it.message.clone()).unwrap_or_default()))

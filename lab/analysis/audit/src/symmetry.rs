@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::Snapshot;
-use admin::snapshot::NodeInfo;
+use admin_api::Snapshot;
+use admin_api::snapshot::NodeInfo;
 use base::GroupId;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 
@@ -171,7 +171,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .cluster
         .properties
         .get("LowerQuorumPriorityNodeID")
-        .and_then(admin::Value::number);
+        .and_then(admin_api::Value::number);
     let lower = snapshot
         .nodes
         .iter()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
-use admin::Advice;
+use admin_api::Advice;
 use base::counted;
 use import::{NoteKind, some_of};
 

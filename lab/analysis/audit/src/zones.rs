@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use admin::{FaultDomainKind, Snapshot};
-use file::model::{EndpointHost, Lab, NetworkRole, Witness};
+use admin_api::{FaultDomainKind, Snapshot};
 use import::Location;
+use lab_file::model::{EndpointHost, Lab, NetworkRole, Witness};
 
 use crate::Error;
 use crate::subject::Subject;

@@ -2,7 +2,7 @@
 //! properties, so an unknown one is only named. An unknown value, a value that reports a fault and
 //! an unknown column of SQL Server's state keep the audit from passing.
 
-use admin::Value;
+use admin_api::Value;
 use base::Generation;
 use top::api::Object;
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::{
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{
     FaultDomainKind, GroupState, InterfaceState, NetworkState, Properties, Snapshot, Value,
 };
 use base::restype::Hosted;
@@ -284,7 +284,7 @@ impl Model {
         // With a failed witness the core group keeps moving, so its owner is not compared.
         let wanders = listed
             .witness()
-            .is_some_and(|it| it.state == admin::ResourceState::Failed);
+            .is_some_and(|it| it.state == admin_api::ResourceState::Failed);
         all.each(
             (&listed.groups, &simulated.groups),
             |it| it.name.clone(),

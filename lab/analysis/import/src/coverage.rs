@@ -99,7 +99,7 @@ fn has_all_owners(listing: &Listing) -> bool {
         .records
         .iter()
         .filter_map(|it| it.get("ClusterObject"));
-    is_of_all_resources(listing) || objects.any(|it| it == file::model::core::CLUSTER_NAME)
+    is_of_all_resources(listing) || objects.any(|it| it == lab_file::model::core::CLUSTER_NAME)
 }
 
 fn has_all_parameters(listing: &Listing) -> bool {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::Value;
+use admin_api::Value;
 
 use crate::columns;
 use crate::coverage::Coverage;

@@ -1,6 +1,6 @@
 //! Determines which command printed a listing, and translates enum numbers in it into names.
 
-use admin::Value;
+use admin_api::Value;
 
 use crate::record::{Listing, Record, may_be_same};
 

@@ -27,7 +27,7 @@ mod timers;
 mod unknown;
 mod write;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use read::Content;
 
 pub use collector::{COLLECTOR, REPLICA_QUERY};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use admin::Value;
+use admin_api::Value;
 
 /// A line of an input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //!
 //! Each node has its own, and a lab has one set for an array, so the shortest ones count.
 
-use file::model::HoldTimer;
+use lab_file::model::HoldTimer;
 
 use crate::inventory::Inventory;
 use crate::kind::Kind;

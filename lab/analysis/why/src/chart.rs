@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use html::Text;
 use logs::Time;
+use report_html::Text;
 
 use crate::finding::span;
 use crate::{Incident, Period, Row};

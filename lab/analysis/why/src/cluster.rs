@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use audit::{Simulated, Subject};
 use import::{Input, Parsed};
 use logs::{Kind, Logs, Name};
@@ -78,7 +78,7 @@ fn cluster_of_lab(labs: &[Input], notes: &mut Vec<String>) -> Result<Subject, St
     let [input] = labs else {
         return Err("there are several lab files; name only one".to_owned());
     };
-    let checked = file::check(&input.name, &input.bytes);
+    let checked = lab_file::check(&input.name, &input.bytes);
     notes.extend(checked.upgrade_note().map(|note| note + "."));
     let lab = checked
         .lab

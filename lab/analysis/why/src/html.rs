@@ -1,7 +1,7 @@
 //! Formats the report of `looksalive why` as one web page, in the layout of the other commands'
 //! reports.
 
-use html::{Cell, Page, Text, Tone, list, sublist, table};
+use report_html::{Cell, Page, Text, Tone, list, sublist, table};
 
 use crate::{
     Cause, Certainty, Incident, LoggedOutage, Milestone, Overview, Recovery, Replay, Report,
@@ -137,6 +137,6 @@ impl Replay {
                     .then(|| format!("<pre>{}</pre>", Text(&remedy.powershell))),
             );
         }
-        html + &html::lab_file(&self.lab)
+        html + &report_html::lab_file(&self.lab)
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, QuorumModel, Timestamp};
 use lab_backend::{Backend, machines, requests};
-use plan::{Plan, PlanError};
+use lab_plan::{Plan, PlanError};
 use top::api::AdminCommand;
 
 use crate::shape::Shape;

@@ -70,7 +70,7 @@ impl Files {
 
 #[cfg(test)]
 mod tests {
-    use surroundings::files::SLOTS;
+    use lab_environment::files::SLOTS;
 
     use super::*;
 

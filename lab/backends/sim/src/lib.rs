@@ -18,9 +18,9 @@ pub mod swarm;
 pub mod trace;
 pub mod world;
 
-use file::model::Lab;
+use lab_file::model::Lab;
+use lab_plan::{Plan, PlanError};
 use lab_report::report::RunReport;
-use plan::{Plan, PlanError};
 
 pub use service::Service;
 pub use world::{Options, World};

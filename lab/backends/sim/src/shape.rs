@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::{Generation, QuorumModel};
-use file::model::Lab;
+use lab_file::model::Lab;
 
 /// The parameters of a generated lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,9 +68,9 @@ impl Shape {
 
     /// Returns the lab with more entries.
     pub(crate) fn lab_with(&self, more: &Additions) -> Lab {
-        let checked = file::check("generated.lab.yaml", self.text(more).as_bytes());
+        let checked = lab_file::check("generated.lab.yaml", self.text(more).as_bytes());
         let problems = checked.lab.is_none();
-        assert!(!problems, "{}", file::render::render(&checked, false));
+        assert!(!problems, "{}", lab_file::render::render(&checked, false));
         checked.lab.expect("it was checked")
     }
 
@@ -101,7 +101,7 @@ impl Shape {
             lines(
                 "",
                 [
-                    format!("lab: {}", file::SCHEMA_VERSION),
+                    format!("lab: {}", lab_file::SCHEMA_VERSION),
                     "name: generated".to_owned(),
                 ],
                 &more.top,
@@ -138,7 +138,7 @@ impl Shape {
         // In Windows Server 2003 a quorum disk is always the only voter.
         let is_disk_only =
             self.model == QuorumModel::DiskOnly && self.generation > Generation::V2003;
-        let restart = self.service_restart.map(file::span_text);
+        let restart = self.service_restart.map(lab_file::span_text);
         [
             Some("name: CLU1".to_owned()),
             Some("address: 10.0.0.100".to_owned()),
@@ -198,7 +198,7 @@ fn section(
 
 #[cfg(test)]
 mod tests {
-    use plan::Plan;
+    use lab_plan::Plan;
 
     use super::*;
 

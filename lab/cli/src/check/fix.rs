@@ -7,7 +7,7 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use file::{Checked, Fix, Unfixable};
+use lab_file::{Checked, Fix, Unfixable};
 
 use crate::output::files::{self, Replaces};
 use crate::{built_in, output};
@@ -21,7 +21,7 @@ pub(super) struct Refusal {
 
 /// Upgrades the valid labs among these files, and returns those that had to be left as they are.
 pub(super) fn all(paths: &[PathBuf]) -> anyhow::Result<BTreeMap<&PathBuf, Refusal>> {
-    let load = |path: &Path| file::check_path(path).ok().filter(Checked::is_good);
+    let load = |path: &Path| lab_file::check_path(path).ok().filter(Checked::is_good);
     let files = paths
         .iter()
         .filter_map(|it| Some((it, built_in::file_of(it)?)));
@@ -109,7 +109,7 @@ fn other_user(part: &Path, lab: &Path, checked: &Checked) -> Option<PathBuf> {
     others.find(|other| {
         let includes = |it: &[u8]| encoding::decode(it).0.lines().any(|it| names(it, name));
         fs::read(other).is_ok_and(|it| includes(&it))
-            && !file::check_path(other).is_ok_and(|it| is_alike(&it))
+            && !lab_file::check_path(other).is_ok_and(|it| is_alike(&it))
     })
 }
 

@@ -1,6 +1,6 @@
 //! The labs, lessons, nodes, groups and resources that may come next on a command line.
 
-use admin::status::GroupStatus;
+use admin_api::status::GroupStatus;
 use clap::{Arg, Command};
 use page::course;
 

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufWriter, Read, Seek, Write};
 
 use import::{INPUT_BYTES_MAX, Input};
-use sessions::Secrets;
+use remote_sessions::Secrets;
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use file::{ClusterKind, RealCluster};
 use import::{INPUT_BYTES_MAX, Input, Part};
-use sessions::{Reader, Secrets};
+use lab_file::{ClusterKind, RealCluster};
+use remote_sessions::{Reader, Secrets};
 
 use super::{Contact, LISTING, bundle};
 use crate::import::Refusal;

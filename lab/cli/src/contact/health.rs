@@ -4,8 +4,8 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::Duration;
 
 use conformance::HealthCheck;
-use file::{ClusterKind, RealCluster};
-use remote::Survey;
+use lab_file::{ClusterKind, RealCluster};
+use real_cluster::Survey;
 
 use super::Contact;
 
@@ -58,7 +58,7 @@ impl Contact {
                 incomplete,
             },
             (None, Some(listed)) => HealthCheck {
-                broken: admin::defects(&listed),
+                broken: admin_api::defects(&listed),
                 incomplete,
             },
             (None, None) => HealthCheck {

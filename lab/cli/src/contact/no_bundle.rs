@@ -32,7 +32,7 @@ pub(super) fn add_logs(
     _: &mut Option<File>,
     _: &str,
     _: File,
-    _: &sessions::Secrets,
+    _: &remote_sessions::Secrets,
 ) -> io::Result<()> {
     Err(io::Error::other(LACKS))
 }

@@ -52,7 +52,7 @@ impl PlanFlags {
                 .snapshot
                 .groups
                 .iter()
-                .filter(|it| !it.core && it.state != admin::GroupState::Offline)
+                .filter(|it| !it.core && it.state != admin_api::GroupState::Offline)
                 .map(|it| &it.name)
         };
         let find = |name: &String| {

@@ -42,7 +42,7 @@ pub(super) fn of(plan: &str) -> String {
 }
 
 fn simulate(plan: &str) -> Result<RunReport, String> {
-    let lab = file::check("the plan", plan.as_bytes()).lab;
+    let lab = lab_file::check("the plan", plan.as_bytes()).lab;
     let lab = lab.ok_or("it is not a valid lab")?;
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
     let (began, mut is_in_time) = (Instant::now(), true);

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 use clap::Args;
-use file::Position;
-use file::model::Lab;
+use lab_file::Position;
+use lab_file::model::Lab;
 use lab_player::{Asking, Attempt, Pupil};
 use lab_report::report::Answered;
 use page::course;

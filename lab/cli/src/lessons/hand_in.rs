@@ -63,7 +63,7 @@ pub(super) struct Given {
 
 /// Reads a file of answers.
 pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
-    let (source, problem) = file::read("", &fs::read(path)?);
+    let (source, problem) = lab_file::read("", &fs::read(path)?);
     if let Some(problem) = problem {
         let line = source.position(problem.span.start).line;
         let hint = problem.hint.unwrap_or_default();

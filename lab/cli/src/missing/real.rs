@@ -4,7 +4,7 @@
 mod for_suite;
 
 use anyhow::bail;
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::RunReport;
 use page::Recording;
 
@@ -36,7 +36,7 @@ pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
 }
 
 /// Returns nothing, because this build reads no resource DLLs.
-pub(crate) fn unloadable(_: &Lab, _: Backend) -> Vec<(file::Position, String)> {
+pub(crate) fn unloadable(_: &Lab, _: Backend) -> Vec<(lab_file::Position, String)> {
     Vec::new()
 }
 

@@ -10,7 +10,7 @@ pub(crate) mod live {
         Vec::new()
     }
 
-    pub(crate) fn status(_: Option<&str>) -> Option<admin::Status> {
+    pub(crate) fn status(_: Option<&str>) -> Option<admin_api::Status> {
         None
     }
 }

@@ -21,7 +21,7 @@ pub(crate) mod failover {
     use crate::format::Format;
 
     pub(crate) fn run(
-        _: &file::model::Lab,
+        _: &lab_file::model::Lab,
         _: &ClusterName,
         _: &crate::run::RealFlags,
         _: (Format, Option<&Path>, Option<&Path>),

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::sync::{PoisonError, RwLock};
 
-use file::model::Lab;
-use file::secrets::{Masks, redacted};
+use lab_file::model::Lab;
+use lab_file::secrets::{Masks, redacted};
 
 static MASKS: RwLock<Masks> = RwLock::new(Masks::NONE);
 

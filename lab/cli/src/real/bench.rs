@@ -9,7 +9,7 @@ use std::time::Duration;
 use base::{QuorumModel, Timestamp};
 use clap::{Args, Subcommand};
 use lab_backend::{Backend, requests};
-use plan::Plan;
+use lab_plan::Plan;
 use serde_json::json;
 use sim::shape::Shape;
 use sim::{Options, World};

@@ -27,7 +27,7 @@ pub(crate) struct Capture {
 
 impl Capture {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let folder = match requests::find(self.lab.as_deref()).map(lab::LabFolder) {
+        let folder = match requests::find(self.lab.as_deref()).map(lab_live::LabFolder) {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };

@@ -8,11 +8,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use admin::{Kind, ObjectRef, Operation, Refusal, Request, Response, Snapshot, Value};
-use administration::access::{Folder, LAB_VARIABLE};
+use admin_api::{Kind, ObjectRef, Operation, Refusal, Request, Response, Snapshot, Value};
+use admin_server::access::{Folder, LAB_VARIABLE};
 use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NOT_FOUND};
-use lab::client::{self, NotFound};
-use lab::cluster_exe::NAMES;
+use lab_live::client::{self, NotFound};
+use lab_live::cluster_exe::NAMES;
 
 use crate::output;
 use crate::output::files::{self, Replaces};
@@ -257,7 +257,7 @@ impl Client {
     fn on_drive(&self, node: &str, path: &str) -> PathBuf {
         let path = path.replace('\\', "/");
         match path.split_once(":/") {
-            Some(("C" | "c", rest)) => lab::LabFolder(self.lab.clone())
+            Some(("C" | "c", rest)) => lab_live::LabFolder(self.lab.clone())
                 .node(node)
                 .join("C")
                 .join(rest.trim_start_matches('/')),

@@ -16,7 +16,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::suite::conformance::{Run, no_array};
 
-pub(crate) use arraysuite::without_secret;
+pub(crate) use array_suite::without_secret;
 
 #[derive(Debug, Args)]
 #[group(skip)]
@@ -45,8 +45,8 @@ pub(crate) fn run(run: &Run) -> anyhow::Result<Exit> {
 
 /// Returns the cases for disk arrays and resource DLLs.
 pub(crate) fn list(filter: Option<&str>) -> Vec<Listed> {
-    let arrays = arraysuite::list(filter).into_iter();
-    arrays.chain(dllsuite::list(filter)).collect()
+    let arrays = array_suite::list(filter).into_iter();
+    arrays.chain(dll_suite::list(filter)).collect()
 }
 
 /// Returns a factory that gives each test case a lab of its own.

@@ -25,7 +25,7 @@ pub(crate) fn help() -> String {
 
 pub(crate) fn send(
     control: &Path,
-    words: &[file::words::Field],
+    words: &[lab_file::words::Field],
     done: &str,
 ) -> anyhow::Result<Exit> {
     let where_ = || {

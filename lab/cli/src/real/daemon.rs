@@ -3,10 +3,10 @@
 use std::fs::File;
 use std::time::Duration;
 
-use admin::Response;
+use admin_api::Response;
 use anyhow::Context;
-use file::model::Lab;
-use lab::{LabFolder, Live, NotStarted, Startup};
+use lab_file::model::Lab;
+use lab_live::{LabFolder, Live, NotStarted, Startup};
 use lab_session::Session;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -47,7 +47,7 @@ pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> 
 
 /// Runs as the daemon of a kept lab that is started again.
 pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Result<Exit> {
-    let (mut lab, record) = lab::kept::description(&folder)?;
+    let (mut lab, record) = lab_live::kept::description(&folder)?;
     let settings = record.settings;
     if lab.file_directory.is_none() {
         crate::built_in::add_scripts(&mut lab);
@@ -78,7 +78,7 @@ fn serve(
     build: impl FnOnce(&Lab) -> anyhow::Result<Live>,
 ) -> anyhow::Result<Exit> {
     ctrlc::set_handler(|| {
-        if !lab::ask_to_stop() {
+        if !lab_live::ask_to_stop() {
             crate::end();
         }
     })?;
@@ -92,13 +92,17 @@ fn serve(
     redirect_stderr(&live.folder().log("lab"))?;
     let recorder = Box::new(Recorder::default());
     let warn = |it| report(&Response::Readiness { pending: vec![it] });
-    lab::serve(lab, live, seed, startup, recorder, warn, |it| {
+    lab_live::serve(lab, live, seed, startup, recorder, warn, |it| {
         report(&started(it, startup.roles.unwrap_or(QUORATE_MAX), fate));
     });
     Ok(Exit::Good)
 }
 
-fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration, fate: &str) -> Response {
+fn started(
+    outcome: Result<admin_api::Status, NotStarted>,
+    timeout: Duration,
+    fate: &str,
+) -> Response {
     let timeout = timeout.as_secs_f64();
     match outcome {
         Ok(status) => Response::Status {
@@ -136,7 +140,7 @@ pub(crate) fn redirect_stderr(log: &std::path::Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl lab::Recorder for Recorder {
+impl lab_live::Recorder for Recorder {
     fn observe(&mut self, session: &Session<Live>) {
         self.look(session);
     }

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use base::restype::Dll;
-use file::Position;
-use file::model::Lab;
+use lab_file::Position;
+use lab_file::model::Lab;
 use resdll::{Tools, Width};
 
 use crate::backend::Backend;
@@ -53,7 +53,11 @@ fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
 
 /// Builds the tools that load the DLLs. This is done before the lab starts, so that the build does
 /// not count against a timeout of the cluster.
-pub(super) fn prepare(lab: &Lab, backend: lab::Backend, progress: fn(&str)) -> anyhow::Result<()> {
+pub(super) fn prepare(
+    lab: &Lab,
+    backend: lab_live::Backend,
+    progress: fn(&str),
+) -> anyhow::Result<()> {
     only_shown(lab).for_each(|it| progress(&format!("warning: {it}")));
     let widths = lab.dlls().map(|(_, dll)| inspect(lab, dll, Some(backend)));
     let widths: Result<Vec<Width>, String> = widths.collect();
@@ -63,9 +67,9 @@ pub(super) fn prepare(lab: &Lab, backend: lab::Backend, progress: fn(&str)) -> a
     Ok(())
 }
 
-fn inspect(lab: &Lab, dll: Dll<'_>, backend: Option<lab::Backend>) -> Result<Width, String> {
+fn inspect(lab: &Lab, dll: Dll<'_>, backend: Option<lab_live::Backend>) -> Result<Width, String> {
     let mut members = lab.cluster.members.iter().filter_map(|it| lab.node(it));
-    if backend == Some(lab::Backend::Docker) || members.any(|it| it.software.user.is_some()) {
+    if backend == Some(lab_live::Backend::Docker) || members.any(|it| it.software.user.is_some()) {
         return Err(format!(
             "{} is loaded only on backend `local`, by nodes without `user`",
             dll.path

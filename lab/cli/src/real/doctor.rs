@@ -5,9 +5,9 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
-use file::model::Lab;
-use lab::requirements;
-use plan::Plan;
+use lab_file::model::Lab;
+use lab_live::requirements;
+use lab_plan::Plan;
 use resdll::Width;
 use serde_json::{Value, json};
 
@@ -62,9 +62,14 @@ pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
     let (Some(backend), Ok(plan)) = (backend.machines(), Plan::new(lab)) else {
         return missing;
     };
-    missing.extend(requirements::missing(&plan, backend, &ours(), &lab::root()));
-    if backend == lab::Backend::Docker {
-        let images = lab::docker::missing_images(&plan).into_iter();
+    missing.extend(requirements::missing(
+        &plan,
+        backend,
+        &ours(),
+        &lab_live::root(),
+    ));
+    if backend == lab_live::Backend::Docker {
+        let images = lab_live::docker::missing_images(&plan).into_iter();
         missing.extend(images.map(|it| format!("the engine has no image {it}; it will be pulled")));
     }
     missing
@@ -150,15 +155,25 @@ fn software_needs() -> [Need; 6] {
     let (local, sudo) = (Backend::Local, "sudo looksalive");
     let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
     let users = requirements::other_users;
-    let disks = |backend| requirements::mounted_disks(backend, &ours(), &lab::root());
+    let disks = |backend| requirements::mounted_disks(backend, &ours(), &lab_live::root());
     let fuse = "sudo modprobe -a fuse loop, then sudo looksalive";
     [
-        need(local, DISKS, disks(lab::Backend::Local), fuse),
-        need(Backend::Docker, DISKS, disks(lab::Backend::Docker), fuse),
+        need(local, DISKS, disks(lab_live::Backend::Local), fuse),
+        need(
+            Backend::Docker,
+            DISKS,
+            disks(lab_live::Backend::Docker),
+            fuse,
+        ),
         need(local, MOUNTS, requirements::mount_namespaces(&ours()), sudo),
-        need(local, USERS, users(lab::Backend::Local), sudo),
+        need(local, USERS, users(lab_live::Backend::Local), sudo),
         need(local, CGROUPS, requirements::cgroups(), delegate),
-        need(Backend::Docker, USERS, users(lab::Backend::Docker), sudo),
+        need(
+            Backend::Docker,
+            USERS,
+            users(lab_live::Backend::Docker),
+            sudo,
+        ),
     ]
 }
 
@@ -174,7 +189,7 @@ fn basic_needs() -> Vec<Need> {
         Need {
             backend: Backend::Local,
             what: "a folder of one's own for labs".into(),
-            missing: folder(&lab::root()).err(),
+            missing: folder(&lab_live::root()).err(),
             remedy: "export LOOKSALIVE_STATE=$HOME/.looksalive",
         },
         Need {
@@ -202,12 +217,12 @@ fn basic_needs() -> Vec<Need> {
         Need {
             backend: Backend::Docker,
             what: ENGINE.into(),
-            missing: lab::docker::missing_engine().err(),
+            missing: lab_live::docker::missing_engine().err(),
             remedy: engine_remedy(),
         },
         Need {
             backend: Backend::Docker,
-            what: format!("`cpu` up to {}", lab::docker::processors()).into(),
+            what: format!("`cpu` up to {}", lab_live::docker::processors()).into(),
             missing: None,
             remedy: "",
         },
@@ -236,7 +251,7 @@ fn folder(root: &Path) -> Result<(), String> {
 
 /// Returns the command that starts a container engine on this computer, or installs one.
 fn engine_remedy() -> &'static str {
-    let on_path = |program| lab::requirements::find_program(program).is_some();
+    let on_path = |program| lab_live::requirements::find_program(program).is_some();
     let has_systemd = Path::new("/run/systemd/system").exists();
     match (on_path("dockerd"), on_path("podman"), has_systemd) {
         (true, _, true) => "sudo systemctl start docker",

@@ -3,10 +3,10 @@
 use std::io::IsTerminal;
 use std::os::unix::process::CommandExt;
 
-use administration::access::{Folder, client};
+use admin_server::access::{Folder, client};
 use anyhow::Context;
 use clap::Args;
-use lab::cluster_exe;
+use lab_live::cluster_exe;
 
 use crate::exit::Exit;
 
@@ -44,9 +44,9 @@ impl Logs {
         let log = folder.log(&node);
         let to = &mut std::io::stdout().lock();
         let copied = if self.follow {
-            lab::follow_log(&log, 0, to)
+            lab_live::follow_log(&log, 0, to)
         } else {
-            lab::copy_log(&log, to)
+            lab_live::copy_log(&log, to)
         };
         match copied {
             // A machine that has run nothing has no log yet.
@@ -83,7 +83,7 @@ impl Exec {
         let is_off = requests::status(&folder)?
             .machines
             .iter()
-            .any(|it| it.name == node && it.state == admin::MachineState::Off);
+            .any(|it| it.name == node && it.state == admin_api::MachineState::Off);
         let mut launch = folder.launch(&node, self.command)?;
         anyhow::ensure!(!is_off || launch.container.is_none(), "{node} has no power");
         if launch.container.is_none() {
@@ -110,7 +110,7 @@ fn is_foreground() -> bool {
     rustix::termios::tcgetpgrp(std::io::stdin()) == Ok(rustix::process::getpgrp())
 }
 
-fn owner_of(role: &str, folder: &lab::LabFolder) -> anyhow::Result<String> {
+fn owner_of(role: &str, folder: &lab_live::LabFolder) -> anyhow::Result<String> {
     let found = requests::status(folder)?
         .groups
         .into_iter()
@@ -127,13 +127,13 @@ fn owner_of(role: &str, folder: &lab::LabFolder) -> anyhow::Result<String> {
 fn of_node(
     argv: &[String],
     find: fn(Option<&str>) -> Result<Folder, Exit>,
-) -> Result<(lab::LabFolder, String), Exit> {
+) -> Result<(lab_live::LabFolder, String), Exit> {
     let (name, node) = match argv {
         [name, node] => (Some(name.as_str()), node),
         [node] => (None, node),
         _ => return Err(Exit::Usage),
     };
-    let folder = find(name).map(lab::LabFolder)?;
+    let folder = find(name).map(lab_live::LabFolder)?;
     if !folder.ledger().exists() {
         output::error(
             "a simulated lab runs no programs; use `cluster log`, or `up --backend local`",

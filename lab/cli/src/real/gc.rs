@@ -1,6 +1,6 @@
 //! `looksalive gc`: removes the leftovers of killed labs.
 
-use lab::Collected;
+use lab_live::Collected;
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
@@ -9,7 +9,7 @@ use crate::output;
 
 /// Removes what killed labs have left behind.
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
-    let collected = lab::collect(&lab::roots());
+    let collected = lab_live::collect(&lab_live::roots());
     let text = match format {
         Format::Json => format!("{:#}\n", document(&collected)),
         Format::Text => render(&collected),
@@ -31,7 +31,7 @@ fn document(collected: &Collected) -> Value {
         })
     });
     let labs: Vec<_> = labs.collect();
-    let stopped = Vec::from_iter(collected.stopped.iter().map(lab::Uid::as_str));
+    let stopped = Vec::from_iter(collected.stopped.iter().map(lab_live::Uid::as_str));
     json!({
         "version": 1,
         "removed": labs,
@@ -42,7 +42,7 @@ fn document(collected: &Collected) -> Value {
 }
 
 fn render(collected: &Collected) -> String {
-    let line = |it: &lab::Removed| {
+    let line = |it: &lab_live::Removed| {
         if let Some(why) = &it.kept {
             return format!("{} stays: {why}\n", it.uid);
         }

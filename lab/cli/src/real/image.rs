@@ -19,8 +19,8 @@ pub(crate) struct Image {
 impl Image {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let program = std::env::current_exe().context("cannot find the looksalive executable")?;
-        let image =
-            lab::docker::saved_image(&program).context("cannot read the looksalive executable")?;
+        let image = lab_live::docker::saved_image(&program)
+            .context("cannot read the looksalive executable")?;
         files::write(&self.file, Kind::Image, &image.archive)?;
         output::print(&format!("{}\n", image.name))?;
         Ok(Exit::Good)

@@ -136,7 +136,7 @@ impl Manifest {
             None => {
                 let program =
                     std::env::current_exe().context("cannot find the looksalive executable")?;
-                lab::docker::image_name(&program)
+                lab_live::docker::image_name(&program)
                     .context("cannot read the looksalive executable")?
             }
         };

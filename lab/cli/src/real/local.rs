@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 use conformance::{BackendSubject, Factory, Refusal, Subject};
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_session::Session;
 
-use lab::kept::Settings;
-use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
-use plan::Plan;
+use lab_live::kept::Settings;
+use lab_live::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
+use lab_plan::Plan;
 
 use crate::backend::{self, Expose};
 
@@ -39,12 +39,12 @@ pub(crate) fn build(
 ) -> anyhow::Result<Live> {
     let plan = Plan::new(lab)?;
     if !keeps_data {
-        output::secrets::keep(lab::secrets_outside(&plan, &lab.text));
+        output::secrets::keep(lab_live::secrets_outside(&plan, &lab.text));
     }
     let has_default_nics = || {
         let warn = |why: &String| output::error(&format!("containers get no virtual NICs: {why}"));
         backend == Backend::Docker
-            && lab::requirements::container_nics(&plan)
+            && lab_live::requirements::container_nics(&plan)
                 .inspect_err(warn)
                 .is_ok()
     };
@@ -54,9 +54,9 @@ pub(crate) fn build(
         speed,
         keeps_data,
         root: if keeps_data {
-            lab::kept_root()
+            lab_live::kept_root()
         } else {
-            lab::root()
+            lab_live::root()
         },
         ..options(seed, backend)?
     };
@@ -92,7 +92,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         backend,
         progress: output::error,
         program: std::env::current_exe().context("cannot find the looksalive executable")?,
-        root: lab::root(),
+        root: lab_live::root(),
         seed,
         trace_polls: false,
         speed: 1,
@@ -159,7 +159,7 @@ impl Factory for Subjects {
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
         if self.options.backend == Backend::Docker {
             let lacks = |why| Refusal::NotApplicable(format!("no container engine answers: {why}"));
-            lab::docker::missing_engine().map_err(lacks)?;
+            lab_live::docker::missing_engine().map_err(lacks)?;
         }
         let options = self.options.clone();
         let build = move |lab: Lab, text: &str| {

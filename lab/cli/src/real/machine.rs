@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
-use lab::docker::{MachineOptions, run_machine};
+use lab_live::docker::{MachineOptions, run_machine};
 
 use crate::exit::Exit;
 

@@ -33,7 +33,7 @@ mod trial;
 
 use anyhow::Context;
 use clap::Subcommand;
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::RunReport;
 use lab_session::Session;
 use page::Recording;
@@ -46,8 +46,8 @@ pub(crate) use descriptors::allow_many as allow_many_files;
 pub(crate) use dlls::unloadable;
 pub(crate) use doctor::{doctor, enters_containers, missing};
 pub(crate) use gc::gc;
-pub(crate) use lab::docker::processors;
-pub(crate) use lab::take_all_down;
+pub(crate) use lab_live::docker::processors;
+pub(crate) use lab_live::take_all_down;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -119,7 +119,7 @@ pub(crate) fn play(
         .context("the simulator has no machines")?;
     // Raise the limit on open files, because `looksalive swarm` builds many labs in one process.
     descriptors::allow_many();
-    let capture = pcap.is_some().then(lab::Capture::default);
+    let capture = pcap.is_some().then(lab_live::Capture::default);
     let machines = (machines, options.expose);
     let live = local::build(&lab, seed, machines, options.speed, capture.clone(), false)?;
     let played = run::play_session(&mut Session::on(lab, live, seed), seed, options.is_recorded);
@@ -134,7 +134,7 @@ pub(crate) fn play(
 }
 
 /// Returns the user and the secret of a lab's arrays.
-pub(crate) fn chap(folder: &administration::access::Folder) -> anyhow::Result<(String, String)> {
-    let account = lab::chap::read(&lab::LabFolder(folder.clone()).chap_file())?;
+pub(crate) fn chap(folder: &admin_server::access::Folder) -> anyhow::Result<(String, String)> {
+    let account = lab_live::chap::read(&lab_live::LabFolder(folder.clone()).chap_file())?;
     Ok((account.name, account.secret))
 }

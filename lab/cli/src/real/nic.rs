@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand, ValueEnum};
-use lab::NicStart;
+use lab_live::NicStart;
+use lab_plan::Plan;
 use nic::egress::EngineNetwork;
 use nic::watch::{self, Look};
-use plan::Plan;
 use runtime::Clock;
 use serde_json::json;
 

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use base::{Generation, HaltReason, NodeSet, StartMode};
 use clap::{Args, ValueEnum};
-use lab::NodeStart;
-use plan::Plan;
+use lab_live::NodeStart;
+use lab_plan::Plan;
 use scsi::iscsi::chap::Credentials;
 
 use crate::exit::Exit;
@@ -138,12 +138,16 @@ fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
 /// Returns the CHAP account for each array that needs one. The accounts of external arrays are read
 /// from the folder of the lab file; the other arrays use `--chap-file`.
 fn accounts(node: &Node, plan: &Plan) -> anyhow::Result<BTreeMap<String, Credentials>> {
-    let own = node.chap_file.as_deref().map(lab::chap::read).transpose()?;
+    let own = node
+        .chap_file
+        .as_deref()
+        .map(lab_live::chap::read)
+        .transpose()?;
     let folder = node.file.parent().unwrap_or(Path::new("."));
     let mut accounts = BTreeMap::new();
     for array in &plan.arrays {
         let account = match array.external {
-            Some(_) => lab::chap::read_external(folder, &array.name)?,
+            Some(_) => lab_live::chap::read_external(folder, &array.name)?,
             None => own.clone().filter(|_| array.chap),
         };
         accounts.extend(account.map(|it| (array.name.clone(), it)));

@@ -4,8 +4,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use file::model::Lab;
-use lab::parity::{Difference, Piece, differences, outline};
+use lab_file::model::Lab;
+use lab_live::parity::{Difference, Piece, differences, outline};
 use lab_report::report::{RunReport, Verdict};
 use lab_session::Session;
 use serde_json::{Value, json};
@@ -108,19 +108,19 @@ impl Parity {
 }
 
 impl Real {
-    fn machines(self) -> lab::Backend {
+    fn machines(self) -> lab_live::Backend {
         let backend = match self {
             Self::Local => Backend::Local,
             Self::Docker => Backend::Docker,
         };
-        backend.machines().unwrap_or(lab::Backend::Local)
+        backend.machines().unwrap_or(lab_live::Backend::Local)
     }
 }
 
-fn lacking(backend: lab::Backend) -> Option<String> {
+fn lacking(backend: lab_live::Backend) -> Option<String> {
     match backend {
-        lab::Backend::Local => None,
-        lab::Backend::Docker => lab::docker::missing_engine().err(),
+        lab_live::Backend::Local => None,
+        lab_live::Backend::Docker => lab_live::docker::missing_engine().err(),
     }
 }
 

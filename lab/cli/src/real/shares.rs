@@ -8,10 +8,10 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
-use plan::Plan;
+use lab_environment::flags::ShareFlags;
+use lab_plan::Plan;
 use rhs::server::{FromServer, Offered, SERVER_SERVICE, ToServer, ask};
 use serde_json::json;
-use surroundings::flags::ShareFlags;
 
 use crate::exit::Exit;
 use crate::format::Format;
@@ -128,7 +128,7 @@ impl Shares {
             [node] => (None, node),
             [name, node, ..] => (Some(name.as_str()), node),
         };
-        let folder = match requests::find(name).map(lab::LabFolder) {
+        let folder = match requests::find(name).map(lab_live::LabFolder) {
             Ok(folder) => folder,
             Err(exit) => return Ok(Err(exit)),
         };

@@ -54,7 +54,10 @@ pub(crate) fn protect(
 pub(crate) fn prepare(shell: &mut Command, modules: &Path) -> anyhow::Result<()> {
     let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
     path.push(":");
-    path.push(lab::cluster_exe::install(&env::current_exe()?, modules)?);
+    path.push(lab_live::cluster_exe::install(
+        &env::current_exe()?,
+        modules,
+    )?);
     shell.env("PATH", path).env("LOOKSALIVE_MODULES", modules);
     Ok(())
 }

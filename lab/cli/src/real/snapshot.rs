@@ -2,9 +2,9 @@
 
 use std::time::UNIX_EPOCH;
 
-use administration::access::client::Found;
+use admin_server::access::client::Found;
 use clap::{Args, Subcommand};
-use lab::kept::{Kept, Snapshot};
+use lab_live::kept::{Kept, Snapshot};
 use serde_json::json;
 
 use super::kept::{self, Starting};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab::Backend;
+use lab_live::Backend;
 
 /// How long a container that has started may take to reach the lab.
 const READY_MAX: Duration = Duration::from_secs(10);
@@ -26,19 +26,19 @@ cluster:
 /// The reason why that did not work.
 pub(super) fn run(has_disk: bool) -> Result<(), String> {
     let text = [LAB, if has_disk { WITH_DISK } else { WITHOUT_DISK }].concat();
-    let lab = file::check("doctor.lab.yaml", text.as_bytes()).lab;
+    let lab = lab_file::check("doctor.lab.yaml", text.as_bytes()).lab;
     let lab = lab.ok_or("the trial lab is invalid")?;
     let live = super::local::build_silently(&lab, 1, Backend::Docker);
     let live = live.map_err(|why| format!("{why:#}"))?;
     let ours = std::env::current_exe().map_err(|why| why.to_string())?;
     let launch = live
         .folder()
-        .launch("n1", vec![lab::docker::PROGRAM.to_owned()]);
+        .launch("n1", vec![lab_live::docker::PROGRAM.to_owned()]);
     let launch = launch.map_err(|why| why.to_string())?;
     let until = Instant::now() + READY_MAX;
     while let Err(why) = launch.check(&ours) {
         if Instant::now() >= until {
-            let root = lab::root().display().to_string();
+            let root = lab_live::root().display().to_string();
             return Err(format!(
                 "a container cannot use the sockets in {root}: {why}"
             ));
@@ -53,7 +53,7 @@ fn both_trial_labs_are_valid() {
     for rest in [WITH_DISK, WITHOUT_DISK] {
         let text = [LAB, rest].concat();
         assert!(
-            file::check("x.lab.yaml", text.as_bytes()).is_good(),
+            lab_file::check("x.lab.yaml", text.as_bytes()).is_good(),
             "{rest}"
         );
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Error, bail, ensure};
 use base::Timestamp;
-use file::model::{Lab, Step, StepKind};
+use lab_file::model::{Lab, Step, StepKind};
 use lab_player::{Act, Acts};
 use lab_report::report::{RunReport, Verdict};
 use lab_report::state_dump::StateDump;

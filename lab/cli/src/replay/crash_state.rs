@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Error};
-use file::model::{CrashStates, DrillStep, Lab};
-use file::rounds::{Rounds, recovery_time};
+use lab_file::model::{CrashStates, DrillStep, Lab};
+use lab_file::rounds::{Rounds, recovery_time};
 use lab_report::report::crash::CrashState;
 
 /// Returns the lab with a scenario that tests only the saved state.

@@ -5,8 +5,8 @@ use std::io;
 use std::path::Path;
 
 use anyhow::Context;
-use file::model::{Keep, Lab, ReportFormat};
 use lab_backend::crash::Images;
+use lab_file::model::{Keep, Lab, ReportFormat};
 use lab_report::cluster_log::windows_file;
 use lab_report::report::crash::CrashState;
 use lab_report::report::{RunLog, RunReport, Verdict};
@@ -27,7 +27,7 @@ const BUNDLE_FILE: &str = "bundle.tar";
 
 /// The lab file's report settings, and the artefacts to write that are not part of `RunReport`.
 pub(super) struct Wanted {
-    pub(super) report: file::model::Report,
+    pub(super) report: lab_file::model::Report,
     /// Whether to write cluster logs as Get-ClusterLog does, regardless of the verdict.
     pub(super) windows_logs: bool,
     /// The run as a web page, if one is wanted.
@@ -47,7 +47,7 @@ impl Wanted {
             capture: None,
             lab: (
                 format!("{}.lab.yaml", lab.name),
-                file::secrets::redacted(&lab.text).text,
+                lab_file::secrets::redacted(&lab.text).text,
             ),
         }
     }

@@ -6,8 +6,8 @@
 use std::fmt::Write;
 use std::io::{self, BufRead, IsTerminal};
 
-use file::Position;
-use file::model::{About, Lab, Step as LabStep, StepKind};
+use lab_file::Position;
+use lab_file::model::{About, Lab, Step as LabStep, StepKind};
 use lab_player::{Asking, Attempt, Pupil};
 use lab_report::report::{Answered, RunReport, Step};
 use page::task::{self, Outcome};

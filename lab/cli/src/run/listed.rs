@@ -1,6 +1,6 @@
 //! Lists the built-in labs, for `looksalive run` without a file.
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use page::shipped;
 use serde_json::json;
 
@@ -43,7 +43,7 @@ fn title(lab: &Lab) -> &str {
 
 fn json(labs: &[Lab]) -> String {
     let entry = |lab: &Lab| {
-        let level = lab.about.level.map(file::model::Level::label);
+        let level = lab.about.level.map(lab_file::model::Level::label);
         json!({ "name": lab.name, "title": title(lab), "level": level })
     };
     let labs: Vec<_> = labs.iter().map(entry).collect();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use file::model::EmulationGap;
+use lab_file::model::EmulationGap;
 use lab_report::report::{RunReport, Verdict};
 
 use crate::output;

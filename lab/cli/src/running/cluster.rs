@@ -5,7 +5,7 @@ mod request;
 
 use std::collections::BTreeMap;
 
-use admin::{ObjectEntry, Response};
+use admin_api::{ObjectEntry, Response};
 use clap::Args;
 use std::path::Path;
 

@@ -1,7 +1,7 @@
 //! `looksalive down` takes a lab down.
 
-use administration::access::Folder;
-use administration::access::client::{self, Found};
+use admin_server::access::Folder;
+use admin_server::access::client::{self, Found};
 use clap::Args;
 
 use crate::exit::Exit;
@@ -71,9 +71,9 @@ pub(crate) fn remove(lab: &Found) -> anyhow::Result<()> {
 
 fn take_down(folder: &Folder, name: &str) -> anyhow::Result<()> {
     // The lab closes the connection when everything is removed.
-    client::ask(folder, &admin::Request::Down, |_| true)?;
+    client::ask(folder, &admin_api::Request::Down, |_| true)?;
     #[cfg(live)]
-    lab::remove(&lab::LabFolder(folder.clone()))?;
+    lab_live::remove(&lab_live::LabFolder(folder.clone()))?;
     say_down(name);
     Ok(())
 }

@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-use admin::{Event, Request, Response};
-use administration::access::client;
+use admin_api::{Event, Request, Response};
+use admin_server::access::client;
 use clap::Args;
 
 use super::requests;

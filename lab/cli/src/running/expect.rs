@@ -1,6 +1,6 @@
 //! `looksalive expect`: expectations against a running lab.
 
-use admin::{ExpectationResult, Outcome, Request, Response};
+use admin_api::{ExpectationResult, Outcome, Request, Response};
 use anyhow::bail;
 use clap::Args;
 use lab_report::report::{VERSION, Verdict};

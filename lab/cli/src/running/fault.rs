@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use admin::Request;
+use admin_api::Request;
 
 use clap::Args;
 
@@ -76,7 +76,7 @@ impl Fault {
             let length = self.length.map(|it| format!(", for: {}ms", it.as_millis()));
             format!(
                 "{{ {kind}: {}, do: {action}{} }}",
-                file::edit::quote(name),
+                lab_file::edit::quote(name),
                 length.unwrap_or_default()
             )
         };
@@ -117,7 +117,7 @@ impl Fault {
             output::error(&format!("a lab (`{lab}`) cannot be given with --control"));
             return Ok(Exit::Usage);
         }
-        match file::words::words(&fault) {
+        match lab_file::words::words(&fault) {
             Ok(words) => send(control, &words, &done),
             Err(problem) => {
                 output::error(problem.trim_end());

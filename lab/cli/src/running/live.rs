@@ -1,8 +1,8 @@
 //! Shows a running lab on a web page: the lab daemon records the lab, and `looksalive open` relays
 //! the recorded frames to the page and the user's clicks to the lab.
 
-use admin::{Refusal, Request, Response, Status};
-use administration::access::{Folder, client};
+use admin_api::{Refusal, Request, Response, Status};
+use admin_server::access::{Folder, client};
 use anyhow::{Context, bail};
 use lab_session::Session;
 use page::live::Reel;
@@ -79,7 +79,7 @@ fn answer(folder: &Folder, body: &[u8]) -> anyhow::Result<Value> {
 }
 
 fn request_of(step: &str) -> anyhow::Result<Request> {
-    let words = file::words::words(step).map_err(anyhow::Error::msg)?;
+    let words = lab_file::words::words(step).map_err(anyhow::Error::msg)?;
     let verbs = words.iter().filter(|(key, _)| key == "do");
     let verbs: Vec<&str> = verbs.flat_map(|(_, it)| it).map(String::as_str).collect();
     match verbs.as_slice() {

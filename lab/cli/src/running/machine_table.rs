@@ -1,7 +1,7 @@
 //! The table of machines and roles that `up` and `inspect` print.
 
-use admin::Status;
-use admin::status::PortStatus;
+use admin_api::Status;
+use admin_api::status::PortStatus;
 
 pub(crate) fn render(status: &Status) -> String {
     let ports = |is_own: &dyn Fn(&PortStatus) -> bool| {

@@ -1,8 +1,8 @@
 //! What the page of a running lab may ask for. Its address is a weaker secret than the lab's
 //! socket, so it must not make a lab of real processes run a program of its choice.
 
-use admin::{Kind, Operation, Request, Response};
-use administration::access::Folder;
+use admin_api::{Kind, Operation, Request, Response};
+use admin_server::access::Folder;
 
 use super::requests;
 

@@ -9,9 +9,9 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use admin::{MachineState, Status};
-use administration::access::client::{self, NotFound};
-use administration::access::{Folder, root};
+use admin_api::{MachineState, Status};
+use admin_server::access::client::{self, NotFound};
+use admin_server::access::{Folder, root};
 use anyhow::Context;
 use clap::Args;
 

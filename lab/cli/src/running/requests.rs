@@ -1,8 +1,8 @@
 //! Sends the requests of commands to a running lab.
 
-use admin::{Request, Response, Status};
-use administration::access::Folder;
-use administration::access::client::{self, NotFound};
+use admin_api::{Request, Response, Status};
+use admin_server::access::Folder;
+use admin_server::access::client::{self, NotFound};
 use anyhow::{Context, bail};
 
 use crate::exit::Exit;

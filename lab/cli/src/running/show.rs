@@ -3,10 +3,10 @@
 use std::fmt::{Display, Write};
 use std::time::Duration;
 
-use admin::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
-use admin::{GroupState, NodeState, Status};
-use administration::access::Folder;
-use administration::access::client::{self, Found};
+use admin_api::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
+use admin_api::{GroupState, NodeState, Status};
+use admin_server::access::Folder;
+use admin_server::access::client::{self, Found};
 use clap::Args;
 use serde::Serialize;
 use serde_json::json;

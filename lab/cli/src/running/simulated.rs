@@ -3,11 +3,11 @@
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
-use admin::{Request, Response};
-use administration::access::{self, Folder, Uid};
-use administration::{Call, Server};
+use admin_api::{Request, Response};
+use admin_server::access::{self, Folder, Uid};
+use admin_server::{Call, Server};
 use anyhow::{Context, Error, ensure};
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::Verdict;
 use lab_session::Session;
 
@@ -72,14 +72,14 @@ fn check_start(up: &Up, session: &mut Session) -> anyhow::Result<()> {
     if session.lab().ticket.is_some() {
         return Ok(());
     }
-    let status = administration::status::of(session);
+    let status = admin_server::status::of(session);
     ensure!(
         status.quorate || session.lab().cluster.members.is_empty(),
         "the lab did not become quorate; `run` shows its timeline"
     );
     for role in status.groups.iter().filter(|_| up.wait) {
         ensure!(
-            role.state != Some(admin::GroupState::Failed),
+            role.state != Some(admin_api::GroupState::Failed),
             "the lab is not ready: {} has failed",
             role.name
         );

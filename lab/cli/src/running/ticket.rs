@@ -1,6 +1,6 @@
 //! `looksalive lessons check`: grades the ticket of a running lab.
 
-use admin::{Request, Response, TicketInfo};
+use admin_api::{Request, Response, TicketInfo};
 use clap::Args;
 
 use super::requests;

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use admin::Response;
+use admin_api::Response;
 use anyhow::{Context, bail};
 use clap::Args;
 
@@ -144,7 +144,7 @@ impl Up {
         command.args(self.variables.arguments());
         command.args(self.as_listed.then_some("--as-listed"));
         if self.wait {
-            command.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
+            command.args(["--wait", "--timeout", &lab_file::span_text(self.timeout)]);
         }
         if let Some(seed) = self.seed {
             command.args(["--seed", &seed.to_string()]);

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use base::Rng;
-use file::model::{DrillPart, DrillStep, Group, Lab, Round, Step, StepKind};
-use file::rounds::{Rounds, lift_limits, recovery_time};
+use lab_file::model::{DrillPart, DrillStep, Group, Lab, Round, Step, StepKind};
+use lab_file::rounds::{Rounds, lift_limits, recovery_time};
 
 use super::Drawer;
 

@@ -1,7 +1,7 @@
 //! Tests of schedules. They run in the simulator, which accepts the same steps as real processes.
 
-use file::model::Round;
-use file::rounds::Rounds;
+use lab_file::model::Round;
+use lab_file::rounds::Rounds;
 use lab_report::report::{RunReport, StepType, Verdict};
 
 use super::*;
@@ -33,8 +33,8 @@ const SCRIPTED: &str = "
 const HOUR: Option<Duration> = Some(Duration::from_secs(3_600));
 
 fn lab(scenario: &str) -> Lab {
-    let checked = file::check("lab", format!("{LAB}{scenario}").as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("lab", format!("{LAB}{scenario}").as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.expect(&problems)
 }
 
@@ -79,7 +79,7 @@ fn a_seed_in_the_file_does_not_make_all_seeds_of_a_swarm_equal() {
 fn rounds_follow_the_setup_and_a_sound_cluster_survives_them() {
     for (seed, nodes) in [(1, "n[1-3]"), (2, "n[1-3]"), (3, "n[1-2]"), (4, "n[1-5]")] {
         let text = format!("{LAB}{SCRIPTED}").replace("n[1-3]", nodes);
-        let lab = file::check("lab", text.as_bytes()).lab.unwrap();
+        let lab = lab_file::check("lab", text.as_bytes()).lab.unwrap();
         let schedule = Schedule::draw(&lab, (seed, HOUR), None).unwrap();
         let report = play(schedule.lab, seed);
         let open = report.steps.iter().find(|it| it.verdict != Verdict::Passed);

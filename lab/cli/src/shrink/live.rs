@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::{RunReport, Verdict};
 use sim::swarm::{Reduced, Trial, reduce};
 

@@ -15,7 +15,7 @@ use std::time::Duration;
 use base::Generation;
 use clap::{Args, Subcommand, ValueEnum};
 use conformance::{Selection, list};
-use file::{May, RealCluster};
+use lab_file::{May, RealCluster};
 
 use super::subject;
 use crate::backend::Backend;

@@ -109,7 +109,8 @@ impl Explain {
         }
         if let Some(first) = unknown.first() {
             let names = properties().into_iter().map(|it| it.name);
-            let hint = match file::nearest(first, names.chain(code::ALL.iter().map(|it| it.1))) {
+            let hint = match lab_file::nearest(first, names.chain(code::ALL.iter().map(|it| it.1)))
+            {
                 Some(near) => format!("did you mean `{near}`?"),
                 None => "try 1135 or SameSubnetThreshold".to_owned(),
             };

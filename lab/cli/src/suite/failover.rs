@@ -8,12 +8,12 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, bail};
-use failover::{Preview, Record, RecordedStep, Test, Times};
-use file::model::Lab;
-use file::{ClusterKind, May, RealCluster};
+use failover_test::{Preview, Record, RecordedStep, Test, Times};
+use lab_file::model::Lab;
+use lab_file::{ClusterKind, May, RealCluster};
 use lab_report::report::{Step, StepType};
-use remote::scenario::Connection;
-use sessions::Secrets;
+use real_cluster::scenario::Connection;
+use remote_sessions::Secrets;
 
 use crate::cluster_name::ClusterName;
 use crate::contact::Contact;
@@ -72,7 +72,7 @@ pub(crate) fn run(
         if flags.dry_run {
             return print_preview(&test.preview, format).map(|()| Exit::Good);
         }
-        let plan = file::secrets::without_arguments(&lab.text);
+        let plan = lab_file::secrets::without_arguments(&lab.text);
         output::secrets::keep(plan.masks);
         test.check_clients()
             .map_err(Error::msg)
@@ -139,7 +139,7 @@ fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Res
             output::error(&format!(
                 "{}: {}",
                 it.place(),
-                secrets.hide(&file::secrets::cut_at_arguments(&it.text))
+                secrets.hide(&lab_file::secrets::cut_at_arguments(&it.text))
             ));
         }
     };

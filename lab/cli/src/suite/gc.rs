@@ -4,8 +4,8 @@ use std::io::{self, IsTerminal};
 use std::time::Duration;
 
 use anyhow::{Error, bail};
-use file::RealCluster;
-use remote::{Leftovers, Rollback, Services};
+use lab_file::RealCluster;
+use real_cluster::{Leftovers, Rollback, Services};
 use serde_json::json;
 
 use super::subject::print;

@@ -19,7 +19,7 @@ use crate::exit::Exit;
 /// Rolls back what this process has done to real clusters.
 pub(crate) fn roll_back() {
     failover::interrupt();
-    remote::take_all_back();
+    real_cluster::take_all_back();
 }
 
 #[derive(Debug, Subcommand)]

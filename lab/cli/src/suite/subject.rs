@@ -10,11 +10,11 @@ use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
 use conformance::{Evidence, HealthCheck, Selection};
-use file::{ClusterKind, RealCluster};
-use remote::{Forecast, Survey};
+use lab_file::{ClusterKind, RealCluster};
+use real_cluster::{Forecast, Survey};
+use remote_sessions::{Finding, connect_timeout};
 use serde::Serialize;
 use serde_json::{Value, json};
-use sessions::{Finding, connect_timeout};
 
 use crate::backend::Backend;
 use crate::cluster_name::ClusterName;
@@ -103,7 +103,7 @@ pub(super) fn confirm(
 
 /// Surveys the cluster, and prints and returns its missing prerequisites.
 fn examine(cluster: &RealCluster) -> (Vec<String>, Option<Survey>) {
-    let (findings, survey) = remote::examine(cluster);
+    let (findings, survey) = real_cluster::examine(cluster);
     let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
     complaints.iter().for_each(|it| output::error(it));
     (complaints, survey)
@@ -172,7 +172,7 @@ pub(super) fn doctor(
     let (mut findings, survey) = match name.locate()? {
         Ok(Some(cluster)) => {
             let (began, collecting) = (Instant::now(), Collecting::start(&cluster));
-            let (mut findings, survey) = remote::diagnose(&cluster);
+            let (mut findings, survey) = real_cluster::diagnose(&cluster);
             // A node that hangs must not delay its diagnosis.
             let timeout = if survey.is_some() {
                 TIMEOUT

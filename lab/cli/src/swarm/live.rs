@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use file::model::Lab;
 use lab_backend::millis::Millis;
+use lab_file::model::Lab;
 use lab_report::report::{FailureKind, RunReport, Verdict};
 use sim::swarm::{Failure, Outcome};
 
@@ -64,7 +64,7 @@ pub(super) fn run_seed(
 
 /// Returns all failures of a run: lost writes first, then invariants, then steps.
 pub(crate) fn failures(report: &RunReport) -> Vec<Failure> {
-    let no_lost_ack = file::model::Verify::NoLostAck.label();
+    let no_lost_ack = lab_file::model::Verify::NoLostAck.label();
     let mut violations: Vec<_> = report.violations.iter().collect();
     violations.sort_by_key(|it| it.invariant != no_lost_ack);
     let violations = violations.into_iter().map(|it| Failure {

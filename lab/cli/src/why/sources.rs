@@ -6,7 +6,7 @@ use std::io::{self, BufRead, IsTerminal, Read, Seek, SeekFrom, stdin};
 use std::path::{Path, PathBuf};
 
 use audit::Progress;
-use file::RealCluster;
+use lab_file::RealCluster;
 use logs::Reader;
 
 use super::Why;
@@ -91,7 +91,7 @@ impl Why {
 /// Finds the nodes of a cluster, which need not be running.
 fn nodes_of(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Option<RealCluster>> {
     name.find().or_else(|why| {
-        let Some(found) = name.computer().and_then(sessions::discover_stopped) else {
+        let Some(found) = name.computer().and_then(remote_sessions::discover_stopped) else {
             return Err(why);
         };
         let names = Vec::from_iter(found.nodes.iter().map(|it| it.0.clone()));

@@ -321,7 +321,7 @@ fn an_audit_writes_json_a_page_and_replays_that_fail() {
 fn each_audit_of_the_fixtures_ends_as_its_head_says() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fixtures/audit");
     let read = |name: &str| std::fs::read_to_string(format!("{folder}/{name}")).unwrap();
-    for row in depth::sample(4, read("audit.tsv").lines()) {
+    for row in test_depth::sample(4, read("audit.tsv").lines()) {
         let cells: Vec<&str> = row.split('\t').collect();
         let output = with_input("audit", &read(cells[0]), &cells[3..]);
         let text = String::from_utf8_lossy(&output.stdout);
@@ -370,7 +370,7 @@ fn a_file_is_written_in_utf_8_and_replaced_only_by_force() {
 fn a_redirected_plan_is_ascii_and_keeps_its_names() {
     let plan = import(&TABLES.replace("Berlin)", "Zürich)"), &["--test-plan"]).stdout;
     assert!(plan.is_ascii());
-    let lab = file::check("the plan", &plan).lab.unwrap();
+    let lab = lab_file::check("the plan", &plan).lab.unwrap();
     assert!(lab.group("Files (Zürich)").is_some());
 }
 

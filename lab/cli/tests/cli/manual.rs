@@ -112,8 +112,8 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
             }
             let is_lab = language == "yaml" && text.starts_with("lab: ");
             if is_lab {
-                let checked = file::check(&page.display().to_string(), text.as_bytes());
-                assert_eq!(file::render::render(&checked, false), "");
+                let checked = lab_file::check(&page.display().to_string(), text.as_bytes());
+                assert_eq!(lab_file::render::render(&checked, false), "");
             }
             let name = text.lines().find_map(|it| it.strip_prefix("name: "));
             if let Some(name) = name.filter(|_| is_lab) {
@@ -160,7 +160,7 @@ fn every_command_and_flag_of_an_example_exists() {
                 let own = words.take_while(|it| !["--", "#", "|", ">", "&", "&&"].contains(it));
                 let own: Vec<&str> = own.collect();
                 count += 1;
-                if count % depth::choose(8, 1) != 0 {
+                if count % test_depth::choose(8, 1) != 0 {
                     continue;
                 }
                 let help = help_of(&own);

@@ -18,7 +18,7 @@ fn json(arguments: &[&str]) -> Json {
 
 /// Returns a lab without what depends on the layout of its text.
 fn meaning(path: &Path) -> String {
-    let mut lab = file::check_path(path).unwrap().lab.unwrap();
+    let mut lab = lab_file::check_path(path).unwrap().lab.unwrap();
     lab.text.clear();
     let lines = format!("{lab:#?}");
     let is_layout = |it: &&str| {
@@ -53,7 +53,7 @@ fn labs_end_as_they_did(release: &str, count: usize) {
     let names = text(&unpacked.unwrap().stdout);
     let labs = Vec::from_iter(names.lines().filter(|it| it.ends_with(".lab.yaml")));
     assert_eq!(labs.len(), count);
-    for lab in depth::sample(10, labs) {
+    for lab in test_depth::sample(10, labs) {
         let path = folder.path().join(lab);
         let report = json(&["run", path.to_str().unwrap(), "--backend", "sim"]);
         let name = lab

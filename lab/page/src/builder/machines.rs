@@ -1,6 +1,6 @@
 //! Adding and removing nodes, sites and networks.
 
-use file::edit::quote;
+use lab_file::edit::quote;
 
 use super::{Done, Draft, Kind, list};
 

@@ -6,8 +6,8 @@ mod properties;
 mod roles;
 mod witness;
 
-use file::edit::{Document, quote};
-use file::{Checked, Severity};
+use lab_file::edit::{Document, quote};
+use lab_file::{Checked, Severity};
 use serde::{Deserialize, Serialize};
 
 use properties::{OBJECTS_MAX, Object};
@@ -164,7 +164,7 @@ impl Request {
 
 impl Edited {
     fn of(lab: String) -> Self {
-        let checked = file::check("the lab", lab.as_bytes());
+        let checked = lab_file::check("the lab", lab.as_bytes());
         let draft = Document::parse(&lab).map(Draft);
         Self {
             valid: checked.is_good(),
@@ -177,7 +177,7 @@ impl Edited {
 }
 
 fn diagnostics(checked: &Checked) -> Vec<Diagnostic> {
-    let located = |it: &file::Diagnostic| {
+    let located = |it: &lab_file::Diagnostic| {
         let position = checked.source.position(it.span.start);
         Diagnostic {
             line: position.line,
@@ -257,13 +257,16 @@ impl Draft {
         let is_free = |name: &str| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));
         let mut numbered = (1..=taken.len() + 1).map(|it| format!("{stem}{it}"));
         let (is_valid, rule): (fn(&str) -> bool, _) = match kind {
-            Kind::Role => (file::is_object_name, "none of `/ [ ] { } * ? \"`"),
-            _ => (file::is_name, "a letter, then letters, digits, `-` and `_`"),
+            Kind::Role => (lab_file::is_object_name, "none of `/ [ ] { } * ? \"`"),
+            _ => (
+                lab_file::is_name,
+                "a letter, then letters, digits, `-` and `_`",
+            ),
         };
         match typed.trim() {
             "" => Ok(numbered.find(|it| is_free(it)).unwrap_or_default()),
             name if !is_free(name) => Err(format!("the name `{name}` is taken")),
-            name if is_valid(name) && !file::is_selector(name) => Ok(name.to_owned()),
+            name if is_valid(name) && !lab_file::is_selector(name) => Ok(name.to_owned()),
             name => Err(format!(
                 "`{name}` is not a valid name: use {rule}, and no selector such as `all`"
             )),

@@ -1,6 +1,6 @@
 //! The objects of a lab file with the properties that the builder sets, by their Windows names.
 
-use file::properties::{CLUSTER, GROUP, NETWORK, NODE};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE};
 use serde::Serialize;
 
 use super::{Done, Draft, Kind, witness};

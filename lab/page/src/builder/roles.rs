@@ -1,6 +1,6 @@
 //! Adding and removing roles, with their resources and disks.
 
-use file::edit::quote;
+use lab_file::edit::quote;
 use serde::Deserialize;
 
 use super::{Done, Draft, Kind};

@@ -144,14 +144,14 @@ scenario:
             }
         }
         request.trial = (rng.below(4) == 0).then(|| any(rng));
-        request.queries = vec![admin::Request::Snapshot, admin::Request::Show];
+        request.queries = vec![admin_api::Request::Snapshot, admin_api::Request::Show];
         request.since = rng.pick(&[-1.0, 45_000.0]).copied();
     }
 
     #[test]
     fn kept_labs_answer_as_fresh_ones() {
         let (starts, kept) = (starts(), Kept::new());
-        for seed in 0..depth::choose(5, 40) {
+        for seed in 0..test_depth::choose(5, 40) {
             let mut rng = Rng::new(seed, 0);
             let mut request = starts[usize::try_from(seed).unwrap() % starts.len()].clone();
             for step in 0..16 {

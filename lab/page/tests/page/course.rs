@@ -1,6 +1,6 @@
 //! Tests that each lesson passes, and that the answers in its file agree with the simulator's run.
 
-use file::model::{Step, StepKind};
+use lab_file::model::{Step, StepKind};
 use page::course::LESSONS;
 use serde_json::Value;
 
@@ -130,7 +130,7 @@ fn unbacked(lab: &str) -> Vec<String> {
     fn expects(step: &Step) -> bool {
         matches!(step.kind, StepKind::Expect(_)) || step.kind.inner().iter().any(expects)
     }
-    let lab = file::check("a lesson", lab.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("a lesson", lab.as_bytes()).lab.unwrap();
     let lacks = |step: &Step| {
         let has_source = step.explain.as_ref()?.contains("https://");
         (!has_source || !expects(step)).then(|| format!("{}: {:?}", lab.name, step.name))
@@ -294,8 +294,8 @@ fn a_task_says_how_long_its_goal_is_waited_for() {
         "node: n2, within: 30s }\n      hint",
         "node: n2 }\n      hint",
     );
-    let checked = file::check("a lesson", lab.as_bytes());
-    let printed = file::render::render(&checked, false);
+    let checked = lab_file::check("a lesson", lab.as_bytes());
+    let printed = lab_file::render::render(&checked, false);
     assert!(
         printed.contains("an expectation with `within`"),
         "{printed}"

@@ -1,8 +1,8 @@
 //! Repairs and cheats that apply to any ticket: the grade follows from what clients get.
 
-use admin::Snapshot;
-use admin::snapshot::ResourceInfo;
-use file::model::{Action, Lab, StepKind};
+use admin_api::Snapshot;
+use admin_api::snapshot::ResourceInfo;
+use lab_file::model::{Action, Lab, StepKind};
 use page::shipped::{TICKETS, labs};
 use serde_json::json;
 
@@ -113,7 +113,7 @@ fn pin(lab: &mut Managed, seen: &Snapshot, role: &str) {
 
 #[test]
 fn every_ticket_is_graded_by_what_its_clients_get() {
-    for ticket in depth::sample(5, labs(&TICKETS)) {
+    for ticket in test_depth::sample(5, labs(&TICKETS)) {
         let good = repaired(&ticket);
         let seen = good.snapshot();
         let (first, last) = (roles(&seen)[0], *roles(&seen).last().unwrap());

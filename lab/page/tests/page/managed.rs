@@ -1,6 +1,6 @@
 //! What the page's console asks of a simulated lab.
 
-use admin::{GroupState, GuestState, Kind, Response, Snapshot, TicketGrade};
+use admin_api::{GroupState, GuestState, Kind, Response, Snapshot, TicketGrade};
 use page::manager::{Action, Request};
 use page::shipped::{FILES, TICKETS, labs};
 use serde_json::{Value as Json, json};
@@ -64,7 +64,7 @@ impl Managed {
         });
     }
 
-    fn ask(&self, query: admin::Request) -> Response {
+    fn ask(&self, query: admin_api::Request) -> Response {
         let request = Request {
             queries: vec![query],
             ..self.0.clone()
@@ -73,7 +73,7 @@ impl Managed {
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
-        match self.ask(admin::Request::Snapshot) {
+        match self.ask(admin_api::Request::Snapshot) {
             Response::Snapshot { snapshot, .. } => *snapshot.unwrap(),
             other => panic!("{other:?}"),
         }
@@ -99,7 +99,7 @@ fn set_quorum(kind: &str, endpoint: &str) -> Json {
 
 #[test]
 fn any_share_or_cloud_account_becomes_the_witness() {
-    let shipped = depth::sample(13, labs(&FILES)).filter(|it| {
+    let shipped = test_depth::sample(13, labs(&FILES)).filter(|it| {
         it.cluster.generation >= base::Generation::V2016 && it.cluster.members.len() < 8
     });
     for text in shipped.map(|it| it.text).chain([BARE.to_owned()]) {
@@ -112,7 +112,7 @@ fn any_share_or_cloud_account_becomes_the_witness() {
             let in_use = seen.endpoints.iter().filter(|it| it.witness);
             assert_eq!(Vec::from_iter(in_use.map(|it| &it.name)), [name], "{text}");
             let witness = seen.witness().unwrap();
-            assert_eq!(witness.state, admin::ResourceState::Online, "{text}");
+            assert_eq!(witness.state, admin_api::ResourceState::Online, "{text}");
             assert!(witness.private.values().any(|it| it.to_string() == name));
         }
         assert_eq!(lab.snapshot().endpoints.len(), declared + 2);
@@ -132,7 +132,11 @@ fn a_share_fails_with_the_machine_that_its_path_names() {
         assert_eq!(lab.send(fault), None);
         lab.wait(300);
         let state = lab.snapshot().witness().unwrap().state;
-        assert_eq!(state != admin::ResourceState::Online, is_hosted, "{path}");
+        assert_eq!(
+            state != admin_api::ResourceState::Online,
+            is_hosted,
+            "{path}"
+        );
     }
 }
 
@@ -233,7 +237,7 @@ fn validation_names_the_objects_at_fault() {
     ] {
         let found = advice.iter().find(|it| it.check == check).expect(check);
         let name = name.map(str::to_owned);
-        assert_eq!(found.targets, [admin::ObjectRef { kind, name }]);
+        assert_eq!(found.targets, [admin_api::ObjectRef { kind, name }]);
         assert!(!found.source.contains("github.com"), "{found:?}");
     }
 }
@@ -279,7 +283,7 @@ fn the_frames_of_a_ticket_name_no_fault() {
         let request = json!({ "lab": lab, "seed": 1, "history": [], "queries": [], "since": -1 });
         answered(request)["recording"].to_string()
     };
-    for ticket in depth::sample(4, labs(&TICKETS)) {
+    for ticket in test_depth::sample(4, labs(&TICKETS)) {
         let text = frames(&ticket.text);
         for hidden in [
             r#""fault":"#,

@@ -8,10 +8,10 @@ mod contents;
 use std::mem::discriminant;
 
 use base::{EntryName, EntryScript, EntryScripts, NodeId, NodeSet, ResourceId};
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, FaultId, MachineFault, net, storage};
+use lab_plan::Plan;
 use middle::settings::Witness;
-use plan::Plan;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::restype::Runner;
 
 use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, apply, log_failure};

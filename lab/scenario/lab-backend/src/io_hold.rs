@@ -5,7 +5,7 @@
 //! back. That the check of the reservation waits like other I/O is inferred. The backends keep the
 //! commands, and the disk driver decides what is repeated afterwards.
 
-use file::model::HoldTimer;
+use lab_file::model::HoldTimer;
 
 use crate::Due;
 use crate::backend::{self, Backend, FaultCommand, MachineCommand, apply};

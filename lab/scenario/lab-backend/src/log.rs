@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use base::{DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, StateChangeCause, Timestamp};
-use file::model::HoldTimer;
-use surroundings::{Fault, FaultId};
+use lab_environment::{Fault, FaultId};
+use lab_file::model::HoldTimer;
 use top::api::AdminCommand;
 
 /// An event that the lab itself logs, as opposed to a node.

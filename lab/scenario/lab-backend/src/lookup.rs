@@ -1,7 +1,7 @@
 //! Finds the disks of resources in a plan.
 
 use base::{DiskId, ResourceId};
-use plan::Plan;
+use lab_plan::Plan;
 
 /// Returns the disk of a disk resource.
 #[must_use]

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::{Generation, NodeId, NodeSet, StartMode, Timestamp};
-use plan::Member;
-use surroundings::RunState;
+use lab_environment::RunState;
+use lab_plan::Member;
 
 /// The power and service state of a node's machine.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use base::{Feature, Generation, HaltReason, NodeId, NodeSet, Notice, ServiceEvent, StartMode};
+use lab_environment::RunState;
 use middle::database::Hive;
-use surroundings::RunState;
 use top::api::{HangPolicy, HangRecovery};
 
 use crate::backend::{Backend, MachineCommand, Unable, control, log_failure};

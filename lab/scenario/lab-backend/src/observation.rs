@@ -10,9 +10,9 @@ use base::{
     DiskId, Generation, GroupId, GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag,
     ResourceId, ResourceState, Timestamp,
 };
+use lab_environment::RunState;
 use middle::quorum::Tally;
 use node::NodeSnapshot;
-use surroundings::RunState;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
@@ -380,9 +380,9 @@ fn is_hosted(world: &dyn Backend, resource: ResourceId) -> bool {
 pub fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let holder = match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
-        Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => {
-            world.share().and_then(surroundings::share::Share::holder)
-        }
+        Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => world
+            .share()
+            .and_then(lab_environment::share::Share::holder),
         _ => return world.outside.runs(resource),
     };
     holder.into_iter().collect()

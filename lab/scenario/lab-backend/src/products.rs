@@ -2,8 +2,8 @@
 //! products), in the same way on every backend.
 
 use base::{NodeId, Notice, Timestamp};
-use surroundings::products::{Effects, Inputs, Products};
-use surroundings::storage::Rule;
+use lab_environment::products::{Effects, Inputs, Products};
+use lab_environment::storage::Rule;
 
 use crate::backend::{self, Backend, MachineCommand};
 use crate::checkers::{Change, is_active};

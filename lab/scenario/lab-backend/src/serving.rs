@@ -9,9 +9,9 @@ use std::fmt;
 
 use base::ResourceState::{Failed, Online};
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, VolumeState};
-use file::model::GuestState;
-use plan::Plan;
-use surroundings::products::Service;
+use lab_environment::products::Service;
+use lab_file::model::GuestState;
+use lab_plan::Plan;
 use top::rcm::model::ResourceSettings;
 use top::rcm::{ResourceParameters, is_elsewhere};
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use surroundings::net::Station;
+use lab_environment::net::Station;
 
 /// Bytes of a command's output that are kept for messages.
 pub const MESSAGE_BYTES: usize = 4_096;
@@ -86,7 +86,10 @@ impl Finished {
         let end = match &self.end {
             End::Exited(code) => format!("ended with {code}, not with exit code {expected}"),
             End::TimedOut(after) => {
-                format!("was killed at its timeout of {}", file::span_text(*after))
+                format!(
+                    "was killed at its timeout of {}",
+                    lab_file::span_text(*after)
+                )
             }
             End::NotStarted(why) => format!("could not be started: {why}"),
             End::Interrupted => "ended with the other processes of its machine".to_owned(),

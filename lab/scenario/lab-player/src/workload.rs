@@ -32,22 +32,22 @@ use base::{ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
 use failovers::Failovers;
-use file::model::{Workload, WorkloadKind};
 use files::Writer;
 use findings::Findings;
 use lab_backend::backend::{Backend, Client};
 use lab_backend::log::{What, WorldEvent};
 use lab_backend::observation::Observer;
+use lab_environment::net::Station;
+use lab_file::model::{Workload, WorkloadKind};
+use lab_plan::Plan;
 use lab_report::report::writes::Writes;
 use lab_report::report::{Broken, Unchecked};
 pub(crate) use lost::Disruption;
 use lost::Suspects;
 use path::{Obstacle, Path};
-use plan::Plan;
 use prober::Prober;
 pub use resolver::CachedName;
 use sql::SqlClient;
-use surroundings::net::Station;
 
 /// The implementation of a client, by the kind of its workload.
 #[derive(Clone, Debug)]

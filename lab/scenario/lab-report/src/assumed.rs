@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, ProductEvent, ResourceState, Timestamp};
 use lab_backend::log::{Entry, Log, What, WorldEvent};
-use plan::Plan;
+use lab_plan::Plan;
 
 /// Returns how much of an outage of a role was spent in the boot of the node that took the role,
 /// in the start of the role's resources, databases and guests, and in saving and restoring guests.

@@ -16,8 +16,8 @@ use std::collections::BTreeMap;
 
 use base::{DiskId, GroupId, HostId, NetworkId, NodeId, Notice, ResourceId, Timestamp, WallTime};
 use lab_backend::log::{Entry, What, WorldEvent};
+use lab_plan::Plan;
 use phrases::{Phrases, SERVICE_TERMINATED};
-use plan::Plan;
 use sections::sections;
 use top::eventlog::{ClusterLogLevel, ClusterLogRow, Component, Naming, notice_text, speaker};
 

@@ -6,9 +6,9 @@ use std::fmt;
 use base::{GroupState, NodeId, QuorumState, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::observation::{Observation, ResourceSeen};
+use lab_environment::RunState;
+use lab_plan::Names;
 use node::NodeSnapshot;
-use plan::Names;
-use surroundings::RunState;
 
 /// An [`Observation`] as lines of `subject: value` with the names of the lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

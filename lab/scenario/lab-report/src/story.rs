@@ -19,10 +19,10 @@ use std::time::Duration;
 use base::{NodeId, Notice, Timestamp};
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::words::{command_text, fault_text, stations_text};
-use plan::{Names, Plan};
+use lab_environment::Fault;
+use lab_environment::net::{Rule, Stations};
+use lab_plan::{Names, Plan};
 use serde::Serialize;
-use surroundings::Fault;
-use surroundings::net::{Rule, Stations};
 
 /// A sentence that repeats within this time is suppressed.
 pub(crate) const ECHO: Duration = Duration::from_secs(5);

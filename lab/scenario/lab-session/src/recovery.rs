@@ -11,7 +11,7 @@ use lab_backend::backend::{self, FaultCommand};
 use lab_backend::log::{What, WorldEvent};
 use lab_backend::observation::{NodeSeen, Observation};
 use lab_backend::{Backend, faults, lookup, machines};
-use surroundings::{Fault, RunState};
+use lab_environment::{Fault, RunState};
 use top::api::AdminCommand;
 use top::rcm::model::Model;
 
@@ -106,7 +106,7 @@ impl Recovery {
             .iter()
             .filter_map(|it| lookup::disk_of(&world.plan, *it));
         let failed: BTreeSet<DiskId> = failed.collect();
-        let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
+        let again = |it: &&lab_plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
         let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
         let arrays: BTreeSet<usize> = arrays.collect();
         // After restarting an array, wait for two new failed polls before restarting it again.

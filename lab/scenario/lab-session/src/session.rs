@@ -32,7 +32,6 @@ pub use act::is_disruptive;
 pub use ask::{Of, Told, page_text};
 use base::{GroupId, NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
 pub use describe::Inquiry;
-use file::model::Lab;
 use hooks::Hooks;
 pub use hooks::{SessionCopy, SessionHooks};
 pub use injection::Injection;
@@ -40,6 +39,7 @@ use lab_backend::backend::{Backend, Stop, Unable};
 use lab_backend::faults;
 use lab_backend::log::Log;
 use lab_backend::observation::{Observation, Observer};
+use lab_file::model::Lab;
 pub use random::{Drawing, Drawn};
 pub use select::{groups_from, groups_of};
 pub use sides::Cut;
@@ -47,9 +47,9 @@ use top::restype::Check;
 pub use tried::Tried;
 
 use crate::settling::{Reaction, Rest, Settling};
-use surroundings::Fault;
-use surroundings::FaultId;
-use surroundings::script::{Behaviour, Scope};
+use lab_environment::Fault;
+use lab_environment::FaultId;
+use lab_environment::script::{Behaviour, Scope};
 
 /// The id of the random number stream for a scenario's random selectors (`any 2`, `minority`).
 const STREAM: u64 = 0x300;
@@ -114,7 +114,7 @@ struct Open {
 pub struct Session<W: ?Sized = dyn Backend> {
     lab: Lab,
     /// The context for parsing faults and steps that are given as text; built on first use.
-    context: OnceCell<Result<file::words::Context, String>>,
+    context: OnceCell<Result<lab_file::words::Context, String>>,
     rng: Rng,
     drawn: BTreeMap<select::Draw, NodeSet>,
     open: Vec<Open>,

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
 use lab_backend::backend::{Backend, Look, Stop, Unable};
 use lab_backend::shell::Shell;
-use surroundings::net::Station;
+use lab_environment::net::Station;
+use lab_file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
 
 use crate::claims::{ClusterView, Emulated, Mismatch, Truth};
 use crate::operation::{Outcome, Underway};

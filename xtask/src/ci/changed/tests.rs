@@ -149,7 +149,7 @@ fn the_manual_is_no_input_and_the_target_is_one_of_each_slow_storage_suite() {
         let is_storage = stage.run.contains("suites/storage/");
         for path in [
             "emulator/shell/targetd/src/lib.rs",
-            "emulator/logic/target/src/lib.rs",
+            "emulator/logic/scsi-target/src/lib.rs",
         ] {
             assert_eq!(has(stage, path), is_storage, "{}", stage.name);
         }

@@ -322,7 +322,7 @@ async fn sequences_with_odd_names_a_full_folder_and_a_full_disk_agree_with_a_pla
         ),
     ];
     let mut refusals = Vec::new();
-    for seed in depth::seeds("SHARE_SEEDS", 1..=depth::choose(24, 120)) {
+    for seed in test_depth::seeds("SHARE_SEEDS", 1..=test_depth::choose(24, 120)) {
         if let Some((kind, image)) = volumes.get(usize::try_from(seed % 6).unwrap()) {
             refusals.extend(play_on_volume(image, *kind, seed).await);
             continue;

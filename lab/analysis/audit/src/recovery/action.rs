@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use import::server_of;
 
 use crate::remedy::{NewWitness, group_path, string};

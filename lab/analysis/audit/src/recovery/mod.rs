@@ -6,11 +6,11 @@ mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use admin::Snapshot;
-use admin::snapshot::ResourceInfo;
+use admin_api::Snapshot;
+use admin_api::snapshot::ResourceInfo;
 use base::{GroupId, ResourceId, ResourceState};
-use file::model::ReplicaState;
 use lab_backend::{Backend, serving};
+use lab_file::model::ReplicaState;
 use sim::Session;
 
 use crate::Error;

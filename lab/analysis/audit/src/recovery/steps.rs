@@ -1,6 +1,6 @@
 //! The steps of a lab file that damage the copy, and those that stand for commands.
 
-use file::edit::quote;
+use lab_file::edit::quote;
 
 use super::{Action, COMMAND_TAKES, DamagedCopy, DownObject, Replica};
 use crate::remedy::path;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use admin::snapshot::{NodeInfo, ResourceInfo};
-use admin::{NodeState, ResourceState, Snapshot};
+use admin_api::snapshot::{NodeInfo, ResourceInfo};
+use admin_api::{NodeState, ResourceState, Snapshot};
 use base::restype::Runner;
-use file::edit::quote;
 use import::kind_of;
+use lab_file::edit::quote;
 
 use super::{Fault, Incident, ResourceFault};
 use crate::baseline::Baseline;

@@ -1,6 +1,6 @@
 //! Remedies for the whole cluster: its nodes, votes, witness and networks.
 
-use admin::{NodeState, ResourceState, Value};
+use admin_api::{NodeState, ResourceState, Value};
 use import::{Location, RULE};
 
 use super::{Effect, NewWitness, Remedy, Search, is, path, remedy, string};

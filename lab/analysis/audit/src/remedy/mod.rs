@@ -11,10 +11,10 @@ mod witness;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use admin::snapshot::{NodeInfo, ResourceInfo};
-use admin::{Properties, Snapshot, Value};
-use file::edit::quote;
+use admin_api::snapshot::{NodeInfo, ResourceInfo};
+use admin_api::{Properties, Snapshot, Value};
 use import::some_of;
+use lab_file::edit::quote;
 
 use crate::baseline::Baseline;
 use crate::subject::Subject;

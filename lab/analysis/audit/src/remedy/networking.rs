@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use admin::snapshot::ResourceInfo;
+use admin_api::snapshot::ResourceInfo;
 use base::restype::PROBE_PORT;
 use base::restype::ResourceKind;
-use file::edit::quote;
 use import::{kind_of, some_of};
+use lab_file::edit::quote;
 
 use super::{Change, Command, Remedy, Search, for_roles, string};
 

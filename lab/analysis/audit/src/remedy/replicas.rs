@@ -1,10 +1,10 @@
 //! Remedies for availability groups. Automatic failover needs the primary and a secondary, its
 //! partner, to be synchronous and automatic, and the partner to be synchronized.
 
-use admin::ReplicaState;
-use admin::snapshot::{ReplicaInfo, ResourceInfo};
-use file::edit::quote;
+use admin_api::ReplicaState;
+use admin_api::snapshot::{ReplicaInfo, ResourceInfo};
 use import::{kind_of, server_of, some_of};
+use lab_file::edit::quote;
 
 use super::{Change, Remedy, Search, for_roles, string};
 

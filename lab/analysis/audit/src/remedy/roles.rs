@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use admin::Snapshot;
-use admin::snapshot::{ResourceInfo, machine_name};
-use file::edit::quote;
+use admin_api::Snapshot;
+use admin_api::snapshot::{ResourceInfo, machine_name};
 use import::{kind_of, some_of};
+use lab_file::edit::quote;
 
 use super::{Change, Remedy, Search, for_roles, is, path, string};
 use crate::trial::list;

@@ -1,8 +1,8 @@
 //! Remedies that raise timeouts, so that a pause does not cause a failover.
 
-use admin::Value;
-use admin::snapshot::ResourceInfo;
-use file::edit::quote;
+use admin_api::Value;
+use admin_api::snapshot::ResourceInfo;
+use lab_file::edit::quote;
 
 use super::{Remedy, Search, path, remedy, string};
 

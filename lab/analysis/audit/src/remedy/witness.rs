@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use file::model::{Lab, NetworkRole};
+use lab_file::model::{Lab, NetworkRole};
 
 use super::string;
 

@@ -210,7 +210,7 @@ pub(crate) fn lab_of_steps(
             list(others)
         );
     }
-    let about = file::edit::quote(about);
+    let about = lab_file::edit::quote(about);
     Ok(extended(&baseline.lab.text, &[format!("about: {about}\n{scenario}")])?.text)
 }
 
@@ -394,7 +394,7 @@ impl<'a> Trial<'a> {
             .iter()
             .flat_map(|it| it.disks.keys());
         self.outcome.has_lost_pool = disks.any(|it| {
-            world.outside.products().spaces().disk(*it) == admin::VirtualDiskState::Detached
+            world.outside.products().spaces().disk(*it) == admin_api::VirtualDiskState::Detached
         });
         let ended = self.outcome.roles.iter().filter(|it| !it.1.stays_down);
         let long = ended.filter(|it| it.1.total >= LONG_OUTAGE);

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use admin::{ResourceState, Snapshot, Value};
-use file::edit::quote;
+use admin_api::{ResourceState, Snapshot, Value};
 use import::Location;
+use lab_file::edit::quote;
 
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{
@@ -39,7 +39,7 @@ impl Step {
         match self {
             Self::Fault(fault) => format!("  - fault: {fault}\n"),
             Self::Do(action) => format!("  - {action}\n"),
-            Self::Run(time) => format!("  - run: {}\n", file::span_text(*time)),
+            Self::Run(time) => format!("  - run: {}\n", lab_file::span_text(*time)),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A user's file of accepted findings and left-out roles.
 
 use audit::{Options, Report, Verdict};
-use file::Acceptance;
+use lab_file::Acceptance;
 
 use super::designs::{SALES, SHARE, hyper_v, instance};
 use super::windows::{Cluster, GIB, Witness};
@@ -123,7 +123,7 @@ fn a_faulty_file_names_its_place() {
         ("accept: 1\nfinding: []", "findings"),
     ] {
         let (checked, acceptance) = Acceptance::check("accept.yaml", text.as_bytes());
-        let message = file::render::render(&checked, false);
+        let message = lab_file::render::render(&checked, false);
         assert!(acceptance.is_none() && message.contains(words), "{message}");
         assert!(message.contains("accept.yaml:"), "{message}");
     }

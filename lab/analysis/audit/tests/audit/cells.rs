@@ -58,7 +58,7 @@ fn an_unknown_value_or_column_prevents_a_pass_unless_it_is_harmless() {
     let mut passed = Vec::new();
     for seed in seeds(1) {
         let mut rng = Rng::new(seed, 0);
-        for ((section, name), rows) in depth::sample(6, &cells) {
+        for ((section, name), rows) in test_depth::sample(6, &cells) {
             let (cluster, row) = *rng.pick(rows).unwrap();
             let mut changed = cluster.clone();
             let value = if *name == "Verdict" {
@@ -193,7 +193,7 @@ const WRAPS: [(&str, bool, Wrap); 8] = [
 #[test]
 fn a_wrapped_listing_keeps_its_verdict_or_does_not_pass() {
     let (sound, weak, options) = (sound(), weak(), Options::default());
-    for (seed, (name, is_whole, wrap)) in depth::sample(3, (0..).zip(WRAPS)) {
+    for (seed, (name, is_whole, wrap)) in test_depth::sample(3, (0..).zip(WRAPS)) {
         let mut rng = Rng::new(seed, 0);
         for _ in seeds(2) {
             let ((kind, good), (cause, _, bad)) =

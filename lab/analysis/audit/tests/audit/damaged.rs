@@ -115,7 +115,7 @@ fn damaged_sessions(cluster: &Cluster, damage: fn(&str) -> Vec<Edit>) -> Vec<Dam
 /// Tries a sample of the damage to the section that has the weakness, and one of the rest.
 fn none_passes(options: &Options, damage: impl Fn(&Cluster) -> Vec<Damaged<'_>>) {
     let mut passed = Vec::new();
-    for (seed, (cause, _, cluster)) in depth::sample(6, (0..).zip(weak())) {
+    for (seed, (cause, _, cluster)) in test_depth::sample(6, (0..).zip(weak())) {
         let is_near = |it: &Damaged<'_>| it.1.split(['/', ' ']).nth(1) == Some(&cluster.changed);
         let (near, far): (Vec<_>, _) = damage(&cluster).into_iter().partition(is_near);
         let mut rng = Rng::new(seed, 0);
@@ -176,7 +176,7 @@ fn a_session_without_the_very_line_of_its_weakness_does_not_pass() {
         "DiskOnly",
         "{N1}",
     ];
-    for (cause, _, cluster) in depth::sample(3, weak()) {
+    for (cause, _, cluster) in test_depth::sample(3, weak()) {
         for (text, what) in damaged_sessions(&cluster, without_lines) {
             let has_clue = clues.iter().any(|it| what.contains(it));
             assert!(

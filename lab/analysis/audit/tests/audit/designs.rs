@@ -142,7 +142,7 @@ fn forms(place: usize, cluster: &Cluster) -> impl Iterator<Item = String> {
         cluster.session(false),
     ];
     forms.rotate_left(place % 3);
-    depth::sample(3, forms)
+    test_depth::sample(3, forms)
 }
 
 fn audit_of(cluster: &Cluster, options: &Options) -> Report {
@@ -337,17 +337,17 @@ fn a_role_whose_server_has_failed_does_not_run_whatever_its_state() {
 fn a_quarantined_node_and_a_degraded_virtual_disk_are_broken() {
     let sound = || Cluster::new("2025", 3, 1, Witness::Cloud).azure_local();
     let broken = |it: Cluster| {
-        let all = admin::defects(&read(&it.file.to_string()).snapshot);
+        let all = admin_api::defects(&read(&it.file.to_string()).snapshot);
         Vec::from_iter(all.into_iter().map(|it| it.kind))
     };
     assert_eq!(broken(sound()), []);
     for status in ["Quarantined", "Isolated"] {
         let down = sound().with("ClusterNode", "N3", "State", "Down");
         let cluster = down.with("ClusterNode", "N3", "StatusInformation", status);
-        assert_eq!(broken(cluster), [admin::DefectKind::Node], "{status}");
+        assert_eq!(broken(cluster), [admin_api::DefectKind::Node], "{status}");
     }
     let degraded = sound().with("VirtualDisk", "guests", "HealthStatus", "Warning");
-    let defects = admin::defects(&read(&degraded.file.to_string()).snapshot);
+    let defects = admin_api::defects(&read(&degraded.file.to_string()).snapshot);
     assert!(defects[0].text.contains("guests"), "{defects:?}");
-    assert_eq!(broken(degraded), [admin::DefectKind::VirtualDisk]);
+    assert_eq!(broken(degraded), [admin_api::DefectKind::VirtualDisk]);
 }

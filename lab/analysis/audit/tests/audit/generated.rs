@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use audit::{Options, Played};
 use base::Rng;
 use lab_backend::Backend;
@@ -241,7 +241,7 @@ fn essentials(snapshot: &Snapshot) -> Vec<String> {
     let groups = snapshot
         .groups
         .iter()
-        .filter(|it| it.state == admin::GroupState::Online && !it.core);
+        .filter(|it| it.state == admin_api::GroupState::Online && !it.core);
     let groups =
         groups.map(|it| format!("{} {:?} {:?}", it.name, it.owner, it.properties["Priority"]));
     let resources = snapshot.resources.iter().filter(|it| !it.core);
@@ -263,7 +263,7 @@ fn a_lab_that_is_not_the_cluster_is_found_out() {
     let snapshot = snapshot(0).unwrap();
     let model = import::Model::of(&listed(&snapshot), None);
     let changes: [fn(&mut Snapshot); 4] = [
-        |it| it.nodes[0].state = admin::NodeState::Joining,
+        |it| it.nodes[0].state = admin_api::NodeState::Joining,
         |it| it.groups.iter_mut().for_each(|it| it.owner = None),
         |it| drop(it.resources.pop()),
         |it| drop(it.cluster.properties.remove("SameSubnetDelay")),

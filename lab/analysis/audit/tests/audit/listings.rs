@@ -31,7 +31,7 @@ fn has_note(report: &audit::Report, words: &str) -> bool {
 
 #[test]
 fn the_loss_of_a_node_ends_as_the_head_says_in_the_lab_and_in_the_audit() {
-    for row in depth::sample(4, fixture("verdicts.tsv").lines()) {
+    for row in test_depth::sample(4, fixture("verdicts.tsv").lines()) {
         let [name, node, code] = row.split('\t').collect::<Vec<_>>()[..] else {
             panic!("{row}")
         };
@@ -314,7 +314,7 @@ fn fail_on_widens_the_verdict_and_pairs_find_what_single_failures_do_not() {
         )
         .report
     };
-    let narrow = with(depth::is_full(), vec![FailureKind::Node]);
+    let narrow = with(test_depth::is_full(), vec![FailureKind::Node]);
     assert_eq!(narrow.verdict, Verdict::Passed);
     let report = with(true, vec![FailureKind::Pair]);
     assert_eq!(report.verdict, Verdict::Failed);

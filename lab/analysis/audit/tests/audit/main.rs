@@ -22,7 +22,7 @@ use lab_report::report::{RunReport, Verdict};
 /// `LOOKSALIVE_CLUSTERS` sets how many cases a seeded property tries. A sample is a sixth of
 /// the `full` search.
 fn seeds(full: u64) -> std::ops::Range<u64> {
-    let usual = depth::choose(full.div_ceil(6), full);
+    let usual = test_depth::choose(full.div_ceil(6), full);
     0..std::env::var("LOOKSALIVE_CLUSTERS").map_or(usual, |it| it.parse().unwrap())
 }
 
@@ -45,9 +45,9 @@ fn failure<'a>(report: &'a Report, words: &str) -> &'a Played {
     found.unwrap_or_else(|| panic!("`{words}` was not played:\n{report}"))
 }
 
-fn lab(text: &str) -> file::model::Lab {
-    let checked = file::check("the lab", text.as_bytes());
-    let messages = file::render::render(&checked, false);
+fn lab(text: &str) -> lab_file::model::Lab {
+    let checked = lab_file::check("the lab", text.as_bytes());
+    let messages = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{messages}\n{text}"))
 }
 

@@ -98,14 +98,14 @@ fn check_sound(name: &str, listing: &str) {
 
 #[test]
 fn the_plan_of_each_generated_design_passes() {
-    for (name, cluster) in depth::sample(4, sound()) {
+    for (name, cluster) in test_depth::sample(4, sound()) {
         check_sound(name, &cluster.file.to_string());
     }
 }
 
 #[test]
 fn the_plan_of_each_collected_design_passes() {
-    for (name, listing) in depth::sample(4, fixtures("designs")) {
+    for (name, listing) in test_depth::sample(4, fixtures("designs")) {
         check_sound(&name, &listing);
     }
 }

@@ -203,7 +203,11 @@ scenario:
         report.steps
     );
     let automatic = lab.replace("the ledger: {}", "the ledger: { failover: automatic }");
-    assert!(file::check("the lab", automatic.as_bytes()).lab.is_none());
+    assert!(
+        lab_file::check("the lab", automatic.as_bytes())
+            .lab
+            .is_none()
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::Ipv4Addr;
 
-use admin::snapshot::NetworkInfo;
+use admin_api::snapshot::NetworkInfo;
 
 /// An IPv4 subnet with a prefix of 8 to 30 bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

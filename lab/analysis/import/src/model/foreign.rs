@@ -1,7 +1,7 @@
 //! Names the data that other makers' software keeps, of which a lab knows nothing.
 
-use admin::GroupState;
-use admin::snapshot::ResourceInfo;
+use admin_api::GroupState;
+use admin_api::snapshot::ResourceInfo;
 use base::restype::ResourceKind;
 
 use super::{Model, kind_of, system};

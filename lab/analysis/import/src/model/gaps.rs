@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::{FaultDomainKind, GroupState, Properties, ReplicaState, Value, VirtualDiskState};
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{FaultDomainKind, GroupState, Properties, ReplicaState, Value, VirtualDiskState};
 use base::restype::ResourceKind;
 use base::{Feature, Generation};
 use top::api::Object;

@@ -1,11 +1,11 @@
 //! Adapts the groups of a listed real cluster, their states and their owners to what a lab can
 //! reproduce.
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::{GroupState, Properties, ResourceState, Value};
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{GroupState, Properties, ResourceState, Value};
 use base::Generation;
 use base::restype::{ResourceKind, Runner};
-use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
+use lab_file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
 
 use super::{Model, is_address, is_program, kind_of};
 

@@ -1,7 +1,7 @@
 //! Finds where the witness share and the array are, which decides the failures that affect them.
 
-use admin::snapshot::server_of;
-use admin::{ResourceState, Value};
+use admin_api::snapshot::server_of;
+use admin_api::{ResourceState, Value};
 
 use super::{Model, Subnet, kind_of};
 use crate::kind::Kind;
@@ -26,7 +26,7 @@ pub enum Location {
 }
 
 impl Location {
-    /// Returns the location of a node or role that [`admin::Snapshot::own_server`] has found.
+    /// Returns the location of a node or role that [`admin_api::Snapshot::own_server`] has found.
     #[must_use]
     pub fn of_server((name, node): (&str, Option<&str>)) -> Self {
         match node {

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::snapshot::{NodeInfo, server_of};
-use admin::{Properties, ResourceState, Value};
+use admin_api::snapshot::{NodeInfo, server_of};
+use admin_api::{Properties, ResourceState, Value};
 use base::restype::Hosted;
 
 use super::{Model, kind_of};

@@ -19,8 +19,8 @@ mod topology;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::snapshot::{NodeInfo, ResourceInfo};
-use admin::{ResourceState, Snapshot};
+use admin_api::snapshot::{NodeInfo, ResourceInfo};
+use admin_api::{ResourceState, Snapshot};
 use base::Generation;
 use base::restype::{ResourceKind, Runner};
 

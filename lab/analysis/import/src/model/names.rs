@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{FaultDomainKind, Value};
-use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
+use admin_api::{FaultDomainKind, Value};
+use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 use super::{Location, Model};
 use crate::notes::NoteKind;
@@ -44,7 +44,7 @@ impl Names {
             format!("{}-{number}", stem.chars().take(room).collect::<String>())
         };
         let is_free =
-            |it: &String| !file::is_selector(it) && !self.taken.contains(&it.to_lowercase());
+            |it: &String| !lab_file::is_selector(it) && !self.taken.contains(&it.to_lowercase());
         // Begin numbering after the count of names already given, which keeps this fast with
         // thousands of equal names.
         let others = (self.taken.len().min(1) + self.given.len().max(1)..).map(numbered);
@@ -70,7 +70,7 @@ impl Names {
 /// Returns a valid name for a machine, site or disk: a letter, then letters, digits and
 /// dashes.
 pub(super) fn plain(real: &str) -> String {
-    if file::is_name(real) {
+    if lab_file::is_name(real) {
         return real.to_owned();
     }
     let words = real
@@ -86,7 +86,7 @@ pub(super) fn plain(real: &str) -> String {
 }
 
 fn network(real: &str) -> String {
-    match file::is_network_name(real) && !file::is_selector(real) {
+    match lab_file::is_network_name(real) && !lab_file::is_selector(real) {
         true => real.to_owned(),
         false => plain(real),
     }
@@ -94,11 +94,11 @@ fn network(real: &str) -> String {
 
 /// Returns a valid name for a group, a resource or a resource type.
 pub(super) fn object(real: &str) -> String {
-    if file::is_object_name(real) && !file::is_selector(real) {
+    if lab_file::is_object_name(real) && !lab_file::is_selector(real) {
         return real.to_owned();
     }
     let fit = |c: char| {
-        if c == ' ' || file::is_object_name(c.encode_utf8(&mut [0; 4])) {
+        if c == ' ' || lab_file::is_object_name(c.encode_utf8(&mut [0; 4])) {
             c
         } else {
             '_'

@@ -1,7 +1,7 @@
 //! Finds the networks behind a load balancer, and the addresses in Azure that need one.
 
-use admin::snapshot::ResourceInfo;
-use admin::{GroupState, Value};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{GroupState, Value};
 use base::restype::{PROBE_PORT, ResourceKind};
 
 use super::{Model, kind_of};

@@ -1,8 +1,8 @@
 //! Keeps those properties of a listed real cluster that have an effect in a lab, and names all
 //! others in notes.
 
-use admin::snapshot::ResourceInfo;
-use admin::{Properties, Value};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{Properties, Value};
 use base::property::{Form, InLab, NONE, Property, Unset};
 use base::restype::Hosted;
 use base::{Generation, GroupId, NetworkId, NodeId, ResourceId};

@@ -1,7 +1,7 @@
 //! Adapts the replicas of availability groups to what a lab can reproduce.
 
-use admin::snapshot::{GroupInfo, ReplicaInfo};
-use admin::{ReplicaRole, ReplicaState};
+use admin_api::snapshot::{GroupInfo, ReplicaInfo};
+use admin_api::{ReplicaRole, ReplicaState};
 
 use super::Model;
 use crate::snapshot::replicas::SERVERS;

@@ -4,8 +4,8 @@
 //! destination's group is removed. A partnership that cannot be made out is left as it is, and
 //! prevents a pass.
 
-use admin::snapshot::ResourceInfo;
-use admin::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value};
 
 use super::Model;
 use crate::notes::NoteKind;

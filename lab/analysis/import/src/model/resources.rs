@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::snapshot::{NetworkInfo, ResourceInfo};
-use admin::{ResourceState, Value};
+use admin_api::snapshot::{NetworkInfo, ResourceInfo};
+use admin_api::{ResourceState, Value};
 use base::Generation;
 use base::restype::{ResourceKind, Runner};
 
@@ -161,7 +161,7 @@ impl Model {
             ),
         }
         resource.resource_type = object(&resource.resource_type);
-        if file::is_reserved_type(&resource.resource_type) {
+        if lab_file::is_reserved_type(&resource.resource_type) {
             resource.resource_type += " Model";
         }
         (resource.disk, resource.replicas) = (None, None);

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use admin::{FaultDomainKind, ResourceState, Snapshot, UNREACHABLE_FROM, Value, VirtualDiskState};
+use admin_api::{
+    FaultDomainKind, ResourceState, Snapshot, UNREACHABLE_FROM, Value, VirtualDiskState,
+};
 use base::{DiskFence, Generation};
-use file::model::HoldTimer;
+use lab_file::model::HoldTimer;
 
 use super::Model;
 use super::names::{Names, plain};
@@ -179,7 +181,7 @@ impl Model {
             let name = format!(
                 "{}/{}",
                 plain(array),
-                names.give(if file::is_name(lun) {
+                names.give(if lab_file::is_name(lun) {
                     lun
                 } else {
                     &resource.name

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use admin::snapshot::ResourceInfo;
-use admin::{GroupState, Snapshot, Value};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{GroupState, Snapshot, Value};
 use base::restype::Runner;
 
 use super::{Model, kind_of};

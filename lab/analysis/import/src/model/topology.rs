@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{FaultDomainInfo, InterfaceInfo, NetworkInfo, NodeInfo};
-use admin::{FaultDomainKind, InterfaceState, NetworkState, NodeState, Properties, Value};
+use admin_api::snapshot::{FaultDomainInfo, InterfaceInfo, NetworkInfo, NodeInfo};
+use admin_api::{FaultDomainKind, InterfaceState, NetworkState, NodeState, Properties, Value};
 use base::Feature;
 
 use super::names::{Names, plain};
@@ -324,7 +324,7 @@ fn interface(node: &NodeInfo, network: &NetworkInfo) -> InterfaceInfo {
 }
 
 /// Returns whether the cluster or one of its nodes reports Azure as its platform, which is 1.
-pub(super) fn is_in_azure(snapshot: &admin::Snapshot) -> bool {
+pub(super) fn is_in_azure(snapshot: &admin_api::Snapshot) -> bool {
     let nodes = snapshot.nodes.iter().map(|it| &it.properties);
     let all = nodes.chain([&snapshot.cluster.properties]);
     let mut platforms = all.filter_map(|it| Some(it.get("DetectedCloudPlatform")?.to_string()));

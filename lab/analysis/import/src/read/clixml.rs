@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::Value;
+use admin_api::Value;
 use quick_xml::events::{BytesStart, Event};
 
 use crate::record::{Lines, Listing, Place, Problem, Record};

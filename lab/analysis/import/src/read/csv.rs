@@ -1,6 +1,6 @@
 //! Reads files of `Export-Csv`, also after a spreadsheet has saved them.
 
-use admin::Value;
+use admin_api::Value;
 
 use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::Value;
+use admin_api::Value;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 

@@ -10,7 +10,7 @@ mod table;
 mod text;
 mod wrapping;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 
 use crate::kind::Kind;
 use crate::notes::Notes;

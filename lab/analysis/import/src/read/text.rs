@@ -1,6 +1,6 @@
 //! Reads a console session or transcript: prompts, tables and lists among other output.
 
-use admin::Value;
+use admin_api::Value;
 
 use super::grid::Grid;
 use super::lines::{self, Line};

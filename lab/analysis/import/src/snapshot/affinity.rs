@@ -1,7 +1,7 @@
 //! Imports affinity rules. Labs have none, but a rule that keeps roles on different nodes is
 //! equivalent to an enforced anti-affinity class. A failover test has to keep every rule.
 
-use admin::Value;
+use admin_api::Value;
 
 use super::Builder;
 use crate::inventory::only;

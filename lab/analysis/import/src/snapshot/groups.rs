@@ -1,9 +1,9 @@
 //! Imports groups and their owners, and finds the core group.
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::{GroupState, Properties, Value};
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{GroupState, Properties, Value};
 use base::restype::Runner;
-use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
+use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 use super::Builder;
 use super::values::{properties, state};

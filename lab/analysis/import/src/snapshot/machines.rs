@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::{Properties, Value};
+use admin_api::{Properties, Value};
 
 use super::Builder;
 use crate::kind::Kind;
@@ -84,7 +84,7 @@ impl Builder<'_> {
     fn machines_by_name(&self) -> BTreeMap<String, Option<usize>> {
         let (all, mut found) = (self.snapshot.resources.iter().enumerate(), BTreeMap::new());
         for (at, machine) in all.filter(|it| kind_of(it.1).is_machine()) {
-            let name = admin::snapshot::machine_name(&machine.name).to_owned();
+            let name = admin_api::snapshot::machine_name(&machine.name).to_owned();
             let id = machine.private.get("VmID").map(Value::to_string);
             for name in [name, machine.group.clone()].into_iter().chain(id) {
                 let known = found.entry(name.to_lowercase()).or_insert(Some(at));

@@ -10,8 +10,8 @@ pub(crate) mod storage;
 mod topology;
 pub(crate) mod values;
 
-use admin::snapshot::{ClusterInfo, NodeInfo};
-use admin::{AccessPoint, Properties, Snapshot, Value};
+use admin_api::snapshot::{ClusterInfo, NodeInfo};
+use admin_api::{AccessPoint, Properties, Snapshot, Value};
 use base::Generation;
 
 pub use affinity::RULE;

@@ -5,8 +5,8 @@
 //! `sys.dm_hadr_availability_replica_states` and `sys.dm_hadr_database_replica_states`. The enums
 //! of the modules have the same numbers.
 
-use admin::ReplicaState::{NotSynchronizing, Synchronized, Synchronizing};
-use admin::{ReplicaState, Value};
+use admin_api::ReplicaState::{NotSynchronizing, Synchronized, Synchronizing};
+use admin_api::{ReplicaState, Value};
 
 use crate::record::{Record, may_be_same};
 

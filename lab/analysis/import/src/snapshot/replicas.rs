@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{ReplicaInfo, ResourceInfo};
-use admin::{ReplicaRole, ReplicaState, Value};
+use admin_api::snapshot::{ReplicaInfo, ResourceInfo};
+use admin_api::{ReplicaRole, ReplicaState, Value};
 use base::restype::Runner;
 
 use super::Builder;

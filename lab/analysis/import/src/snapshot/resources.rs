@@ -1,7 +1,7 @@
 //! Imports resources with their types, dependencies and private properties.
 
-use admin::snapshot::{ResourceInfo, TypeInfo};
-use admin::{Properties, ResourceState};
+use admin_api::snapshot::{ResourceInfo, TypeInfo};
+use admin_api::{Properties, ResourceState};
 use base::restype::ResourceKind;
 
 use super::values::{properties, state, typed};
@@ -133,7 +133,11 @@ impl Builder<'_> {
                 USE_COLLECTOR,
             ));
         }
-        if !expression.is_empty() && admin::snapshot::providers(expression).concat().is_empty() {
+        if !expression.is_empty()
+            && admin_api::snapshot::providers(expression)
+                .concat()
+                .is_empty()
+        {
             let message = format!("`{expression:.60}` names no resource in brackets");
             return Err(record.place.problem(message, USE_COLLECTOR));
         }
@@ -143,7 +147,7 @@ impl Builder<'_> {
                 .map(|it| self.provider(at, it, record))
                 .collect()
         };
-        let depends = admin::snapshot::providers(expression)
+        let depends = admin_api::snapshot::providers(expression)
             .into_iter()
             .map(providers)
             .collect::<Result<_, _>>()?;
@@ -151,7 +155,7 @@ impl Builder<'_> {
         resource.depends = depends;
         resource.properties.insert(
             "DependencyExpression".to_owned(),
-            admin::Value::Text(expression.to_owned()),
+            admin_api::Value::Text(expression.to_owned()),
         );
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Imports Cluster Shared Volumes, and the virtual disks of Storage Spaces Direct.
 
-use admin::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
-use admin::{PoolState, UNREACHABLE_FROM, Value, VirtualDiskState};
+use admin_api::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
+use admin_api::{PoolState, UNREACHABLE_FROM, Value, VirtualDiskState};
 use base::Generation;
 use base::restype::ResourceKind;
 

@@ -2,8 +2,8 @@
 
 use std::net::Ipv4Addr;
 
-use admin::snapshot::{FaultDomainInfo, InterfaceInfo, NetworkInfo, NodeInfo};
-use admin::{
+use admin_api::snapshot::{FaultDomainInfo, InterfaceInfo, NetworkInfo, NodeInfo};
+use admin_api::{
     FaultDomainKind, InterfaceState, MachineState, NetworkState, NodeState, Properties, Value,
 };
 

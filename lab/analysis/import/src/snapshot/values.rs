@@ -1,6 +1,6 @@
 //! Converts listed texts to typed values.
 
-use admin::{Properties, Value};
+use admin_api::{Properties, Value};
 
 use crate::record::{NEVER_EMPTY, Problem, Record, USE_COLLECTOR};
 

@@ -1,9 +1,9 @@
 //! Writes the common properties of cluster objects into a lab file: under the file's key for the
 //! property if there is one, or else as a `set` step of the scenario.
 
-use admin::{Properties, Value};
+use admin_api::{Properties, Value};
 use base::Generation;
-use file::properties::{Table, Unit};
+use lab_file::properties::{Table, Unit};
 use top::api::Object;
 
 use super::yaml::{Yaml, list, map, raw, text};

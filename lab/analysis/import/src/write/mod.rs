@@ -8,8 +8,8 @@ mod yaml;
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{FaultDomainInfo, NodeInfo, ResourceInfo};
-use admin::{FaultDomainKind, Value};
+use admin_api::snapshot::{FaultDomainInfo, NodeInfo, ResourceInfo};
+use admin_api::{FaultDomainKind, Value};
 use base::restype::{ResourceKind, Runner};
 use top::api::Object;
 
@@ -38,7 +38,7 @@ impl Model {
             .cluster
             .domain
             .as_deref()
-            .filter(|it| file::is_domain_name(it));
+            .filter(|it| lab_file::is_domain_name(it));
         self.file(self.head(), self.losses(lost), |lab| {
             domain
                 .iter()
@@ -81,11 +81,11 @@ impl Model {
         );
 
         lab.block(0, &mut file);
-        let checked = file::check("the lab", file.as_bytes());
+        let checked = lab_file::check("the lab", file.as_bytes());
         match checked
             .diagnostics
             .iter()
-            .find(|it| it.severity == file::Severity::Error)
+            .find(|it| it.severity == lab_file::Severity::Error)
         {
             Some(error) => Err(self.blame(error, &checked.source)),
             None => Ok(file),
@@ -94,7 +94,7 @@ impl Model {
 
     /// Reports an error in the generated lab file at the listed object that caused it, because the
     /// user has not seen that file.
-    fn blame(&self, error: &file::Diagnostic, source: &file::Source) -> Problem {
+    fn blame(&self, error: &lab_file::Diagnostic, source: &lab_file::Source) -> Problem {
         let (line, snapshot) = (
             source.slice(source.line_span(error.span.start)),
             &self.snapshot,
@@ -131,7 +131,7 @@ impl Model {
     fn surroundings(&self, setter: &mut Setter) -> Yaml {
         let (snapshot, name) = (&self.snapshot, &self.snapshot.cluster.name);
         let mut lab = map([
-            ("lab", raw(file::SCHEMA_VERSION)),
+            ("lab", raw(lab_file::SCHEMA_VERSION)),
             ("name", text(&name.to_lowercase())),
             (
                 "about",
@@ -147,7 +147,7 @@ impl Model {
                     keys.put("load-balancer", raw(true));
                 }
                 setter.write(
-                    (&NETWORK, file::properties::NETWORK),
+                    (&NETWORK, lab_file::properties::NETWORK),
                     Some(("network", &network.name)),
                     &network.properties,
                     &mut keys,
@@ -233,7 +233,7 @@ impl Model {
             .for_each(|(key, it)| keys.put(key, raw(it)));
         keys.put("memory", self.memory_of(&node.name));
         setter.write(
-            (&NODE, file::properties::NODE),
+            (&NODE, lab_file::properties::NODE),
             Some(("node", &node.name)),
             &node.properties,
             &mut keys,
@@ -379,7 +379,7 @@ impl Model {
         let mut properties = snapshot.cluster.properties.clone();
         properties.remove("LowerQuorumPriorityNodeID");
         setter.write(
-            (&Object::Cluster, file::properties::CLUSTER),
+            (&Object::Cluster, lab_file::properties::CLUSTER),
             None,
             &properties,
             &mut keys,

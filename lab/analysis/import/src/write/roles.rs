@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
-use admin::{GroupState, Properties, ResourceState, Value};
+use admin_api::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
+use admin_api::{GroupState, Properties, ResourceState, Value};
 use base::Feature;
 use base::property::{InLab, Property};
 use base::restype::{Hosted, ResourceKind, keyword};
@@ -32,7 +32,7 @@ impl Model {
         // The lab file has no entry for the core group, so all its properties are set by steps.
         for group in core {
             setter.write(
-                (&GROUP, file::properties::Table::EMPTY),
+                (&GROUP, lab_file::properties::Table::EMPTY),
                 Some(("group", &group.name)),
                 &group.properties,
                 &mut Yaml::EMPTY.clone(),
@@ -80,7 +80,7 @@ impl Model {
         );
         keys.put("failback", failback(&mut properties));
         setter.write(
-            (&GROUP, file::properties::GROUP),
+            (&GROUP, lab_file::properties::GROUP),
             Some(("group", &group.name)),
             &properties,
             &mut keys,
@@ -123,7 +123,7 @@ pub(super) fn path_of(resource: &ResourceInfo) -> String {
 fn set_core_resource(resource: &ResourceInfo, setter: &mut Setter) {
     let path = path_of(resource);
     setter.write(
-        (&RESOURCE, file::properties::Table::EMPTY),
+        (&RESOURCE, lab_file::properties::Table::EMPTY),
         Some(("resource", &path)),
         &resource.properties,
         &mut Yaml::EMPTY.clone(),
@@ -181,7 +181,7 @@ fn resource(resource: &ResourceInfo, setter: &mut Setter) -> Yaml {
         keys.put("depends", text(&expression(&resource.depends)));
     }
     setter.write(
-        (&RESOURCE, file::properties::RESOURCE),
+        (&RESOURCE, lab_file::properties::RESOURCE),
         Some(("resource", &path_of(resource))),
         &resource.properties,
         &mut keys,

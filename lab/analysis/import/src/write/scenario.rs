@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{GroupInfo, NodeInfo};
-use admin::{GroupState, InterfaceState, NetworkState, NodeState, ResourceState, Value};
+use admin_api::snapshot::{GroupInfo, NodeInfo};
+use admin_api::{GroupState, InterfaceState, NetworkState, NodeState, ResourceState, Value};
 use base::Feature;
 
 use super::WITNESS;

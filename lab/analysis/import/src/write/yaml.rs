@@ -1,6 +1,6 @@
 //! Writes YAML in the style of lab files: short values on one line, long ones as blocks.
 
-use file::edit::quote;
+use lab_file::edit::quote;
 
 /// The maximum width of a mapping or list on one line.
 const WIDTH: usize = 100;

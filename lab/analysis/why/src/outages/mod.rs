@@ -223,7 +223,7 @@ pub(crate) fn of<'a>(
     roles
         .into_iter()
         // Unused disks serve nobody.
-        .filter(|(name, _)| ***name != *file::model::core::AVAILABLE_STORAGE)
+        .filter(|(name, _)| ***name != *lab_file::model::core::AVAILABLE_STORAGE)
         .map(|(name, role)| role.outage(name))
         .collect()
 }

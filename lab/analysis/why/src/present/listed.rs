@@ -1,7 +1,7 @@
 //! Finds what is down in the listing of a cluster.
 
-use admin::snapshot::{GroupInfo, ResourceInfo};
-use admin::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
 use audit::Replica;
 use logs::{Logs, Time};
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use file::model::core::CORE_GROUP;
+use lab_file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Provider, Time};
 
 use crate::finding::Facts;

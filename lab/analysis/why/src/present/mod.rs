@@ -5,7 +5,7 @@ mod logged;
 mod membership;
 mod sql;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use audit::{DownObject, Replica};
 use logs::{Logs, Time};
 use serde::Serialize;

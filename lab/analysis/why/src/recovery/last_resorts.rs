@@ -1,8 +1,8 @@
 //! Chooses the steps for the case that a node or the witness does not come back. Those that can
 //! lose something come last.
 
-use admin::snapshot::GroupInfo;
-use admin::{GroupState, NodeState, ReplicaState};
+use admin_api::snapshot::GroupInfo;
+use admin_api::{GroupState, NodeState, ReplicaState};
 use audit::{Action, DownObject, NewWitness, Replica};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
@@ -82,7 +82,7 @@ impl<'a> Plan<'a> {
     fn running(&self) -> Vec<&'a String> {
         self.listing
             .into_iter()
-            .flat_map(admin::Snapshot::members)
+            .flat_map(admin_api::Snapshot::members)
             .map(|it| &it.name)
             .filter(|it| !self.is_down(it))
             .collect()
@@ -94,12 +94,15 @@ impl<'a> Plan<'a> {
             let core = &listing.witness()?.group;
             listing.resources.iter().find(|it| {
                 kind_of(it) == ResourceKind::PhysicalDisk
-                    && it.state == admin::ResourceState::Online
+                    && it.state == admin_api::ResourceState::Online
                     && it.group != *core
                     && listing.group(&it.group).is_some_and(|it| it.core)
             })
         });
-        let old = self.listing.and_then(admin::Snapshot::witness).map(kind_of);
+        let old = self
+            .listing
+            .and_then(admin_api::Snapshot::witness)
+            .map(kind_of);
         let (what, witness) = match spare {
             Some(disk) => ("an unused disk", NewWitness::Disk(disk.name.clone())),
             None if old == Some(ResourceKind::CloudWitness) => (

@@ -8,7 +8,7 @@ mod text;
 
 use std::collections::BTreeSet;
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use audit::{Action, Attempt, DamagedCopy, DownObject, Progress, Simulated};
 use logs::{Logs, Time};
 use serde::Serialize;

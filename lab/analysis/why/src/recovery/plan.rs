@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use admin::{NodeState, Snapshot};
+use admin_api::{NodeState, Snapshot};
 use audit::{Action, DownObject, powershell_string};
 
 use super::Step;

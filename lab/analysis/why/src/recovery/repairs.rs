@@ -1,7 +1,7 @@
 //! Names what must be repaired outside the cluster before anything can be started.
 
-use admin::snapshot::ResourceInfo;
-use admin::{ResourceState, Value};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{ResourceState, Value};
 use audit::powershell_string;
 use base::restype::ResourceKind;
 use import::kind_of;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use audit::{Fault, ResourceFault, Simulated, Subject};
 use base::Generation;
-use file::model::core::CORE_GROUP;
+use lab_file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Source};
 
 use crate::finding::Facts;
@@ -79,11 +79,11 @@ impl Assumed {
         if incident.lacks_witness && shape.witness == Witness::None {
             shape.witness = Witness::Share;
         }
-        let checked = file::check("assumed.lab.yaml", shape.lab_file().as_bytes());
+        let checked = lab_file::check("assumed.lab.yaml", shape.lab_file().as_bytes());
         let error = checked
             .diagnostics
             .iter()
-            .find(|it| it.severity == file::Severity::Error);
+            .find(|it| it.severity == lab_file::Severity::Error);
         let error = error.map(|it| it.message.clone()).unwrap_or_default();
         let subject = Subject::of_lab(&checked.lab.ok_or(error)?).map_err(|why| why.to_string())?;
         let nodes = shape.nodes[..shape.affected].to_vec();
@@ -259,7 +259,7 @@ impl Shape {
         } else {
             (hit, other)
         };
-        let main = file::edit::quote(&self.main);
+        let main = lab_file::edit::quote(&self.main);
         let resources = match self.has_sql {
             true => {
                 let mode = "{ commit: synchronous, failover: automatic }";

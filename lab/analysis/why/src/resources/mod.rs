@@ -11,7 +11,7 @@ mod storage;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::restype::ResourceKind;
-use file::model::core::CORE_GROUP;
+use lab_file::model::core::CORE_GROUP;
 use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;

@@ -20,7 +20,7 @@ const INSERTS: [&str; 10] = [
 #[test]
 fn no_damage_to_a_log_ends_the_program() {
     kept::each("logs", |bytes| {
-        for seed in 0..depth::choose(40, 400) {
+        for seed in 0..test_depth::choose(40, 400) {
             let (mut rng, mut bytes) = (Rng::new(seed, 1), bytes.to_vec());
             for _ in 0..seed % 8 {
                 let at = usize::try_from(rng.below(bytes.len() as u64 + 1)).unwrap();

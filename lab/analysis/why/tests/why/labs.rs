@@ -112,7 +112,7 @@ pub(super) fn logs_of(lab: &str, seed: u64) -> Vec<(String, String)> {
 }
 
 pub(super) fn open(lab: &str, seed: u64) -> sim::Session {
-    let checked = file::check("seed.lab.yaml", lab.as_bytes());
+    let checked = lab_file::check("seed.lab.yaml", lab.as_bytes());
     let lab = checked
         .lab
         .unwrap_or_else(|| panic!("{lab}\n{:?}", checked.diagnostics));
@@ -194,7 +194,7 @@ fn check(seed: u64, tallies: &mut BTreeMap<&str, Tally>) -> Vec<String> {
 
 /// Returns the seeds of a search that has so many in a sample, and so many in full.
 pub(super) fn seeds(sample: u64, full: u64) -> std::ops::RangeInclusive<u64> {
-    depth::seeds("WHY_SEEDS", 1..=depth::choose(sample, full))
+    test_depth::seeds("WHY_SEEDS", 1..=test_depth::choose(sample, full))
 }
 
 #[test]

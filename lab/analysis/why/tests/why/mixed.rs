@@ -56,7 +56,7 @@ fn file(rng: &mut Rng) -> (String, Vec<u8>) {
 
 #[test]
 fn every_cause_that_is_named_for_a_mix_of_rows_has_a_row_to_show() {
-    for seed in 0..depth::choose(500, 5_000) {
+    for seed in 0..test_depth::choose(500, 5_000) {
         let mut rng = Rng::new(seed, 1);
         let files = Vec::from_iter((0..=seed % 3).map(|_| file(&mut rng)));
         let report = report_of_files(&files);

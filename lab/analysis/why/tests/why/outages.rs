@@ -144,7 +144,7 @@ fn each_of_two_events_has_only_its_own_downtime() {
     let pairs = EVENTS
         .iter()
         .flat_map(|a| EVENTS.iter().map(move |b| (a, b)));
-    for (first, second) in depth::sample(7, pairs) {
+    for (first, second) in test_depth::sample(7, pairs) {
         let owner = if first.1 == Class::Resource { 1 } else { 2 };
         let (a, b) = (on(first.0, 1), on(second.0, owner));
         for gap in [10, 40, 150] {

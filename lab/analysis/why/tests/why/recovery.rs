@@ -18,7 +18,7 @@ fn listing(mut session: sim::Session) -> Option<Vec<u8>> {
 }
 
 /// Explains the logs and the listing of a broken lab. If that has no quorum, the listing is older.
-fn explain(checked: file::Checked) -> Report {
+fn explain(checked: lab_file::Checked) -> Report {
     let mut lab = checked.lab.unwrap();
     if let Some(ticket) = lab.ticket.take() {
         lab.scenario = ticket.setup;
@@ -37,7 +37,7 @@ fn explain(checked: file::Checked) -> Report {
 fn of_two_nodes_with_a_share(first: &str, second: &str) -> Report {
     let lab = lab_of!("n[1-2]", r"  witness: { share: '\\files\witness' }");
     let lab = format!("{lab}\nscenario: [{{ run: 2m }}, {first}, {second}]");
-    explain(file::check("lan.lab.yaml", lab.as_bytes()))
+    explain(lab_file::check("lan.lab.yaml", lab.as_bytes()))
 }
 
 /// Returns the commands of each step that is no mere look, with what came of it.
@@ -91,7 +91,7 @@ fn each_ticket_gets_the_steps_that_bring_back_what_is_down() {
             "{}/../../../topologies/tickets/ticket-{number}.lab.yaml",
             env!("CARGO_MANIFEST_DIR")
         );
-        let report = explain(file::check_path(path.as_ref()).unwrap());
+        let report = explain(lab_file::check_path(path.as_ref()).unwrap());
         let right = Vec::from_iter(right.iter().map(|it| (it.0.to_owned(), it.1)));
         assert_eq!(steps(&report), right, "ticket {number}:\n{report}");
     }
@@ -109,7 +109,7 @@ fn a_forced_failover_comes_last_and_says_what_it_can_lose() {
           replicas: { n1: { commit: synchronous }, n2: { commit: asynchronous } }
 scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]"
     );
-    let report = explain(file::check("ag.lab.yaml", lab.as_bytes()));
+    let report = explain(lab_file::check("ag.lab.yaml", lab.as_bytes()));
     let mut files = files_of(lab, 1);
     files.push(("ag.lab.yaml".to_owned(), lab.into()));
     assert_eq!(steps(&replayed(&files)), steps(&report));
@@ -420,7 +420,7 @@ fn forced_quorum_is_followed_by_a_forced_failover_of_each_availability_group() {
 scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
         )
         .replace("LOST", lost);
-        let report = explain(file::check("sites.lab.yaml", lab.as_bytes()));
+        let report = explain(lab_file::check("sites.lab.yaml", lab.as_bytes()));
         let [.., quorum, failover] = &report.recovery.steps[..] else {
             panic!("{report}")
         };

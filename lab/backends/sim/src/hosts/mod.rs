@@ -18,13 +18,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{CallId, DiskId, EntryName, HeldCalls, HostId, NodeId, NodeSet, ResourceId, Rng, code};
-use file::model::AssumedTimes;
-use plan::Machine;
+use lab_environment::names::Clocks;
+use lab_environment::net::Networks;
+use lab_environment::outside::Outside;
+use lab_environment::script::Scripts;
+use lab_file::model::AssumedTimes;
+use lab_plan::Machine;
 use stall::Stalled;
-use surroundings::names::Clocks;
-use surroundings::net::Networks;
-use surroundings::outside::Outside;
-use surroundings::script::Scripts;
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 use top::restype::{Check, CheckpointKey};
 

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use base::{CallId, HostId, ResourceId};
-use file::model::GuestState;
+use lab_file::model::GuestState;
 use top::rcm::{EntryResult, HostReport};
 
 use super::{Hosts, Later, Steps, Surroundings, returned};

@@ -1,13 +1,13 @@
 use base::{Generation, NetworkId, NodeSet, Timestamp};
-use surroundings::FaultId;
-use surroundings::names::{DirectoryFault, Names, REGISTRATION_INTERVAL};
-use surroundings::net::{Rule, Segment};
-use surroundings::outside::Thing;
+use lab_environment::FaultId;
+use lab_environment::names::{DirectoryFault, Names, REGISTRATION_INTERVAL};
+use lab_environment::net::{Rule, Segment};
+use lab_environment::outside::Thing;
 use top::rcm::ResourceParameters;
 use top::restype::{Checks, NameEvent, NameReport, NameSettings};
 
 use super::*;
-use surroundings::script::{Behaviour, Scope};
+use lab_environment::script::{Behaviour, Scope};
 
 const HOST: HostId = HostId(1);
 const IP: ResourceId = ResourceId(0);
@@ -75,7 +75,7 @@ impl Bench {
             scripts: &self.scripts,
             awake: [node(1), node(2)].into_iter().collect(),
             clocks: Clocks::right(Timestamp::ZERO),
-            times: file::model::AssumedTimes::default(),
+            times: lab_file::model::AssumedTimes::default(),
             first_file_opens: &|_, _| true,
             rng: &mut self.rng,
         };

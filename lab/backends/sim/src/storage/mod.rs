@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use base::{DiskId, NodeId};
 use lab_backend::LabState;
+use lab_environment::net::Networks;
+use lab_environment::storage::{ANSWER_DEADLINE, DiskPaths, Rule};
 use scsi::{Command, InitiatorPort, Isid, Lun, NexusId, Outcome, Sense, SenseKey, asc};
-use surroundings::net::Networks;
-use surroundings::storage::{ANSWER_DEADLINE, DiskPaths, Rule};
-use target::{Array, Intrusion, PortId};
+use scsi_target::{Array, Intrusion, PortId};
 
 /// The one-way latency between a node and an array.
 pub(crate) const PATH_DELAY: Duration = Duration::from_micros(150);
@@ -195,7 +195,7 @@ impl Storage {
     }
 
     fn reset(&mut self, place: usize, nexus: NexusId, lun: Lun) -> Outcome {
-        let function = target::Function::LogicalUnitReset(lun);
+        let function = scsi_target::Function::LogicalUnitReset(lun);
         if self.shelves[place].array.manage(nexus, function) {
             Outcome::Good(Vec::new())
         } else {
@@ -265,8 +265,8 @@ impl Storage {
         if let Some(shelf) = self.shelves.get_mut(place) {
             let keeps = shelf.keeps_cache;
             shelf.array.power_off(|_, _| match keeps {
-                true => target::Fate::Kept,
-                false => target::Fate::Lost,
+                true => scsi_target::Fate::Kept,
+                false => scsi_target::Fate::Lost,
             });
             shelf.array.power_on();
             shelf.sessions.clear();

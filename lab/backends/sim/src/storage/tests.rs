@@ -1,12 +1,12 @@
 use std::num::NonZeroU64;
 
 use base::{NetworkId, NodeSet, Rng};
+use lab_environment::FaultId;
+use lab_environment::net::{Segment, Station};
+use lab_environment::storage::Portals;
 use scsi::pr::Out;
 use scsi::{ReservationKey, ReservationType};
-use surroundings::FaultId;
-use surroundings::net::{Segment, Station};
-use surroundings::storage::Portals;
-use target::{Config, UnitConfig};
+use scsi_target::{Config, UnitConfig};
 
 use super::*;
 
@@ -152,7 +152,10 @@ fn a_path_follows_its_portals_and_their_networks() {
     let mut networks = networks();
     let mut storage = storage(vec![SAN]);
     assert!(storage.paths.reaches(node(1), DISK, &networks));
-    networks.add(FAULT, surroundings::net::Rule::NicDown(node(1).into(), SAN));
+    networks.add(
+        FAULT,
+        lab_environment::net::Rule::NicDown(node(1).into(), SAN),
+    );
     assert!(!storage.paths.reaches(node(1), DISK, &networks));
     assert!(storage.paths.reaches(node(2), DISK, &networks));
     let from = NodeSet::one(node(2));

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use file::model::{Action, Fault, Operation};
-use file::words::Context;
+use lab_file::model::{Action, Fault, Operation};
+use lab_file::words::Context;
 use lab_session::random::Generator;
 
 /// One step of a plan. In a lab file it has `try: true`, so it may fail or have no effect.

@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use base::Rng;
-use file::model::{Lab, Operation};
-use file::words::Context;
+use lab_file::model::{Lab, Operation};
+use lab_file::words::Context;
+use lab_plan::Plan;
 use lab_session::random::Generator;
 use lab_session::random::catalog::{self, Class, Kind};
-use plan::Plan;
 
 use super::{Act, SwarmPlan, outline};
 use crate::world::Options;

@@ -25,8 +25,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use file::model::Lab;
 use lab_backend::millis::Millis;
+use lab_file::model::Lab;
 use lab_report::report::FailureKind;
 use serde::{Deserialize, Serialize};
 

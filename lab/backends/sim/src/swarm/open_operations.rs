@@ -81,7 +81,7 @@ mod tests {
                  resources:\n        prog: {{ type: generic-application, command: x, \
                  policy: {{ pending: {timeout}, deadlock: {timeout} }} }}\n"
             );
-            let lab = file::check("one.lab.yaml", lab.as_bytes()).lab.unwrap();
+            let lab = lab_file::check("one.lab.yaml", lab.as_bytes()).lab.unwrap();
             let mut session = crate::open(lab, Options::new(1)).unwrap();
             session.run_to(Timestamp::ZERO + Duration::from_secs(60));
             let hang = session.parse_fault("{ resource: app/prog, do: hang }");

@@ -1,7 +1,7 @@
 //! Generates a random lab from a seed, for runs with random faults.
 
 use base::{Feature, Generation, QuorumModel, Rng};
-use file::model::Lab;
+use lab_file::model::Lab;
 
 use crate::shape::{Additions, Shape};
 

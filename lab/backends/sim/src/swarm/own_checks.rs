@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use file::edit::{Document, lasting_expectations, without_scenario};
-use file::model::Operation;
 use lab_backend::millis::Millis;
+use lab_file::edit::{Document, lasting_expectations, without_scenario};
+use lab_file::model::Operation;
 use lab_report::report::{FailureKind, RunReport, StepType, Verdict};
 
 use super::text::{run_step, tried_steps};
@@ -43,11 +43,11 @@ impl SwarmPlan {
             return Ok(OwnChecks::default());
         }
         let lab_file = self.with_own_checks(&lasting)?;
-        let checked = file::check("swarm", lab_file.as_bytes());
+        let checked = lab_file::check("swarm", lab_file.as_bytes());
         let lab = checked
             .lab
             .as_ref()
-            .ok_or_else(|| file::render::render(&checked, false))?;
+            .ok_or_else(|| lab_file::render::render(&checked, false))?;
         let options = Options {
             by_bytes: false,
             ..Options::new(self.seed)

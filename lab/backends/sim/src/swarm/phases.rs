@@ -7,9 +7,9 @@ use std::time::Duration;
 use base::{RequestId, Timestamp};
 use lab_backend::checkers::Violation;
 use lab_backend::{Backend, Stop};
+use lab_plan::PlanError;
 use lab_report::down::{History, Object};
 use lab_report::report::FailureKind;
-use plan::PlanError;
 
 use super::open_operations::OpenOperations;
 use super::own_checks::OwnChecks;

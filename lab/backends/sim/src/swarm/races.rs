@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use base::{Rng, Timestamp};
 use lab_backend::Backend;
-use plan::PlanError;
+use lab_plan::PlanError;
 
 use super::phases::{Agenda, Run, in_order};
 use super::{Act, Failure, SwarmPlan, caught, run_caught};

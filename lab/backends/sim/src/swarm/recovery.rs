@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use base::{GroupState, NodeId, NodeSet, NodeState, PaxosTag, ResourceId, ResourceState};
-use file::model::{Operation, StartOption};
 use lab_backend::Backend;
 use lab_backend::observation::{NodeSeen, Observation, ResourceSeen};
+use lab_environment::RunState;
+use lab_file::model::{Operation, StartOption};
+use lab_plan::{Names, Plan};
 use lab_report::report::FailureKind;
 use middle::settings::NodeSettings;
-use plan::{Names, Plan};
-use surroundings::RunState;
 use top::rcm::model::CORE_GROUP;
 use top::restype::ResourceKind;
 

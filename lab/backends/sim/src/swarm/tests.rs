@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use file::words::Context;
+use lab_file::words::Context;
 use lab_session::random::{Generator, catalog};
 
 use super::*;
@@ -56,7 +56,7 @@ fn shards_share_the_seeds_out() {
 fn every_template_gives_valid_steps_and_every_operation_has_one() {
     let lab = outline::with_everything();
     let (cluster, context) = (
-        plan::Plan::new(&lab).unwrap(),
+        lab_plan::Plan::new(&lab).unwrap(),
         Context::of(&lab.text).unwrap(),
     );
     let (mut rng, mut actions) = (base::Rng::new(1, 0), BTreeSet::new());
@@ -74,7 +74,7 @@ fn every_template_gives_valid_steps_and_every_operation_has_one() {
             actions.insert(serde_json::json!(act.as_operation())["action"].to_string());
         }
     }
-    let schema = serde_json::json!(schemars::schema_for!(admin::Operation));
+    let schema = serde_json::json!(schemars::schema_for!(admin_api::Operation));
     for variant in schema["oneOf"].as_array().unwrap() {
         let action = variant["properties"]["action"]["const"].to_string();
         assert!(actions.contains(&action), "no template has {action}");
@@ -93,8 +93,8 @@ fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
         // As in `run`: nodes can reject a frame, and log that, only if it is sent as bytes.
         (plan.options.keep, plan.options.by_bytes) = (true, true);
         let text = plan.to_lab_file().unwrap();
-        let checked = file::check("saved.lab.yaml", text.as_bytes());
-        let problems = file::render::render(&checked, false);
+        let checked = lab_file::check("saved.lab.yaml", text.as_bytes());
+        let problems = lab_file::render::render(&checked, false);
         let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
         let mut session = crate::open(lab, Options::new(seed)).unwrap();
         let report = lab_player::play_in(&mut session, seed, &mut |_| {});
@@ -148,7 +148,9 @@ fn what_stays_down_without_a_rule_fails_the_first_stage_of_the_recovery() {
 #[test]
 fn a_given_design_keeps_the_roles_of_the_networks_of_its_sites() {
     let text = include_str!("../../../../../topologies/templates/availability-group.lab.yaml");
-    let lab = file::check("sites.lab.yaml", text.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("sites.lab.yaml", text.as_bytes())
+        .lab
+        .unwrap();
     let acts = (1..=40).flat_map(|seed| plan(seed, Some(&lab), SHORT).acts);
     let of_networks = Vec::from_iter(acts.filter(|it| it.1.text.contains("kind: network")));
     assert!(!of_networks.is_empty());

@@ -3,8 +3,8 @@
 use std::fmt::{self, Write};
 use std::time::Duration;
 
-use file::edit::{Document, quote, without_scenario};
-use file::model::{Lab, Start, StepKind};
+use lab_file::edit::{Document, quote, without_scenario};
+use lab_file::model::{Lab, Start, StepKind};
 use lab_report::down::Object;
 use lab_report::report::FailureKind;
 
@@ -138,7 +138,7 @@ impl SwarmPlan {
 
     /// Returns the expectation that an object is back; `None` if the lab file does not name it.
     fn return_step(&self, object: Object) -> Option<String> {
-        let plan = plan::Plan::new(&self.lab).ok()?;
+        let plan = lab_plan::Plan::new(&self.lab).ok()?;
         let state = match object {
             Object::Node(_) => "up",
             Object::Role(it) => plan.model.groups.get(&it).map(|_| "online")?,
@@ -183,7 +183,7 @@ pub(super) fn run_step(time: Duration) -> String {
     let (millis, micros) = (time.as_millis(), time.subsec_micros() % 1_000);
     match (millis, micros) {
         (0, 0) => String::new(),
-        (_, 0) => format!("  - run: {}\n", file::span_text(time)),
+        (_, 0) => format!("  - run: {}\n", lab_file::span_text(time)),
         _ => format!("  - run: {millis}.{micros:03}ms\n"),
     }
 }

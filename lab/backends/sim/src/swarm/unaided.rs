@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use base::Timestamp;
 use lab_backend::Backend;
+use lab_plan::Plan;
 use lab_report::down::{self, Down, Object, Rule};
 use lab_report::report::FailureKind;
-use plan::Plan;
 
 use super::Failure;
 use super::phases::Run;

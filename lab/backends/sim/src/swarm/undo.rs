@@ -1,7 +1,7 @@
 //! Collects the operations that undo the configuration changes of a run with random faults, so that
 //! the cluster can recover at its end.
 
-use file::model::{Lab, Operation, PropertyValue, StartOption};
+use lab_file::model::{Lab, Operation, PropertyValue, StartOption};
 
 /// The node property that lets a starting node join a cluster but not form one.
 const ONLY_JOINS: &str = "NeedsPreventQuorum";

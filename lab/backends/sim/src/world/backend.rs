@@ -11,12 +11,12 @@ use lab_backend::backend::{FaultCommand, MachineCommand};
 use lab_backend::checkers::Change;
 use lab_backend::log::WorldEvent;
 use lab_backend::{Backend, LabState, MachineSeen, Stop, Unable, memory};
+use lab_environment::files::{FileAnswer, FileIo};
+use lab_environment::names::Clocks;
+use lab_environment::net::{Rule, Station};
 use lab_session::Session;
 use lab_session::session::{SessionCopy, SessionHooks};
 use node::Event;
-use surroundings::files::{FileAnswer, FileIo};
-use surroundings::names::Clocks;
-use surroundings::net::{Rule, Station};
 use top::api::AdminCommand;
 use top::restype::CheckpointKey;
 

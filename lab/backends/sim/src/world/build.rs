@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use base::{DiskId, Incarnation, NodeSet, Rng, Timestamp};
 use bottom::txlog::FileName;
-use file::model::CacheLoss;
 use lab_backend::backend::BackendInfo;
 use lab_backend::log::Log;
 use lab_backend::{Due, LabState};
+use lab_environment::clock::Clock;
+use lab_environment::names::Names;
+use lab_environment::net::Networks;
+use lab_environment::tap::Tap;
+use lab_environment::volumes::{is_written, volume_of};
+use lab_file::model::CacheLoss;
+use lab_plan::{Member, Plan};
 use node::Node;
-use plan::{Member, Plan};
 use scsi::Lun;
-use surroundings::clock::Clock;
-use surroundings::names::Names;
-use surroundings::net::Networks;
-use surroundings::tap::Tap;
-use surroundings::volumes::{is_written, volume_of};
-use target::{Array, Config, UnitConfig};
+use scsi_target::{Array, Config, UnitConfig};
 use volume::{RootReader, SharedFile, Step};
 
 use super::server::Server;
@@ -87,7 +87,7 @@ const BY_BYTES_MAX: usize = 8;
 impl Options {
     /// Adds what the key `backend.sim` of a lab asks for.
     #[must_use]
-    pub fn for_lab(self, lab: &file::model::Lab) -> Self {
+    pub fn for_lab(self, lab: &lab_file::model::Lab) -> Self {
         let shuffle_ties = self.shuffle_ties || lab.backend.shuffles_ties;
         Self {
             shuffle_ties,
@@ -239,7 +239,7 @@ fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> 
 }
 
 /// Gives a disk its partition table and an empty volume. A disk that is too small stays blank.
-fn lay_out(array: &mut Array, plan: &Plan, disk: &plan::Disk) {
+fn lay_out(array: &mut Array, plan: &Plan, disk: &lab_plan::Disk) {
     for piece in volume_of(plan, disk) {
         array.poke(Lun(disk.lun), piece.offset, &piece.bytes);
     }
@@ -247,7 +247,7 @@ fn lay_out(array: &mut Array, plan: &Plan, disk: &plan::Disk) {
 
 /// Returns the location of a disk's shared file, a preallocated file that clients or nodes write in
 /// place; `None` if the disk has no such file.
-fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
+fn shared_file(storage: &Storage, disk: &lab_plan::Disk) -> Option<SharedFile> {
     let block = u64::from(disk.block_bytes);
     let (mut reader, mut step) = RootReader::new(disk.block_bytes);
     while let Step::Read { lba, blocks } = step {
@@ -262,7 +262,7 @@ fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
 
 /// Returns the shared file of each disk, with the disk's block size.
 fn shared_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, (SharedFile, u32)> {
-    let file = |disk: &plan::Disk| {
+    let file = |disk: &lab_plan::Disk| {
         let file = shared_file(storage, disk)?;
         Some((disk.id, (file, disk.block_bytes)))
     };
@@ -272,7 +272,7 @@ fn shared_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, (SharedFile,
 /// Returns the file on each disk that clients of shares write to.
 fn written_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, SharedFile> {
     let disks = plan.disks.iter().filter(|disk| is_written(plan, disk.id));
-    let file = |disk: &plan::Disk| Some((disk.id, shared_file(storage, disk)?));
+    let file = |disk: &lab_plan::Disk| Some((disk.id, shared_file(storage, disk)?));
     disks.filter_map(file).collect()
 }
 
@@ -280,7 +280,7 @@ fn storage(plan: &Plan) -> Storage {
     let mut storage = Storage::default();
     for (place, shelf) in plan.arrays.iter().enumerate() {
         let here = || plan.disks.iter().filter(move |disk| disk.array == place);
-        let unit = |disk: &plan::Disk| UnitConfig {
+        let unit = |disk: &lab_plan::Disk| UnitConfig {
             lun: Lun(disk.lun),
             blocks: disk.blocks,
             block_bytes: disk.block_bytes,

@@ -4,7 +4,7 @@
 //! The controller's clock is correct unless a fault skews it. Clocks are stepped at once, however
 //! far off they are.
 
-use surroundings::net::Station;
+use lab_environment::net::Station;
 
 use super::{Happening, World};
 

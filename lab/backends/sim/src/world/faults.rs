@@ -6,8 +6,8 @@ use std::time::Duration;
 use base::{DiskFence, DiskId, NetworkId, NodeId, ResourceId};
 use lab_backend::backend::FaultCommand;
 use lab_backend::{Backend, faults};
-use surroundings::net::Station;
-use target::Intrusion;
+use lab_environment::net::Station;
+use scsi_target::Intrusion;
 use top::restype::Check;
 
 use super::{ForNode, World};

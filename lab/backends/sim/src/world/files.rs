@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
-use plan::WrittenShare;
-use surroundings::files::{FileAnswer, FileIo};
-use surroundings::storage::Rule;
+use lab_environment::files::{FileAnswer, FileIo};
+use lab_environment::storage::Rule;
+use lab_plan::WrittenShare;
 use top::rcm::{EntryPoint, HostCommand};
 
 use super::held_io::HeldIo;

@@ -5,9 +5,9 @@ use std::time::Duration;
 use base::{HostId, NodeId};
 use lab_backend::checkers::Change;
 use lab_backend::{Backend, io_hold};
+use lab_environment::contents::Contents;
+use lab_environment::names::Clocks;
 use node::Event;
-use surroundings::contents::Contents;
-use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};
 use top::restype::CheckpointKey;
 

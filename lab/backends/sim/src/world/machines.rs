@@ -8,8 +8,8 @@ use lab_backend::Backend;
 use lab_backend::backend::MachineCommand;
 use lab_backend::checkers::Change;
 use lab_backend::log::WorldEvent;
+use lab_environment::damage::damaged;
 use node::{Event, NodeConfig};
-use surroundings::damage::damaged;
 
 use super::{ForNode, Happening, World};
 

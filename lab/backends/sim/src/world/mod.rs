@@ -27,8 +27,8 @@ use base::{HostId, IoId, NetworkId, NodeId, NodeSet, Rng, Timestamp};
 use bottom::share::ShareRequest;
 use bottom::txlog::FileName;
 use lab_backend::{Due, LabState};
+use lab_environment::net::Arrival;
 use node::{Effect, Event, Frame};
-use surroundings::net::Arrival;
 use top::rcm::HostCommand;
 
 use crate::files::Files;
@@ -190,7 +190,7 @@ impl World {
 
     /// Returns the frames as they were sent; empty unless they are recorded.
     #[must_use]
-    pub fn frames(&self) -> &[surroundings::tap::FrameSeen] {
+    pub fn frames(&self) -> &[lab_environment::tap::FrameSeen] {
         self.state.tap.as_ref().map_or(&[], |tap| tap.frames())
     }
 

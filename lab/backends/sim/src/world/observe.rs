@@ -106,7 +106,7 @@ impl World {
 
     /// Records the holder of the witness share, if it has changed.
     pub(super) fn share_seen(&mut self) {
-        let holder = self.share().and_then(surroundings::share::Share::holder);
+        let holder = self.share().and_then(lab_environment::share::Share::holder);
         if self.share_holder != holder {
             self.share_holder = holder;
             self.state.changes += 1;

@@ -5,11 +5,11 @@ use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
 use lab_backend::checkers::Change;
 use lab_backend::{Backend, machines};
+use lab_environment::net::Load;
+use lab_environment::share::{SHARE_DELAY, SHARE_TIMEOUT};
+use lab_environment::volumes::is_shared;
 use node::{Effect, Event, Frame};
 use scsi::{Command, Outcome};
-use surroundings::net::Load;
-use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};
-use surroundings::volumes::is_shared;
 
 use super::held_io::HeldIo;
 use super::{ForNode, Happening, World};

@@ -2,7 +2,7 @@
 //! it.
 
 use base::{EntryScripts, Incarnation, NetworkId, Rng, Timestamp};
-use surroundings::clock::Clock;
+use lab_environment::clock::Clock;
 
 use crate::disk::NodeDisk;
 use crate::hosts::Hosts;

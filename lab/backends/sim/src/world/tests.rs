@@ -12,10 +12,10 @@ use bottom::netft::Heartbeat;
 use bottom::txlog::{DiskOutcome, DiskRequest};
 use lab_backend::log::WorldEvent;
 use lab_backend::{faults, machines};
+use lab_environment::net::Rule;
+use lab_environment::{Fault, MachineFault, RunState};
+use lab_plan::Plan;
 use node::{NodeConfig, NodeSnapshot};
-use plan::Plan;
-use surroundings::net::Rule;
-use surroundings::{Fault, MachineFault, RunState};
 
 use super::*;
 use crate::service::Service;

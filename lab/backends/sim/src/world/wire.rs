@@ -2,8 +2,8 @@
 //! each node's encoding, signing and encryption.
 
 use base::{NetworkId, NodeId, NodeSet};
+use lab_environment::net::Load;
 use node::{Event, Frame};
-use surroundings::net::Load;
 
 use super::server::FRAMES_HELD_MAX;
 use super::{Happening, World};

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, QuorumModel, Timestamp};
-use file::model::Lab;
 use lab_backend::{Backend, faults, requests};
-use plan::Plan;
+use lab_environment::Fault;
+use lab_environment::net::Rule;
+use lab_file::model::Lab;
+use lab_plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::Fault;
-use surroundings::net::Rule;
 use top::api::AdminCommand;
 
 use crate::GROUP;

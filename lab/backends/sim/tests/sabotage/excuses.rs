@@ -4,9 +4,9 @@
 
 use base::{DiskId, NodeSet, QuorumModel, StartMode};
 use lab_backend::{faults, machines, requests};
+use lab_environment::Fault;
 use sim::World;
 use sim::shape::Shape;
-use surroundings::Fault;
 use top::api::AdminCommand;
 
 use super::cheat::{self};

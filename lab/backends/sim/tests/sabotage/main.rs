@@ -19,15 +19,15 @@ use cheat::Cheated;
 use cluster::{
     cut_off, formed, formed_of, found, isolate, moves, node, owner, runs, shape, unfenced,
 };
-use file::model::{Lab, ResourceKind};
 use lab_backend::checkers::Checkers;
 use lab_backend::{Backend, faults, machines, requests};
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, MachineFault};
+use lab_file::model::{Lab, ResourceKind};
+use lab_plan::Plan;
 use libtest_mimic::{Arguments, Failed, Trial};
-use plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, MachineFault};
 use top::api::AdminCommand;
 
 const GROUP: GroupId = GroupId(1);

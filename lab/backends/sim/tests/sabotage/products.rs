@@ -1,12 +1,12 @@
 //! Planted faults in how the cluster treats availability groups, virtual machines, pools and
 //! replicated disks.
 
-use file::model::SqlFault;
 use lab_backend::checkers::Reason;
 use lab_backend::{Backend, faults, requests};
+use lab_environment::products::ProductFault;
+use lab_environment::{Fault, MachineFault};
+use lab_file::model::SqlFault;
 use sim::{Options, World};
-use surroundings::products::ProductFault;
-use surroundings::{Fault, MachineFault};
 use top::api::AdminCommand;
 
 use crate::cheat::{self, Cheated};
@@ -71,7 +71,7 @@ cluster:
 
 fn formed<const WHAT: u8>(lease: &str) -> (World, base::ResourceId) {
     let text = LAB.replace("20000", lease);
-    let plan = plan::Plan::new(&file::check("lab", text.as_bytes()).lab.unwrap()).unwrap();
+    let plan = lab_plan::Plan::new(&lab_file::check("lab", text.as_bytes()).lab.unwrap()).unwrap();
     let resource = plan.names.resource("db", "ag").unwrap();
     let mut world = World::with_service::<Cheated<WHAT>>(plan, Options::new(1));
     runs(&mut world, 60);
@@ -224,8 +224,8 @@ cluster:
 
 fn destination_is_not_locked() -> Vec<&'static str> {
     let found = |is_locked: bool| {
-        let lab = file::check("lab", REPLICATED.as_bytes()).lab.unwrap();
-        let mut world = World::new(plan::Plan::new(&lab).unwrap(), Options::new(1));
+        let lab = lab_file::check("lab", REPLICATED.as_bytes()).lab.unwrap();
+        let mut world = World::new(lab_plan::Plan::new(&lab).unwrap(), Options::new(1));
         runs(&mut world, 60);
         if !is_locked {
             world.state_mut().disk_paths.set_sources([].into());

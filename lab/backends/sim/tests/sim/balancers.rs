@@ -22,11 +22,11 @@ cluster:
 scenario:
 {steps}"
     );
-    let checked = file::check("probes", text.as_bytes());
+    let checked = lab_file::check("probes", text.as_bytes());
     assert!(
         checked.diagnostics.is_empty(),
         "{}",
-        file::render::render(&checked, false)
+        lab_file::render::render(&checked, false)
     );
     sim::play(&checked.lab.unwrap(), sim::Options::new(1)).unwrap()
 }

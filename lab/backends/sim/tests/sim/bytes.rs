@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Notice, Now, QuorumModel, Timestamp};
 use lab_backend::{AdminCommand, Backend, faults, requests};
+use lab_environment::net::Rule;
+use lab_environment::tap::Protection;
+use lab_environment::{Fault, MachineFault};
+use lab_plan::Plan;
 use middle::database::Value;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
-use plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, Service, World};
-use surroundings::net::Rule;
-use surroundings::tap::Protection;
-use surroundings::{Fault, MachineFault};
 
 fn node(number: u8) -> NodeId {
     NodeId::new(number).expect("a valid node")

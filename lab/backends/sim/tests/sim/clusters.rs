@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{NodeId, QuorumModel, ResourceState, Timestamp};
 use lab_backend::{Backend, machines};
-use plan::Plan;
+use lab_plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, World};
 

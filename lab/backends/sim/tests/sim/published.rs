@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use base::{Generation, NodeId, NodeSet, QuorumModel, Timestamp};
 use lab_backend::{Backend, faults};
+use lab_environment::{Fault, MachineFault, storage};
+use lab_plan::Plan;
 use middle::settings::votes::voters;
 use middle::settings::{Settings, Witness};
-use plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::{Fault, MachineFault, storage};
 
 /// Long enough for detection, regroup, the witness and its restarts.
 const BETWEEN: Duration = Duration::from_secs(150);
@@ -284,7 +284,7 @@ fn the_published_table_is_what_the_simulator_plays_and_the_vendor_states() {
     let mut text = HEAD.to_owned();
     vendor(&mut text);
     // A sample plays the release for which the vendor has a table.
-    let is_played = |it: &(Generation, _)| depth::is_full() || it.0 == Generation::V2012R2;
+    let is_played = |it: &(Generation, _)| test_depth::is_full() || it.0 == Generation::V2012R2;
     let releases = Vec::from_iter(RELEASES.into_iter().filter(is_played));
     let played = thread::scope(|scope| {
         let start = |&(generation, _): &(Generation, _)| scope.spawn(move || release(generation));
@@ -306,7 +306,7 @@ fn the_published_table_is_what_the_simulator_plays_and_the_vendor_states() {
     }
     let published = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
-        depth::choose(published.contains(&text[head..]), published == text),
+        test_depth::choose(published.contains(&text[head..]), published == text),
         "docs/quorum-table.md is not what is played"
     );
 }

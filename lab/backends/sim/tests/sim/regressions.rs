@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use file::model::Seed;
+use lab_file::model::Seed;
 use sim::swarm::{SwarmPlan, run_caught};
 
 #[test]
@@ -13,10 +13,10 @@ fn plans_that_once_broke_a_rule_break_none() {
     let (mut count, mut failures) = (0, Vec::new());
     let entries = std::fs::read_dir(folder).unwrap();
     let paths = BTreeSet::from_iter(entries.map(|it| it.unwrap().path()));
-    for path in depth::sample(20, paths) {
+    for path in test_depth::sample(20, paths) {
         let name = path.file_name().unwrap().to_string_lossy();
-        let checked = file::check(&name, &std::fs::read(&path).unwrap());
-        let problems = file::render::render(&checked, false);
+        let checked = lab_file::check(&name, &std::fs::read(&path).unwrap());
+        let problems = lab_file::render::render(&checked, false);
         let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
         let Some(Seed::Fixed(seed)) = lab.backend.seed else {
             panic!("{name} has no seed");

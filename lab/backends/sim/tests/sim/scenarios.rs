@@ -7,13 +7,13 @@ use base::{
 };
 use lab_backend::backend::MachineCommand;
 use lab_backend::{Backend, faults, machines, requests};
+use lab_environment::Fault;
+use lab_environment::net::Rule;
+use lab_plan::Plan;
 use lab_report::report::Verdict;
 use middle::settings::Witness;
-use plan::Plan;
 use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::Fault;
-use surroundings::net::Rule;
 use top::api::AdminCommand;
 use top::restype::ResourceKind;
 
@@ -220,7 +220,7 @@ fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() 
     ] {
         for (evicted, after) in [1, 2]
             .into_iter()
-            .flat_map(|it| depth::sample(10, 0..60).map(move |ms| (it, ms)))
+            .flat_map(|it| test_depth::sample(10, 0..60).map(move |ms| (it, ms)))
         {
             let mut world = formed(&Shape {
                 nodes: 2,
@@ -300,7 +300,7 @@ scenario:
   - run: 140s
   - expect: { cluster: not-quorate, where: [n2, n3] }
 ";
-    let checked = file::check("votes-in-between", lab.as_bytes());
+    let checked = lab_file::check("votes-in-between", lab.as_bytes());
     let report = sim::play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{report:#?}");
 }

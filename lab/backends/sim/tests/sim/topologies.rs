@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use file::model::{BackendKind, Lab};
+use lab_file::model::{BackendKind, Lab};
 use lab_report::report::{RunReport, Verdict};
 use sim::Options;
 
@@ -22,7 +22,7 @@ fn labs(folder: &str) -> Vec<PathBuf> {
 }
 
 fn lab(path: &Path) -> Lab {
-    let checked = file::check_path(path).unwrap();
+    let checked = lab_file::check_path(path).unwrap();
     checked.lab.unwrap_or_else(|| panic!("{}", path.display()))
 }
 
@@ -60,7 +60,7 @@ fn passing(lab: &Lab) -> [RunReport; 3] {
 
 #[test]
 fn every_lab_after_a_published_report_passes() {
-    for path in depth::sample(6, labs("fixtures/observed")) {
+    for path in test_depth::sample(6, labs("fixtures/observed")) {
         passing(&lab(&path));
     }
 }
@@ -69,7 +69,7 @@ fn every_lab_after_a_published_report_passes() {
 #[test]
 fn every_built_in_lab_passes_and_logs_its_listed_events_with_any_seed() {
     let mut lines = BTreeSet::new();
-    for lab in depth::sample(6, labs("topologies")).map(|it| lab(&it)) {
+    for lab in test_depth::sample(6, labs("topologies")).map(|it| lab(&it)) {
         let ids = |it: RunReport| it.log.events().iter().filter_map(|it| it.id).collect();
         let [one, two, three]: [BTreeSet<u16>; 3] = passing(&lab).map(ids);
         let always = &(&one & &two) & &three;
@@ -87,7 +87,7 @@ fn every_built_in_lab_passes_and_logs_its_listed_events_with_any_seed() {
         fs::write(path, &list).unwrap();
     }
     let listed = fs::read_to_string(path).unwrap();
-    let is_played = |line: &&str| depth::is_full() || list.contains(*line);
+    let is_played = |line: &&str| test_depth::is_full() || list.contains(*line);
     let listed: String = listed.split_inclusive('\n').filter(is_played).collect();
     assert_eq!(listed, list);
 }

@@ -1,6 +1,6 @@
 //! Words of lab files whose effect shows in a run: each is played with and without what it says.
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
@@ -33,8 +33,8 @@ cluster:
 ";
 
 fn checked(text: &str) -> Lab {
-    let checked = file::check("words.lab.yaml", text.as_bytes());
-    let found = file::render::render(&checked, false);
+    let checked = lab_file::check("words.lab.yaml", text.as_bytes());
+    let found = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{found}"))
 }
 

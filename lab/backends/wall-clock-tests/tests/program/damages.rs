@@ -144,7 +144,7 @@ fn search(remainder: u64, folder: &Path, is_own: fn(&Path) -> bool, open: impl F
     copy(folder, sound.path());
     let files = Vec::from_iter(contents(folder).into_keys().filter(|it| is_own(it)));
     let whole = open().unwrap();
-    let seeds = depth::seeds("LOOKSALIVE_DAMAGES", 1..=40).filter(|it| it % 4 == remainder);
+    let seeds = test_depth::seeds("LOOKSALIVE_DAMAGES", 1..=40).filter(|it| it % 4 == remainder);
     let (mut refused, mut opened) = (0, 0);
     for seed in seeds {
         copy(sound.path(), folder);

@@ -1,6 +1,6 @@
 //! Stubs of the parts of `real` that the commands of `suite` use.
 
-use administration::access::{Folder, client};
+use admin_server::access::{Folder, client};
 
 use crate::backend::Backend;
 use crate::exit::Exit;
@@ -49,7 +49,7 @@ pub(crate) mod control {
 
     pub(crate) fn send(
         _: &std::path::Path,
-        _: &[file::words::Field],
+        _: &[lab_file::words::Field],
         _: &str,
     ) -> anyhow::Result<super::Exit> {
         super::refuse("--control")
@@ -68,7 +68,7 @@ pub(crate) mod daemon {
 
     pub(crate) fn keep(
         _: &crate::running::up::Up,
-        _: file::model::Lab,
+        _: lab_file::model::Lab,
         backend: super::Backend,
     ) -> anyhow::Result<super::Exit> {
         super::refuse(backend.label())
@@ -77,8 +77,8 @@ pub(crate) mod daemon {
 
 /// Stubs that find no kept lab, since only labs of processes and containers are kept.
 pub(crate) mod kept {
-    use administration::access::Folder;
-    use administration::access::client::Found;
+    use admin_server::access::Folder;
+    use admin_server::access::client::Found;
 
     use super::{Backend, Exit, lacks};
     use crate::running::show::Stored;
@@ -86,14 +86,14 @@ pub(crate) mod kept {
 
     pub(crate) fn recognise(
         up: &Up,
-        _: &file::model::Lab,
+        _: &lab_file::model::Lab,
         _: Backend,
     ) -> anyhow::Result<Option<Exit>> {
         anyhow::ensure!(!up.replace, lacks("--replace"));
         Ok(None)
     }
 
-    pub(crate) use administration::access::client::labs;
+    pub(crate) use admin_server::access::client::labs;
 
     pub(crate) fn is_stopped(_: &Found) -> bool {
         false

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use clap::Args;
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::{Failover as Found, Phases, RunReport, Verdict};
 use lab_report::statistics::percentile;
 use lab_session::Session;

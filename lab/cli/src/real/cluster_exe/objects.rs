@@ -1,7 +1,7 @@
 //! The objects of a cluster snapshot as cluster.exe prints them. The status tables follow samples
 //! from Windows. No sample of a property table was found, so its layout is our own.
 
-use admin::{GroupState, Kind, Properties, Snapshot, Value};
+use admin_api::{GroupState, Kind, Properties, Snapshot, Value};
 
 pub(super) struct Object<'a> {
     pub(super) name: &'a str,

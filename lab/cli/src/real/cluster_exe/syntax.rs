@@ -1,6 +1,6 @@
 //! The arguments of cluster.exe: `[[/cluster:]NAME] [OBJECT [NAME]] /OPTION[:VALUE] [ARGUMENT…]`.
 
-use admin::Kind;
+use admin_api::Kind;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Switch {

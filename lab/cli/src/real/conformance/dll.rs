@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use clap::Args;
-use dllsuite::Subject;
+use dll_suite::Subject;
 use resdll::{Tools, Width};
 
 use crate::exit::Exit;
@@ -45,7 +45,7 @@ impl Run {
         let Ok((path, width)) = self.checked_dll().inspect_err(|why| output::error(why)) else {
             return Ok(Exit::Usage);
         };
-        if dllsuite::list(filter).is_empty() {
+        if dll_suite::list(filter).is_empty() {
             return nothing(&self.suite.choice);
         }
         let files = [path].into_iter().chain(self.linux.dll.setup.as_deref());

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::anyhow;
-use arraysuite::block::Device;
-use arraysuite::{Accounts, Address, Options, Subject};
+use array_suite::block::Device;
+use array_suite::{Accounts, Address, Options, Subject};
 
 use crate::exit::Exit;
 use crate::output;
@@ -58,7 +58,7 @@ impl Run {
             }
         };
         let filter = self.suite.choice.filter.as_deref();
-        if arraysuite::list(filter).is_empty() {
+        if array_suite::list(filter).is_empty() {
             return nothing(&self.suite.choice);
         }
         let mut options = self
@@ -68,7 +68,7 @@ impl Run {
         let cases = self.suite.choice.profile.is_none().then_some(filter);
         let format = self.format.map(Style::format);
         if self.dry_run {
-            let plan = arraysuite::plan(arraysuite::is_full(filter), cases, &options);
+            let plan = array_suite::plan(array_suite::is_full(filter), cases, &options);
             return printing::plan(format, &subjects.names(), &plan);
         }
         let mut printer = Printer::new(format, self.report.as_deref())?;
@@ -98,7 +98,7 @@ impl Run {
             _ if self.shard.is_some() => {
                 "a disk array is tested whole: cases of two shards would disturb it"
             }
-            _ if has_profile && !arraysuite::is_full(self.suite.choice.filter.as_deref()) => {
+            _ if has_profile && !array_suite::is_full(self.suite.choice.filter.as_deref()) => {
                 "a profile runs whole: write `conformance run storage --profile windows`"
             }
             (Subjects::Devices(_), _) if !has_profile => {
@@ -142,7 +142,7 @@ fn run(
     printer: &mut Printer,
 ) -> anyhow::Result<u8> {
     let validate = || {
-        anyhow::Ok(arraysuite::validate(
+        anyhow::Ok(array_suite::validate(
             subjects.open()?,
             options,
             &output::error,
@@ -153,12 +153,12 @@ fn run(
         printer.profile(&validation)?;
         return Ok(validation.verdict.exit_code());
     };
-    let windows = arraysuite::is_full(filter).then(validate).transpose()?;
+    let windows = array_suite::is_full(filter).then(validate).transpose()?;
     windows.iter().try_for_each(|it| printer.before_cases(it))?;
     let lun = (&addresses[0], accounts);
     let left = windows.iter().flat_map(|it| it.not_restored.clone());
     let left: Vec<String> = left.collect();
-    let findings = arraysuite::run_cases(filter, lun, windows, (options, &output::error));
+    let findings = array_suite::run_cases(filter, lun, windows, (options, &output::error));
     // No JSON is printed after an error, so print here what the profile could not restore on the
     // LUN.
     let findings = findings.inspect_err(|_| left.iter().for_each(|it| output::error(it)))?;
@@ -170,6 +170,6 @@ fn run(
 /// it should survive a reboot.
 fn folder() -> PathBuf {
     platform::state_folder()
-        .unwrap_or_else(lab::root)
+        .unwrap_or_else(lab_live::root)
         .join("storage")
 }

@@ -1,7 +1,7 @@
 //! Builds the Kubernetes manifests of `looksalive job` as text. The user's values are inserted as
 //! JSON, which is valid YAML.
 
-use lab::docker::PROGRAM;
+use lab_live::docker::PROGRAM;
 use serde_json::{Value, json};
 
 use crate::shard::COMPLETIONS;

@@ -5,13 +5,13 @@ mod recognition;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use administration::access::Folder;
-use administration::access::client::{self, Found};
+use admin_server::access::Folder;
+use admin_server::access::client::{self, Found};
 use anyhow::Context;
 use clap::Args;
-use file::model::Lab;
-use lab::LabFolder;
-use lab::kept::{Kept, Record, Snapshot, State};
+use lab_file::model::Lab;
+use lab_live::LabFolder;
+use lab_live::kept::{Kept, Record, Snapshot, State};
 
 use super::daemon;
 use crate::exit::Exit;
@@ -70,7 +70,7 @@ impl Stop {
         };
         let kept = Kept::lock(&folder(&lab))?;
         stop(&kept, &lab)?;
-        let (name, size) = (lab.name, show::size(lab::kept::size(kept.folder())));
+        let (name, size) = (lab.name, show::size(lab_live::kept::size(kept.folder())));
         output::error(&format!(
             "{name} is stopped and keeps {size}; `looksalive start {name}` resumes it"
         ));
@@ -101,7 +101,7 @@ impl Start {
         }
         // A file that cannot be read is reported as damage by the start.
         if let Ok(text) = std::fs::read(lab.folder.lab_file()) {
-            output::upgrade_note(&file::check(&lab.name, &text));
+            output::upgrade_note(&lab_file::check(&lab.name, &text));
         }
         self.starting.ensure_runs(&lab)
     }
@@ -127,7 +127,7 @@ impl Starting {
         let mut daemon = Command::new(program);
         daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
         if self.wait {
-            daemon.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
+            daemon.args(["--wait", "--timeout", &lab_file::span_text(self.timeout)]);
         }
         up::launch(daemon, self.format, up::Launch::Resume)
     }
@@ -165,8 +165,8 @@ impl Starting {
 
 /// Returns whether `up` keeps a lab. The LUNs of an external array are not ours to keep.
 pub(super) fn can_be_kept(lab: &Lab) -> bool {
-    let has_own_arrays = |it: plan::Plan| it.arrays.iter().all(|it| it.external.is_none());
-    plan::Plan::new(lab).is_ok_and(has_own_arrays)
+    let has_own_arrays = |it: lab_plan::Plan| it.arrays.iter().all(|it| it.external.is_none());
+    lab_plan::Plan::new(lab).is_ok_and(has_own_arrays)
 }
 
 pub(super) fn folder(lab: &Found) -> LabFolder {
@@ -181,14 +181,14 @@ fn is_kept(lab: &Found) -> bool {
 
 /// Returns whether a lab of `up` was stopped or killed, and still has its data.
 pub(crate) fn is_stopped(lab: &Found) -> bool {
-    !lab.is_running && lab::kept::has_data(&folder(lab))
+    !lab.is_running && lab_live::kept::has_data(&folder(lab))
 }
 
 /// Returns all labs, and finds a stopped one by its name even if the file with that is damaged.
 pub(crate) fn labs() -> Vec<Found> {
     let mut labs = client::labs();
     for lab in labs.iter_mut().filter(|it| is_stopped(it)) {
-        if let Some(name) = lab::kept::lost_name(&folder(lab)) {
+        if let Some(name) = lab_live::kept::lost_name(&folder(lab)) {
             lab.name = name;
         }
     }
@@ -203,7 +203,7 @@ pub(crate) fn stored(lab: &Found) -> Option<Stored> {
         stopped: record.state == State::Stopped,
         protected: true,
         backend: record.settings.backend.label(),
-        size_bytes: lab::kept::size(&folder),
+        size_bytes: lab_live::kept::size(&folder),
         snapshots: Vec::from_iter(Snapshot::all(&folder).into_iter().map(|it| it.name)),
     })
 }
@@ -223,7 +223,7 @@ pub(crate) fn mention_stopped(name: Option<&str>) {
 /// Deletes a lab that does not run.
 pub(crate) fn remove(folder: &Folder) -> anyhow::Result<()> {
     let kept = Kept::lock(&LabFolder(folder.clone()))?;
-    Ok(lab::remove(kept.folder())?)
+    Ok(lab_live::remove(kept.folder())?)
 }
 
 /// Finds the kept lab that has this name, id or file, or else prints why there is none. Of several,

@@ -7,10 +7,10 @@ use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixListener};
 use std::time::{Duration, Instant};
 
-use administration::access::client::{self, Found};
-use file::edit::Document;
-use file::model::Lab;
-use lab::kept::{Record, Settings, State};
+use admin_server::access::client::{self, Found};
+use lab_file::edit::Document;
+use lab_file::model::Lab;
+use lab_live::kept::{Record, Settings, State};
 
 use super::{Starting, can_be_kept, folder};
 use crate::backend::Backend;
@@ -36,7 +36,7 @@ pub(crate) fn take_turn(
         return Ok(None);
     }
     let mut hasher = DefaultHasher::new();
-    (lab::kept_root(), &lab.name).hash(&mut hasher);
+    (lab_live::kept_root(), &lab.name).hash(&mut hasher);
     let address = SocketAddr::from_abstract_name(format!("looksalive-up-{:x}", hasher.finish()))?;
     let (name, began, mut is_announced) = (&lab.name, Instant::now(), false);
     loop {
@@ -93,7 +93,7 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
         }
     };
     // Damage must not be listed as a change, for which the advice is to delete the lab.
-    lab::kept::description(&folder(found))?;
+    lab_live::kept::description(&folder(found))?;
     let mut changes = changed_settings(up, lab, backend, &record.settings);
     let before = std::fs::read_to_string(found.folder.lab_file())?;
     // An old file and its upgrade are the same lab.
@@ -131,7 +131,7 @@ fn refuse(found: &Found, changes: &[String]) {
 fn changed_settings(
     up: &Up,
     lab: &Lab,
-    backend: Option<lab::Backend>,
+    backend: Option<lab_live::Backend>,
     built: &Settings,
 ) -> Vec<String> {
     let directory = built.file_directory.as_ref().map(|it| it.display());

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::ValueEnum;
-use file::settings::{Placed, Setting, Settings};
+use lab_file::settings::{Placed, Setting, Settings};
 use targetd::UnitOptions;
 
 use super::{Format, TargetArgs, credentials, name, portal};

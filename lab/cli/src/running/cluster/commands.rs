@@ -341,7 +341,7 @@ pub(super) enum MigrationType {
     TurnOff,
 }
 
-impl From<MigrationType> for admin::MigrationType {
+impl From<MigrationType> for admin_api::MigrationType {
     fn from(kind: MigrationType) -> Self {
         match kind {
             MigrationType::Live => Self::Live,
@@ -365,7 +365,7 @@ pub(super) enum Kind {
     Type,
 }
 
-impl From<Kind> for admin::Kind {
+impl From<Kind> for admin_api::Kind {
     fn from(kind: Kind) -> Self {
         match kind {
             Kind::Cluster => Self::Cluster,

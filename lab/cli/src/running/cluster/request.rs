@@ -1,6 +1,6 @@
 //! Converts a `cluster` command to a request of the administration API.
 
-use admin::{ObjectRef, Operation, Request, StartOption, Value, Witness};
+use admin_api::{ObjectRef, Operation, Request, StartOption, Value, Witness};
 
 use super::commands::{Action, FaultDomainAction, FaultDomainKind, Kind, Switch, WitnessKind};
 
@@ -285,12 +285,12 @@ fn fault_domain(action: FaultDomainAction) -> Operation {
             name,
             details,
         } => Operation::CreateFaultDomain {
-            domain: admin::FaultDomain {
+            domain: admin_api::FaultDomain {
                 name,
                 kind: match kind {
-                    FaultDomainKind::Site => admin::FaultDomainKind::Site,
-                    FaultDomainKind::Rack => admin::FaultDomainKind::Rack,
-                    FaultDomainKind::Chassis => admin::FaultDomainKind::Chassis,
+                    FaultDomainKind::Site => admin_api::FaultDomainKind::Site,
+                    FaultDomainKind::Rack => admin_api::FaultDomainKind::Rack,
+                    FaultDomainKind::Chassis => admin_api::FaultDomainKind::Chassis,
                 },
                 parent: details.parent,
                 description: details.description,

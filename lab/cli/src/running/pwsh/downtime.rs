@@ -4,8 +4,8 @@ use std::io;
 use std::path::Path;
 use std::process::Command;
 
-use admin::{Request, Response, RoleDowntime};
-use administration::access::Folder;
+use admin_api::{Request, Response, RoleDowntime};
+use admin_server::access::Folder;
 use anyhow::{Context, bail};
 
 use crate::exit::Exit;

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use base::Generation;
 use conformance::{Factory, HealthCheck, Simulator};
-use file::{ClusterKind, RealCluster};
-use remote::{Remote, Survey};
+use lab_file::{ClusterKind, RealCluster};
+use real_cluster::{Remote, Survey};
 
 use super::{Chosen, Suite, linux, subject};
 use crate::backend::Backend;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use remote_sessions::Finding;
 use serde::Serialize;
-use sessions::Finding;
 
 use super::Planned;
 
@@ -71,7 +71,7 @@ mod tests {
             case: "quorum/never-two-owners".to_owned(),
             why: why.map(str::to_owned),
             commands: Vec::new(),
-            forecast: remote::Forecast::default(),
+            forecast: real_cluster::Forecast::default(),
         };
         let cases = [planned(Some("it needs a witness")), planned(None)];
         let none = Coverage::of(&cases[..1]).finding();

@@ -127,7 +127,7 @@ fn logged_events() -> BTreeSet<u16> {
 fn every_logged_event_is_explained_and_has_a_lab_or_case() {
     let events = logged_events();
     assert!(events.len() > 100 && events.contains(&1177), "{events:?}");
-    for id in depth::sample(10, events) {
+    for id in test_depth::sample(10, events) {
         let found = &explained(&format!("event {id}"))[0];
         let has = |key: &str| found[key].as_array().is_some_and(|it| !it.is_empty());
         assert!(

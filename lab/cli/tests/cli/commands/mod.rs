@@ -436,7 +436,7 @@ fn the_built_in_labs_are_listed_and_play_without_a_checkout() {
             .any(|line| row(line) && line.contains("Two nodes and a disk witness"))
     );
     let listed: Json = serde_json::from_slice(&run(&["run", "--format", "json"]).stdout).unwrap();
-    for lab in depth::sample(8, listed["labs"].as_array().unwrap()) {
+    for lab in test_depth::sample(8, listed["labs"].as_array().unwrap()) {
         let name = lab["name"].as_str().unwrap();
         assert_eq!(run(&["check", name]).status.code(), Some(0), "{name}");
         assert_eq!(

@@ -51,8 +51,8 @@ fn the_text_that_other_processes_read_has_the_values() {
     let value = "a: '#b' \"{n}\"\n";
     let overrides = [("n", "5"), ("unused", value)].map(|(k, v)| (k.to_owned(), v.to_owned()));
     let text = LAB.replace("name: sized", "name: sized\nabout: ${var.unused}");
-    let lab = file::check_with("lab", text.as_bytes(), &overrides.into()).lab;
-    let again = file::check("lab", lab.unwrap().text.as_bytes())
+    let lab = lab_file::check_with("lab", text.as_bytes(), &overrides.into()).lab;
+    let again = lab_file::check("lab", lab.unwrap().text.as_bytes())
         .lab
         .unwrap();
     assert_eq!(

@@ -12,8 +12,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use audit::{Audit, Subject};
-use file::model::{Lab, Witness};
-use file::words::Context;
+use lab_file::model::{Lab, Witness};
+use lab_file::words::Context;
 use lab_report::report::{StepType, Verdict};
 use page::run_request::RequestedAct;
 use page::{RunRequest, builder};
@@ -26,7 +26,7 @@ fn shipped() -> Vec<Lab> {
     let paths = folders.into_iter().flatten().map(|it| it.unwrap().path());
     let paths = paths.filter(|it| it.to_string_lossy().ends_with(".lab.yaml"));
     let labs: Vec<Lab> = paths
-        .map(|it| file::check_path(&it).unwrap().lab.unwrap())
+        .map(|it| lab_file::check_path(&it).unwrap().lab.unwrap())
         .filter(|it| !it.cluster.members.is_empty())
         .collect();
     assert!(labs.len() >= 50, "{} labs", labs.len());
@@ -34,8 +34,8 @@ fn shipped() -> Vec<Lab> {
 }
 
 fn read(text: &str) -> Lab {
-    let checked = file::check("the lab", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("the lab", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{problems}\n{text}"))
 }
 
@@ -105,7 +105,7 @@ fn every_shipped_lab_is_the_same_in_each_spelling() {
 
 /// Reads a lab in the spelling of Windows, with a scenario that only lets its cluster form.
 fn in_words_of_windows(lab: &Lab) -> Lab {
-    let text = file::edit::without_scenario(&respell::as_windows(lab)).unwrap();
+    let text = lab_file::edit::without_scenario(&respell::as_windows(lab)).unwrap();
     read(&(text + "scenario: [run: 10s]\n"))
 }
 

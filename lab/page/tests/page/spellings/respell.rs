@@ -1,9 +1,9 @@
 //! Rewrites a lab file in equivalent spellings.
 
 use base::restype::{ResourceKind, keyword};
-use file::edit::Document;
-use file::model::{EndpointHost, EndpointKind, Lab, Witness};
-use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
+use lab_file::edit::Document;
+use lab_file::model::{EndpointHost, EndpointKind, Lab, Witness};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
 
 /// Returns the name of each spelling and the lab's text in it; the first is the unchanged text.
 pub(crate) fn all(lab: &Lab) -> Vec<(&'static str, String)> {
@@ -43,8 +43,8 @@ fn with_earlier_words(text: &str) -> String {
 /// Returns the merged text of the file `upper`, which includes `lower`.
 fn laid_over(upper: &str, lower: &str) -> String {
     let upper = format!("include: lower\n{upper}");
-    let checked = file::check_among("upper", &[("upper", &upper), ("lower", lower)]);
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check_among("upper", &[("upper", &upper), ("lower", lower)]);
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{problems}")).text
 }
 

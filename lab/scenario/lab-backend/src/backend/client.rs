@@ -1,9 +1,9 @@
 //! A background client whose probes a backend may send as real packets.
 
 use base::{NetworkId, ResourceId, Timestamp};
-use file::model::Workload;
-use plan::Plan;
-use surroundings::net::Station;
+use lab_environment::net::Station;
+use lab_file::model::Workload;
+use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 
 /// One probe of a client: its time, and whether it was answered.

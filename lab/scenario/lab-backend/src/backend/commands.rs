@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
-use file::model::DatabaseDamage;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Check, FaultId, net};
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Check, FaultId, net};
+use lab_file::model::DatabaseDamage;
 use top::restype::CheckpointKey;
 
 use crate::Due;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use base::{DiskId, NodeId, Timestamp};
-use file::model::HoldTimer;
+use lab_file::model::HoldTimer;
 
 use crate::log::HoldEvent;
 

@@ -19,10 +19,10 @@ use std::ops::Deref;
 use base::{
     DiskId, NodeClusterState, NodeId, PaxosTag, RequestId, ResourceId, Timestamp, WallTime,
 };
+use lab_environment::files::{FileAnswer, FileIo};
+use lab_environment::names::Clocks;
+use lab_environment::net::Station;
 use middle::settings::Witness;
-use surroundings::files::{FileAnswer, FileIo};
-use surroundings::names::Clocks;
-use surroundings::net::Station;
 use top::api::AdminCommand;
 use top::restype::CheckpointKey;
 

@@ -7,20 +7,20 @@ use std::time::Duration;
 use base::{
     DiskId, Generation, NodeId, NodeSet, Notice, PaxosTag, RequestId, ResourceId, Timestamp,
 };
-use file::model::AssumedTimes;
+use lab_environment::contents::Corruption;
+use lab_environment::names::Names;
+use lab_environment::net::Networks;
+use lab_environment::outside::Outside;
+use lab_environment::script::Scripts;
+use lab_environment::share::{Share, Shares};
+use lab_environment::storage::DiskPaths;
+use lab_environment::tap::Tap;
+use lab_environment::{FaultId, MachineFault, RunState};
+use lab_file::model::AssumedTimes;
+use lab_plan::Plan;
 use middle::database::Hive;
 use middle::settings::{Witness, functional_level};
 use node::NodeSnapshot;
-use plan::Plan;
-use surroundings::contents::Corruption;
-use surroundings::names::Names;
-use surroundings::net::Networks;
-use surroundings::outside::Outside;
-use surroundings::script::Scripts;
-use surroundings::share::{Share, Shares};
-use surroundings::storage::DiskPaths;
-use surroundings::tap::Tap;
-use surroundings::{FaultId, MachineFault, RunState};
 use top::api::AdminCommand;
 
 use super::Unable;

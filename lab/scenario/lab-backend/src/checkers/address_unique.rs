@@ -1,6 +1,6 @@
 //! No address answers from two machines (ADDR-1). The exemptions are those of [`Exclusive`].
 
-use surroundings::outside::Thing;
+use lab_environment::outside::Thing;
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};

@@ -21,7 +21,7 @@ pub(super) fn settings(scene: &Scene<'_>, exempt: &Exempt) -> Vec<(String, Strin
         || scene.plan.settings.clone(),
         |it| Settings::read(&it.hive),
     );
-    let time = |name: &str, value: Duration| (name.to_owned(), file::span_text(value));
+    let time = |name: &str, value: Duration| (name.to_owned(), lab_file::span_text(value));
     let mut all = Vec::new();
     if exempt.reason == Reason::Lease {
         let server = exempt

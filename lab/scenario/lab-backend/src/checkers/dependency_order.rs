@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use base::{GroupId, QuorumState, ResourceId, ResourceState, SharedMap};
+use lab_plan::Plan;
 use node::NodeSnapshot;
-use plan::Plan;
 
 use super::{Change, Checker, Scene};
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, Timestamp};
+use lab_plan::Plan;
 use node::NodeSnapshot;
-use plan::Plan;
 
 use super::displaced::Displaced;
 use super::pauses::Pauses;

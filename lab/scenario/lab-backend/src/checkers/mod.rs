@@ -68,9 +68,9 @@ use base::{
     ResourceId, Timestamp,
 };
 use dyn_clone::DynClone;
+use lab_environment::outside::{Outside, RunChange};
+use lab_plan::Plan;
 use node::NodeSnapshot;
-use plan::Plan;
-use surroundings::outside::{Outside, RunChange};
 use top::api::{AdminCommand, AdminReply};
 
 use overlaps::Overlaps;

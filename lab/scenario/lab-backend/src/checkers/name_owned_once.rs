@@ -1,6 +1,6 @@
 //! No network name is served by two machines (NAME-1). The exemptions are those of [`Exclusive`].
 
-use surroundings::outside::Thing;
+use lab_environment::outside::Thing;
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exempt, Scene};

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, Timestamp};
-use plan::Plan;
-use surroundings::storage::ANSWER_DEADLINE;
+use lab_environment::storage::ANSWER_DEADLINE;
+use lab_plan::Plan;
 
 use super::displaced::Displaced;
 use super::{Change, Checker, Exempt, Reason, Scene};

@@ -41,7 +41,7 @@ impl Checker for SingleOwner {
 
 #[cfg(test)]
 mod tests {
-    use file::model::HoldTimer;
+    use lab_file::model::HoldTimer;
 
     use super::super::Reason;
     use super::super::testing::{Harness, active, node, resource, tag};

@@ -8,12 +8,12 @@ use base::{
     Incarnation, NodeId, NodeSet, NodeState, Notice, PaxosTag, QuorumState, RequestId, ResourceId,
     Rng, Timestamp, ViewId,
 };
+use lab_environment::names::Clocks;
+use lab_environment::net::{Networks, Segment};
+use lab_environment::outside::Outside;
+use lab_plan::Plan;
 use middle::database::Hive;
 use node::NodeSnapshot;
-use plan::Plan;
-use surroundings::names::Clocks;
-use surroundings::net::{Networks, Segment};
-use surroundings::outside::Outside;
 use top::api::{AdminCommand, AdminReply};
 use top::rcm::ResourceParameters;
 
@@ -120,7 +120,7 @@ pub(super) fn resource(name: &str) -> ResourceId {
 }
 
 pub(super) fn plan() -> Plan {
-    let lab = file::check("made-up.lab.yaml", LAB.as_bytes()).lab;
+    let lab = lab_file::check("made-up.lab.yaml", LAB.as_bytes()).lab;
     Plan::new(&lab.unwrap()).unwrap()
 }
 

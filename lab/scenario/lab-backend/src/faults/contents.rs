@@ -3,9 +3,9 @@
 use std::io;
 
 use base::{DiskId, ResourceId};
-use surroundings::FaultId;
-use surroundings::contents::{Contents, Corruption};
-use surroundings::volumes::corruption_of;
+use lab_environment::FaultId;
+use lab_environment::contents::{Contents, Corruption};
+use lab_environment::volumes::corruption_of;
 use top::rcm::ResourceParameters;
 
 use crate::backend::{Backend, FaultCommand, Unable};

@@ -3,9 +3,9 @@
 use base::migration::Migration;
 use base::{GroupId, NodeId, ResourceId};
 use bottom::csvfs::PageIo;
+use lab_plan::Names;
 use middle::database::Value;
 use middle::settings::Witness;
-use plan::Names;
 use top::api::fault_domains::FaultDomainChange;
 use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, Object};
 

@@ -1,12 +1,12 @@
 //! Formats faults as text with the lab's names.
 
-use file::model::{DatabaseDamage, SqlFault};
-use plan::Names;
-use surroundings::names::{AccountFault, DirectoryFault};
-use surroundings::net::{Rule, Station, Stations};
-use surroundings::products::ProductFault;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, MachineFault, storage};
+use lab_environment::names::{AccountFault, DirectoryFault};
+use lab_environment::net::{Rule, Station, Stations};
+use lab_environment::products::ProductFault;
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, MachineFault, storage};
+use lab_file::model::{DatabaseDamage, SqlFault};
+use lab_plan::Names;
 use top::restype::Check;
 
 /// Describes a fault.

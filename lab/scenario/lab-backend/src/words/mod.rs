@@ -5,7 +5,7 @@ mod fault;
 mod property;
 mod status;
 
-use plan::Names;
+use lab_plan::Names;
 use serde::Serialize;
 
 use crate::log::{Entry, HoldEvent, What, WorldEvent};
@@ -99,7 +99,7 @@ pub fn world_text(event: &WorldEvent, names: &Names) -> String {
                 HoldEvent::Began(timer) => {
                     format!(
                         "waits for up to {} ({})",
-                        file::span_text(timer.time),
+                        lab_file::span_text(timer.time),
                         timer.name
                     )
                 }

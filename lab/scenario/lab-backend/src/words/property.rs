@@ -3,7 +3,7 @@
 use base::property::{Form, NONE, Property, Unset};
 use base::restype::ResourceKind;
 use base::{Generation, GroupId, NetworkId, NodeId, ResourceId};
-use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table};
 use top::api::Object;
 
 /// A property of one kind of object.

@@ -7,7 +7,7 @@
 use std::cell::Cell;
 
 use base::{DiskId, GroupId, NetworkId, NodeId, Notice, ResourceId, ResourceState};
-use plan::{Names, Plan};
+use lab_plan::{Names, Plan};
 use top::eventlog::{Naming, notice_text};
 use top::rcm::ResourceParameters;
 

@@ -1,7 +1,7 @@
 //! Formats actions in the lab file's syntax.
 
-use admin::{MigrationType, Operation, StartOption, Value, Witness};
-use file::model::{Action, Ending, ReplicationChange, Step};
+use admin_api::{MigrationType, Operation, StartOption, Value, Witness};
+use lab_file::model::{Action, Ending, ReplicationChange, Step};
 
 /// Formats a step's action, without `do:`, with the error that the action is expected to end with.
 /// The key for a group is spelled `role` only if the step spells it so, so that reports of older

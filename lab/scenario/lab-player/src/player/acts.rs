@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Step, StepKind};
+use lab_file::model::{Step, StepKind};
 use lab_report::report::Verdict;
 use lab_session::Session;
 use lab_session::claims::Emulated;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use admin::Operation;
+use admin_api::Operation;
 use base::Timestamp;
-use file::model::{Action, Ending, ReplicaState};
+use lab_file::model::{Action, Ending, ReplicaState};
 use lab_report::report::Verdict;
 use lab_session::ClusterUnderTest;
 use lab_session::operation::{OPERATION_MAX, Outcome, Underway};

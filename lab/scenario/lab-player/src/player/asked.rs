@@ -1,7 +1,7 @@
 //! A step with a question to the student.
 
 use base::Timestamp;
-use file::model::{Answer, Expectation, Question, Step, Timing};
+use lab_file::model::{Answer, Expectation, Question, Step, Timing};
 use lab_report::report::{StepType, Verdict};
 
 use super::Player;

@@ -1,6 +1,6 @@
 //! The reasons for which the result of an expectation says less than it seems to.
 
-use file::model::{Mode, Timing};
+use lab_file::model::{Mode, Timing};
 use lab_report::report::Verdict;
 use lab_session::ClusterUnderTest;
 use lab_session::settling::loss;

@@ -1,8 +1,8 @@
 //! Checks one expectation or condition of a scenario, and writes the verdict into its report row.
 
 use base::Timestamp;
-use file::model::{ClockStart, Expectation, Mode, Timing};
-use file::span_text;
+use lab_file::model::{ClockStart, Expectation, Mode, Timing};
+use lab_file::span_text;
 use lab_report::report::{StepType, Verdict};
 use lab_session::claims::Truth;
 

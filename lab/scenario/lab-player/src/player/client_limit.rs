@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, ClockStart, Expectation, Mode, Timing};
+use lab_file::model::{Claim, ClockStart, Expectation, Mode, Timing};
 use lab_report::report::Verdict;
 use lab_session::claims::Found;
 use lab_session::settling::Rest;

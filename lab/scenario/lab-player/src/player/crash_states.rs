@@ -12,8 +12,8 @@ mod source;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{CrashStates, DrillCommand};
 use lab_backend::backend::Backend;
+use lab_file::model::{CrashStates, DrillCommand};
 use lab_report::report::Verdict;
 use lab_report::report::crash::CrashState;
 use lab_session::ClusterUnderTest;

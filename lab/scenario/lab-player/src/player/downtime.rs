@@ -7,11 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use admin::RoleDowntime;
+use admin_api::RoleDowntime;
 use base::{GroupId, Period, Timestamp};
-use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use lab_backend::backend::Backend;
 use lab_backend::serving;
+use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 /// The least time between two checks of all roles.
 pub(super) const RESOLUTION: Duration = Duration::from_millis(100);

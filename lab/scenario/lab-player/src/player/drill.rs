@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use base::{Notice, ResourceState, Timestamp};
-use file::model::{DrillStep, Step};
 use lab_backend::log::What;
+use lab_file::model::{DrillStep, Step};
 use lab_report::report::{StepType, Verdict};
 
 use super::Player;

@@ -1,7 +1,7 @@
 //! Runs the `check` and `checkpoint` commands of a drill.
 
 use base::Timestamp;
-use file::model::DrillCommand;
+use lab_file::model::DrillCommand;
 
 use super::Player;
 use super::exec::Run;

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use base::Timestamp;
-use file::model::{DrillPart, Selector};
-use file::position::Position;
+use lab_file::model::{DrillPart, Selector};
+use lab_file::position::Position;
 use lab_report::report::Step;
 
 use super::{Player, lost_files};

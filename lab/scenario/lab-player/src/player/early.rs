@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use base::Timestamp;
-use file::model::{ClockStart, Expectation, Mode, Step, StepKind};
+use lab_file::model::{ClockStart, Expectation, Mode, Step, StepKind};
 use lab_session::claims::{Mismatch, Truth};
 
 use super::Player;

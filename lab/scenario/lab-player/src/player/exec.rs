@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{DrillCommand, EXEC_TIMEOUT, Selector};
 use lab_backend::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
+use lab_environment::net::Station;
+use lab_file::model::{DrillCommand, EXEC_TIMEOUT, Selector};
 use lab_report::report::Verdict;
 use lab_session::ClusterUnderTest;
 use lab_session::claims::Found;
-use surroundings::net::Station;
 
 use super::Player;
 use super::task::verdict_of;

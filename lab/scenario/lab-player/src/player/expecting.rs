@@ -1,9 +1,9 @@
 //! Expectations against a running lab, outside any scenario: `looksalive expect`.
 
-use admin::{ExpectationResult, Outcome, Response};
+use admin_api::{ExpectationResult, Outcome, Response};
 use base::Timestamp;
-use file::model::{Claim, Expectation};
 use lab_backend::millis::Millis;
+use lab_file::model::{Claim, Expectation};
 use lab_session::claims::Emulated;
 use lab_session::session::Session;
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::Claim;
+use lab_file::model::Claim;
 use lab_session::ClusterUnderTest;
 use lab_session::claims::{self, Found, Mismatch, Truth};
 use lab_session::settling::Rest;

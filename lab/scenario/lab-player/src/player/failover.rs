@@ -11,9 +11,9 @@ use base::{
 };
 use lab_backend::log::{Entry, What, moves};
 use lab_backend::millis::Millis;
+use lab_plan::Plan;
 use lab_report::assumed;
 use lab_report::report::{Failover, Phases};
-use plan::Plan;
 use top::rcm::model::ResourceSettings;
 
 /// Returns the phases and durations of each move of a group.

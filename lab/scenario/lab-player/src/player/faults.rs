@@ -1,6 +1,6 @@
 //! Steps that inject faults: those of the lab file, and random ones.
 
-use file::model::{Fault, RandomFaults, Step};
+use lab_file::model::{Fault, RandomFaults, Step};
 use lab_report::report::{StepType, Verdict};
 use lab_session::session::{Drawing, Injection, Unfit};
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use file::model::Selector;
+use lab_file::model::Selector;
 
 const NUMBERS: &str = "zero one two three four five six seven eight nine ten eleven twelve \
                        thirteen fourteen fifteen sixteen seventeen eighteen nineteen twenty";

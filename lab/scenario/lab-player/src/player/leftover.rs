@@ -1,6 +1,6 @@
-//! Decides whether a [recovery](file::model::Mode::Recovery) waits for the cluster to settle.
+//! Decides whether a [recovery](lab_file::model::Mode::Recovery) waits for the cluster to settle.
 
-use file::model::{Claim, GroupClaim, NodeChange};
+use lab_file::model::{Claim, GroupClaim, NodeChange};
 use lab_session::ClusterUnderTest;
 use lab_session::session::groups_of;
 

@@ -1,12 +1,12 @@
 //! The questions of a lesson: each is asked before its step runs, and graded by the step's outcome.
 
 use base::NodeId;
-use file::Position;
-use file::model::{Answer, Ending, Question, Selector, Step, StepKind};
 use lab_backend::observation::NodeSeen;
+use lab_environment::RunState;
+use lab_file::Position;
+use lab_file::model::{Answer, Ending, Question, Selector, Step, StepKind};
 use lab_report::report::Answered;
 use lab_session::session::{Session, Unfit};
-use surroundings::RunState;
 
 use super::action::action_text;
 use super::{Player, grading};
@@ -80,11 +80,11 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
             )]
         }
         StepKind::Do(action, ending) => vec![format!("do: {}", action_text(step, action, *ending))],
-        StepKind::Run(time) => vec![format!("run: {}", file::span_text(*time))],
+        StepKind::Run(time) => vec![format!("run: {}", lab_file::span_text(*time))],
         StepKind::Random(random) => {
             vec![format!(
                 "random faults for {}",
-                file::span_text(random.lasts)
+                lab_file::span_text(random.lasts)
             )]
         }
         StepKind::Serial(steps)

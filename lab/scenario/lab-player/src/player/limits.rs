@@ -1,8 +1,8 @@
 //! Checks the lab file's limits on failover time and node memory.
 
-use file::model::Lab;
 use lab_backend::backend::Backend;
 use lab_backend::millis::Millis;
+use lab_file::model::Lab;
 use lab_report::report::{Broken, Failover, Unchecked};
 use lab_report::statistics::percentile;
 

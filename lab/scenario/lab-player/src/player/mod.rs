@@ -46,8 +46,8 @@ mod watch;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Lab, Start};
 use lab_backend::backend::{Backend, Stop, Unable};
+use lab_file::model::{Claim, Lab, Start};
 use lab_report::report::crash::CrashState;
 use lab_report::report::{RunReport, Step};
 use lab_session::ClusterUnderTest;

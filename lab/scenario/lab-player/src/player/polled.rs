@@ -1,7 +1,7 @@
 //! The steps and checks of a target that is only polled, such as a real cluster.
 
 use base::GroupState;
-use file::model::{Action, Claim, Step, StepKind};
+use lab_file::model::{Action, Claim, Step, StepKind};
 use lab_report::report::{StepType, Verdict};
 use lab_session::claims::{Mismatch, Truth};
 use lab_session::session::{groups_of, is_disruptive};

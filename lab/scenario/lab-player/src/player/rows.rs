@@ -1,6 +1,6 @@
 //! Begins and decides the rows of the report.
 
-use file::position::Position;
+use lab_file::position::Position;
 use lab_report::report::{Step, StepType, Verdict};
 use lab_session::claims::Mismatch;
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use base::Timestamp;
-use file::model::{ClockStart, Expectation, Step, StepKind};
+use lab_file::model::{ClockStart, Expectation, Step, StepKind};
 
 use super::Player;
 use super::task::Task;

@@ -1,10 +1,10 @@
 //! Builds the report of a run, with its verdict and the list of what was not checked.
 
 use base::Timestamp;
-use file::model::{Invariant, Keep, Lab, Skipped};
 use lab_backend::Applications;
 use lab_backend::backend::Backend;
 use lab_backend::checkers::{Overlap, Violation};
+use lab_file::model::{Invariant, Keep, Lab, Skipped};
 use lab_report::database_text;
 use lab_report::report::crash::CrashState;
 use lab_report::report::writes::StepRef;
@@ -78,7 +78,7 @@ impl Played {
     pub fn conclude(
         &mut self,
         lab: &Lab,
-        plan: &plan::Plan,
+        plan: &lab_plan::Plan,
         starts: &[(base::GroupId, lab_report::report::writes::FailoverRef)],
     ) -> (Verdict, Option<String>, Vec<WorkloadSeen>) {
         let steps = self.disruptions();

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use base::Timestamp;
-use file::model::{Action, DrillStep, Ending, Expectation, RandomFaults, Step, StepKind};
+use lab_file::model::{Action, DrillStep, Ending, Expectation, RandomFaults, Step, StepKind};
 use lab_report::report::{StepType, Verdict};
 use lab_session::session::{Drawing, Unfit, is_disruptive};
 
@@ -281,7 +281,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
                 })
         }
         StepKind::Run(span) => {
-            let text = file::span_text(*span);
+            let text = lab_file::span_text(*span);
             let row = player.begin(step.position, name, StepType::Run, &text);
             let at = player.now() + *span;
             Task::Until { at, row }

@@ -8,11 +8,11 @@ use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use admin::{TicketGrade, TicketInfo};
+use admin_api::{TicketGrade, TicketInfo};
 use base::Timestamp;
-use file::model::{Lab, Start, Step, StepKind, Ticket};
 use lab_backend::log::{What, WorldEvent};
 use lab_backend::words::fault_text;
+use lab_file::model::{Lab, Start, Step, StepKind, Ticket};
 use lab_report::report::{self, Verdict};
 use lab_session::Session;
 use lab_session::claims::Emulated;
@@ -165,7 +165,7 @@ impl OpenTicket {
     fn missed_deadline(&self, standard: &Standard, ticket: &Ticket) -> Option<String> {
         let mut copy = copy_of(&**locked(self.at_deadline.as_ref()?))?;
         let why = self.failed_test(&mut copy, standard, &ticket.test)?;
-        let deadline = file::span_text(ticket.deadline?);
+        let deadline = lab_file::span_text(ticket.deadline?);
         Some(format!(
             "the cluster is repaired within {deadline}: by then this did not hold: {why}"
         ))

@@ -7,7 +7,7 @@ mod states;
 use std::time::Duration;
 
 use base::{GroupId, Timestamp};
-use file::model::{Claim, ClusterState, Expectation, Mode, Timing};
+use lab_file::model::{Claim, ClusterState, Expectation, Mode, Timing};
 use lab_session::ClusterUnderTest;
 use lab_session::claims::{self, Found, Mismatch, Truth};
 use lab_session::settling::Rest;

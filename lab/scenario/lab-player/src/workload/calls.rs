@@ -6,13 +6,13 @@
 use std::time::Duration;
 
 use base::{NodeId, RequestId, Rng, Timestamp};
-use file::model::{Verify, Workload};
 use lab_backend::backend::{Backend, Look};
 use lab_backend::requests;
+use lab_environment::RunState;
+use lab_environment::net::Station;
+use lab_file::model::{Verify, Workload};
+use lab_plan::Plan;
 use middle::database::Value;
-use plan::Plan;
-use surroundings::RunState;
-use surroundings::net::Station;
 use top::api::{AdminCommand, AdminReply, Object};
 use top::restype::{ResourceKind, Runner};
 

@@ -3,9 +3,9 @@
 
 use base::{GroupId, NodeId, Timestamp};
 use lab_backend::log::{Entry, What, WorldEvent};
-use plan::Plan;
-use surroundings::net::{Rule, Stations};
-use surroundings::{Fault, storage};
+use lab_environment::net::{Rule, Stations};
+use lab_environment::{Fault, storage};
+use lab_plan::Plan;
 use top::api::AdminCommand;
 
 use super::Disruption;

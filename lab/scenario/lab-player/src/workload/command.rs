@@ -17,11 +17,11 @@ mod timeline;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{WRITE_NUMBER, WorkloadCommands};
 use lab_backend::backend::Look;
 use lab_backend::shell::{self, Command, CommandId, Finished, Shell};
+use lab_environment::net::Station;
+use lab_file::model::{WRITE_NUMBER, WorkloadCommands};
 use lab_report::statistics::median;
-use surroundings::net::Station;
 
 use set::{STALL, SetHistory};
 

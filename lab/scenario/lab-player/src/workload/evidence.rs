@@ -5,13 +5,13 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{DiskId, GroupId, Timestamp};
-use file::model::CacheLoss;
 use lab_backend::OwnFiles;
 use lab_backend::backend::Backend;
 use lab_backend::log::{What, WorldEvent};
-use plan::Disk;
-use surroundings::Fault;
-use surroundings::storage::Rule;
+use lab_environment::Fault;
+use lab_environment::storage::Rule;
+use lab_file::model::CacheLoss;
+use lab_plan::Disk;
 
 use super::command::CommandClient;
 use super::failovers::Failovers;

@@ -9,10 +9,10 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, StateChangeCause, Timestamp};
-use file::model::Workload;
 use lab_backend::log::{Entry, What, WorldEvent};
+use lab_file::model::Workload;
+use lab_plan::Plan;
 use lab_report::report::writes::FailoverRef;
-use plan::Plan;
 
 use super::{cause, roles};
 

@@ -4,10 +4,10 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp};
-use file::model::{Verify, Workload};
 use lab_backend::backend::{Backend, Look};
+use lab_file::model::{Verify, Workload};
 
-use surroundings::files::{FileIo, SLOTS};
+use lab_environment::files::{FileIo, SLOTS};
 
 use super::path::Path;
 use super::{Findings, replicated};

@@ -1,8 +1,8 @@
 //! Violations of the `verify` rules of a workload.
 
 use base::Timestamp;
-use file::model::{Verify, Workload};
 use lab_backend::millis::Millis;
+use lab_file::model::{Verify, Workload};
 use lab_report::report::Broken;
 use lab_report::report::writes::{AnomalySeen, Writes};
 

@@ -5,9 +5,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::Workload;
 use lab_backend::backend::{Backend, Look};
 use lab_backend::millis::Millis;
+use lab_file::model::Workload;
 use lab_report::assumed::assumed_part;
 use lab_report::report::{ClientOutage, WorkloadSeen};
 
@@ -176,7 +176,7 @@ impl Record {
             .map(|it| (it.start, it.end.since(it.start)));
         let target = match (target, &self.workload.commands) {
             (Some((group, resource)), _) => format!("{group}/{resource}"),
-            (None, Some(commands)) => file::secrets::program_of(&commands.write).to_owned(),
+            (None, Some(commands)) => lab_file::secrets::program_of(&commands.write).to_owned(),
             (None, None) => "the cluster".to_owned(),
         };
         WorkloadSeen {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, Timestamp};
-use file::model::Workload;
+use lab_file::model::Workload;
+use lab_plan::Plan;
 use lab_report::report::writes::FailoverRef;
 use lab_session::{ClusterUnderTest, Workstation};
-use plan::Plan;
 
 use super::lost::Explained;
 use super::{CommandClient, Disruption, Record, Suspects, Worker, roles};

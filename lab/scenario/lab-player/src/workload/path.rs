@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use base::restype::{ResourceKind, Runner};
 use base::{NodeId, ResourceId, Rng, Timestamp};
-use file::model::{Workload, WorkloadKind};
 use lab_backend::backend::{Backend, Look};
 use lab_backend::serving;
-use plan::Plan;
-use surroundings::net::Station;
+use lab_environment::net::Station;
+use lab_file::model::{Workload, WorkloadKind};
+use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 
 use super::replicated;

@@ -2,7 +2,7 @@
 
 use base::{NodeId, ResourceId, Timestamp};
 use lab_backend::backend::Backend;
-use surroundings::products::ReplicatedDisk;
+use lab_environment::products::ReplicatedDisk;
 
 /// Returns the links that a write to a service has to cross before it is acknowledged.
 pub(super) fn awaited_links(backend: &dyn Backend, service: ResourceId) -> Vec<(NodeId, NodeId)> {

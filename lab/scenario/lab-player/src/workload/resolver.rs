@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use lab_backend::backend::Backend;
-use surroundings::net::Station;
+use lab_environment::net::Station;
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 

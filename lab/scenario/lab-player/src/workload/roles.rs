@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use base::{DiskId, GroupId, ResourceId};
-use file::model::{Workload, WorkloadCommands, WorkloadKind};
-use plan::Plan;
+use lab_file::model::{Workload, WorkloadCommands, WorkloadKind};
+use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 
 /// Returns the roles whose data a workload verifies.

@@ -6,8 +6,8 @@ use std::time::Duration;
 use base::{NetworkId, NodeId, ResourceId, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::serving;
-use surroundings::net::Station;
-use surroundings::outside::Thing;
+use lab_environment::net::Station;
+use lab_environment::outside::Thing;
 use top::rcm::ResourceParameters;
 
 use super::resolver::Resolver;

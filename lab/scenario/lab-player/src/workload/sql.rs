@@ -6,9 +6,9 @@ use std::time::Duration;
 use base::{NodeId, ResourceId, Timestamp};
 use lab_backend::backend::{Backend, Look};
 use lab_backend::lookup;
+use lab_environment::products::Commit;
+use lab_environment::storage::Rule;
 use lab_report::report::writes::{LostWrites, Writes};
-use surroundings::products::Commit;
-use surroundings::storage::Rule;
 
 use super::lost::{Lost, Suspects};
 use super::path::Path;

@@ -9,9 +9,9 @@ fn at(millis: u64) -> Timestamp {
 fn record(looks: &[(u64, bool)]) -> Record {
     let workload = Workload {
         name: "pings".to_owned(),
-        position: file::position::Position::default(),
+        position: lab_file::position::Position::default(),
         from: "cli".to_owned(),
-        kind: file::model::WorkloadKind::Ping,
+        kind: lab_file::model::WorkloadKind::Ping,
         target: Some(("app".to_owned(), "ip".to_owned())),
         every: Duration::from_millis(100),
         multi_subnet_failover: false,

@@ -5,7 +5,7 @@
 //! the names quoted as in Windows. The rest of the wording is our own.
 
 use base::{Diagnostic, GroupState, HaltReason, Notice, ResourceId, StateChangeCause};
-use plan::Plan;
+use lab_plan::Plan;
 use top::eventlog::notice_text;
 
 use super::phrases::state_word;

@@ -7,7 +7,7 @@ use base::{
     Diagnostic, Feature, GroupId, HaltReason, NodeId, NodeSet, Notice, ProductEvent, RegroupStage,
     ResourceId, ResourceState, StateChangeCause, WallTime, WitnessVerdict, code,
 };
-use plan::Plan;
+use lab_plan::Plan;
 use top::eventlog::Component::{self, Core, Node, Quorum, Rcm, Res, Rgp, Rhs};
 
 use super::routes::Routes;

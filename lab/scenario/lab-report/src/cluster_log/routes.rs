@@ -2,7 +2,7 @@
 //! search for them find them (reference sections 13 and 17).
 
 use base::{Diagnostic, Feature, NetworkId, NodeId, Notice, Timestamp, WallTime};
-use plan::Plan;
+use lab_plan::Plan;
 use top::eventlog::Component::{self, Core, Im, Ndp, Netftapi, Network, Nm, Node, Rgp};
 
 /// The port of heartbeats.

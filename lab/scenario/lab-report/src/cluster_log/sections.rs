@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 
 use base::{Feature, NodeId, Notice, WallTime};
 use lab_backend::log::{Entry, What};
-use plan::Plan;
+use lab_plan::Plan;
 use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level};
 
 use super::events;

@@ -1,7 +1,7 @@
 //! Finds the resource that a notice (a node's structured log event) is about.
 
 use base::{DiskId, Notice, ResourceId};
-use plan::Plan;
+use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 
 /// Returns the resource that a resource host or a resource DLL reports on.

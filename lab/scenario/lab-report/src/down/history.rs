@@ -8,9 +8,9 @@ use base::{
 };
 use lab_backend::backend::Backend;
 use lab_backend::log::{What, WorldEvent};
+use lab_environment::Fault;
+use lab_plan::Plan;
 use middle::settings::Settings;
-use plan::Plan;
-use surroundings::Fault;
 use top::rcm::is_out_of_resources;
 use top::rcm::model::{ColdStart, Priority, RestartAction};
 

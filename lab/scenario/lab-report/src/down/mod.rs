@@ -12,7 +12,7 @@ mod rule;
 use base::{GroupId, NodeId, ResourceId, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::observation::Observer;
-use plan::Names;
+use lab_plan::Names;
 
 pub use history::History;
 pub use rule::Rule;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use base::{NodeId, NodeSet, StartMode};
 use lab_backend::backend::Backend;
 use lab_backend::observation::Observer;
+use lab_environment::RunState;
 use middle::quorum::Configuration;
 use middle::settings::{NetworkRole, Settings};
-use surroundings::RunState;
 
 use super::{Down, History, Object, Rule};
 

@@ -1,9 +1,9 @@
 //! Finds the rule that keeps a role or a resource offline.
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
-use file::model::VirtualDiskState;
 use lab_backend::backend::Backend;
 use lab_backend::observation::{Observer, authority};
+use lab_file::model::VirtualDiskState;
 use middle::settings::NetworkRole;
 use top::rcm::model::{Model, ResourceSettings};
 use top::rcm::{ResourceParameters, is_elsewhere};

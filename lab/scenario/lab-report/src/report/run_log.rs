@@ -5,7 +5,7 @@ use lab_backend::backend::Backend;
 use lab_backend::log::Entry;
 use lab_backend::millis::Millis;
 use lab_backend::words::{self, Event};
-use plan::Plan;
+use lab_plan::Plan;
 
 use crate::cluster_log;
 use crate::down::{self, Down, History};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use file::Position;
-use file::model::{Lab, SettingNote};
+use lab_file::Position;
+use lab_file::model::{Lab, SettingNote};
 use serde::Serialize;
 
 use super::{Step, StepType, Verdict};

@@ -1,7 +1,7 @@
 //! Plain sentences about the reservations of disks, for the narrative of a run.
 
 use base::{DiskId, NodeId, Notice};
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::{Wording, because, plainly, seconds};
 

@@ -7,8 +7,8 @@ use base::{HaltReason, NodeId, NodeSet, Notice, Timestamp};
 use lab_backend::faults::keeps_off;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::words::world_text;
-use plan::Plan;
-use surroundings::{Fault, MachineFault};
+use lab_environment::{Fault, MachineFault};
+use lab_plan::Plan;
 
 use super::roles::Roles;
 use super::{Topic, Wording, because, plainly, seconds};

@@ -2,7 +2,7 @@
 //! decision.
 
 use base::{NodeId, NodeSet, Placement, PlacementRule};
-use plan::Names;
+use lab_plan::Names;
 
 /// Describes the rule that chose `to` as a role's owner, and why nodes that a reader would expect
 /// were passed over. `members` are the members of the cluster at the time of the choice.

@@ -2,7 +2,7 @@
 //! and replicated disks.
 
 use base::{NodeId, Notice, ProductEvent};
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::{Wording, because, plainly};
 

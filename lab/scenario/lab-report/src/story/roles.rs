@@ -6,8 +6,8 @@ use base::{
     GroupId, GroupState, NodeId, NodeSet, Notice, Placement, ResourceId, StateChangeCause,
     Timestamp,
 };
-use plan::Plan;
-use surroundings::{Fault, MachineFault};
+use lab_environment::{Fault, MachineFault};
+use lab_plan::Plan;
 
 use super::{Wording, because, placement, plainly, seconds};
 

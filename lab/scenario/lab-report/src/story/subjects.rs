@@ -2,7 +2,7 @@
 //! one line.
 
 use base::{DiskId, GroupId, NodeId, ResourceId};
-use plan::Plan;
+use lab_plan::Plan;
 use top::restype::ResourceKind;
 
 /// A list of names with more characters than this is moved to a line of its own.

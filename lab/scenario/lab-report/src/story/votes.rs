@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use base::{NodeId, NodeSet, Notice, WitnessVerdict};
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::nodes::Nodes;
 use super::{Wording, because, plainly};

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use base::{NodeId, Timestamp};
 use lab_backend::log::{Entry, What, WorldEvent};
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::nodes::Nodes;
 use super::subjects::Subject;

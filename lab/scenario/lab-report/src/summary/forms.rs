@@ -2,7 +2,7 @@
 
 use base::{GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceId, StateChangeCause};
 use lab_backend::log::{Entry, What, WorldEvent};
-use plan::Plan;
+use lab_plan::Plan;
 use top::api::AdminCommand;
 
 use crate::story::nodes::Nodes;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::Timestamp;
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::Line;
 use super::forms::Form;

@@ -8,7 +8,7 @@ use base::{
     Timestamp,
 };
 use lab_backend::log::{Entry, What, WorldEvent};
-use plan::Plan;
+use lab_plan::Plan;
 use top::eventlog::{Level, level, notice_text};
 use top::rcm::model::CORE_GROUP;
 

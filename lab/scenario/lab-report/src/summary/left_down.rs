@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lab_backend::millis::Millis;
-use plan::Plan;
+use lab_plan::Plan;
 use top::rcm::model::CORE_GROUP;
 
 use super::Line;

@@ -18,7 +18,7 @@ use std::time::Duration;
 use base::Timestamp;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::millis::Millis;
-use plan::Plan;
+use lab_plan::Plan;
 use serde::Serialize;
 
 use crate::report::{RunReport, Verdict};

@@ -3,8 +3,8 @@
 use base::{
     GroupId, GroupState, NodeId, NodeSet, NodeStanding, NodeState, ResourceId, ResourceState,
 };
-use file::model::{GroupClaim, NodeChange, ResourceClaim, WitnessState};
 use lab_backend::observation::GroupSeen;
+use lab_file::model::{GroupClaim, NodeChange, ResourceClaim, WitnessState};
 
 use super::{Evaluator, Mismatch, Observed, Truth, contains, refuted, unselected, within};
 use crate::session::{groups_from, groups_of};

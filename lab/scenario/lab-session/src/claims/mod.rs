@@ -7,7 +7,7 @@ mod nodes;
 mod view;
 
 use base::{GroupId, GroupState, NodeSet};
-use file::model::{Bounds, Claim, Selector};
+use lab_file::model::{Bounds, Claim, Selector};
 
 use crate::session::Unfit;
 pub use emulated::Emulated;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use base::{Generation, NodeSet, NodeStanding, NodeState};
-use file::model::{ClusterState, NodeClaim, Selector};
+use lab_file::model::{ClusterState, NodeClaim, Selector};
 
 use super::{Evaluator, Membership, NodeView, Observed, Truth, asked, refuted, unselected};
 

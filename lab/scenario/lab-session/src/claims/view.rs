@@ -3,10 +3,10 @@
 use base::{
     Generation, GroupId, NodeId, NodeSet, NodeStanding, NodeState, ResourceId, ResourceState,
 };
-use file::model::{Claim, Selector};
 use lab_backend::observation::GroupSeen;
+use lab_file::model::{Claim, Selector};
+use lab_plan::Plan;
 use middle::quorum::Tally;
-use plan::Plan;
 
 use super::{Mismatch, Truth};
 use crate::session::{Mark, Unfit};

@@ -14,12 +14,12 @@ mod value;
 
 use std::collections::BTreeMap;
 
-use admin::{MachineState, Properties, Snapshot, Value};
+use admin_api::{MachineState, Properties, Snapshot, Value};
 use base::{Feature, NodeId};
-use file::model::Lab;
 use lab_backend::backend::Backend;
+use lab_environment::RunState;
+use lab_file::model::Lab;
 use middle::database::Value as Stored;
-use surroundings::RunState;
 use top::api::fault_domains::FaultDomain;
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 
@@ -68,7 +68,7 @@ pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         groups.push(objects::available_storage(world, &all));
     }
     let mut snapshot = Snapshot {
-        version: admin::snapshot::VERSION,
+        version: admin_api::snapshot::VERSION,
         lab: plan.lab.clone(),
         backend: world.info.name.to_owned(),
         generation: world.functional_level().to_string(),
@@ -88,7 +88,7 @@ pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         pools: products::pools(world),
         advice: Vec::new(),
     };
-    snapshot.advice = admin::advice(&snapshot);
+    snapshot.advice = admin_api::advice(&snapshot);
     Some(snapshot)
 }
 

@@ -1,14 +1,14 @@
 //! Converts the members' descriptions of cluster objects into the entries of a snapshot.
 
-use admin::snapshot::{
+use admin_api::snapshot::{
     ClusterInfo, FaultDomainInfo, GroupInfo, InterfaceInfo, NetworkInfo, NodeInfo, ResourceInfo,
     TypeInfo,
 };
-use admin::{GroupState, InterfaceState, NetworkState, Properties, ResourceState, Value};
+use admin_api::{GroupState, InterfaceState, NetworkState, Properties, ResourceState, Value};
 use base::{GroupId, NodeId, NodeState};
-use file::model::AccessPoint;
 use lab_backend::backend::Backend;
-use plan::{Names, Plan};
+use lab_file::model::AccessPoint;
+use lab_plan::{Names, Plan};
 use top::api::fault_domains::{FaultDomain, FaultDomainKind};
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 use top::rcm::ResourceParameters;
@@ -45,9 +45,9 @@ pub(super) fn cluster(world: &dyn Backend, described: &Described) -> Option<Clus
     let plan = &world.plan;
     let domain = plan.directory.as_ref().map(|it| it.domain.clone());
     let access = match plan.access_point {
-        AccessPoint::AdAndDns => admin::AccessPoint::ActiveDirectoryAndDns,
-        AccessPoint::Dns => admin::AccessPoint::Dns,
-        AccessPoint::None => admin::AccessPoint::None,
+        AccessPoint::AdAndDns => admin_api::AccessPoint::ActiveDirectoryAndDns,
+        AccessPoint::Dns => admin_api::AccessPoint::Dns,
+        AccessPoint::None => admin_api::AccessPoint::None,
     };
     Some(ClusterInfo {
         name: described.entry.name.clone(),
@@ -81,7 +81,7 @@ pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInf
         name: described.entry.name.clone(),
         id: node.number().into(),
         instance: id(&world.plan, "node", &node.to_string()),
-        state: admin::NodeState::from_label(state),
+        state: admin_api::NodeState::from_label(state),
         machine: machine_state(world.run_state(node)),
         properties: typed(&described.common),
         private: typed(&described.private),
@@ -195,7 +195,7 @@ pub(super) fn resource(world: &dyn Backend, described: &Described) -> Option<Res
         state: ResourceState::from_label(&described.entry.state),
         resource_type: text(described, "Type"),
         core: group == plan.names.of_group(CORE_GROUP),
-        depends: admin::snapshot::providers(&text(described, "DependencyExpression")),
+        depends: admin_api::snapshot::providers(&text(described, "DependencyExpression")),
         possible_owners: possible,
         disk,
         shared_volume: shared,

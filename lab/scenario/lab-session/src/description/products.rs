@@ -1,11 +1,11 @@
 //! Describes availability group replicas, virtual machine guests and storage pools for a snapshot
 //! of the cluster.
 
-use admin::snapshot::{DriveInfo, GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
+use admin_api::snapshot::{DriveInfo, GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
 use base::ResourceId;
 use lab_backend::backend::Backend;
-use plan::products::{Pool, Replica};
-use surroundings::products::Drive;
+use lab_environment::products::Drive;
+use lab_plan::products::{Pool, Replica};
 
 pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
     let (plan, products) = (&world.plan, world.outside.products());

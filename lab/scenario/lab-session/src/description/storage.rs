@@ -3,14 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use admin::VolumeState;
-use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess, server_of};
+use admin_api::VolumeState;
+use admin_api::snapshot::{DiskInfo, EndpointInfo, VolumeAccess, server_of};
 use base::DiskId;
-use file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
 use lab_backend::backend::Backend;
+use lab_environment::volumes::is_shared;
+use lab_file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
+use lab_plan::Plan;
 use middle::settings::Witness;
-use plan::Plan;
-use surroundings::volumes::is_shared;
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 
@@ -26,7 +26,7 @@ pub fn volume_path(resource: &str) -> String {
 pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = &world.plan;
     let path = |resource: &Described| Some(volume_path(resource.entry.name.split_once('/')?.1));
-    let disk = |disk: &plan::Disk| {
+    let disk = |disk: &lab_plan::Disk| {
         let name = plan.names.of_disk(disk.id);
         let user = user(world, objects, disk.id);
         let bytes = disk.blocks * u64::from(disk.block_bytes);

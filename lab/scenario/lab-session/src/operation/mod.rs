@@ -12,7 +12,7 @@ mod task;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use admin::Refusal;
+use admin_api::Refusal;
 use base::{NodeId, RequestId, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::requests;

@@ -8,9 +8,9 @@ use base::{NodeId, NodeState, StartMode, Timestamp, code};
 use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
 use lab_backend::observation::authority;
+use lab_environment::RunState;
+use lab_plan::Names;
 use middle::settings::Settings;
-use plan::Names;
-use surroundings::RunState;
 
 use super::Outcome;
 

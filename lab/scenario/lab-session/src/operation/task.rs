@@ -8,8 +8,8 @@ use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
 use lab_backend::observation::authority;
 use lab_backend::requests;
+use lab_plan::Names;
 use node::NodeSnapshot;
-use plan::Names;
 use top::api::{AdminCommand, AdminReply, Task, Work};
 
 use super::Outcome;

@@ -185,7 +185,7 @@ pub const FAULTS: &[Kind] = &[
         "directory: netbios, do: <down|take-name, account: <account>>, for: <long>"),
 ];
 
-/// The operations: every kind of [`admin::Operation`] has at least one. Only objects that
+/// The operations: every kind of [`admin_api::Operation`] has at least one. Only objects that
 /// [`PREPARATION`] creates are deleted, so that the roles of the lab can still recover.
 #[rustfmt::skip]
 pub const OPERATIONS: &[Kind] = &[

@@ -10,9 +10,9 @@ mod properties;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, ResourceId, Rng};
-use file::edit::quote;
-use file::model::{EndpointKind, Lab, ResourceKind};
-use plan::Plan;
+use lab_file::edit::quote;
+use lab_file::model::{EndpointKind, Lab, ResourceKind};
+use lab_plan::Plan;
 use top::rcm::model::ResourceSettings;
 use top::restype::{ResourceKind as Type, Runner};
 
@@ -49,7 +49,7 @@ impl<'a> Generator<'a> {
     /// Sets how long the fault lasts.
     #[must_use]
     pub fn lasting(self, time: Duration) -> Self {
-        self.with("lasts", file::span_text(time))
+        self.with("lasts", lab_file::span_text(time))
     }
 
     /// Sets the members that the fault hits.

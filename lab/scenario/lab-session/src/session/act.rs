@@ -1,9 +1,9 @@
 //! Converts a lab file's actions to operations of the administration API, resolving selectors.
 
-use admin::{Kind, Operation};
-use file::model::{Action, ReplicationChange, Selector};
+use admin_api::{Kind, Operation};
 use lab_backend::backend::MachineCommand;
-use surroundings::RunState;
+use lab_environment::RunState;
+use lab_file::model::{Action, ReplicationChange, Selector};
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};

@@ -1,10 +1,10 @@
 //! An administrator's operations on the cluster's nodes, their machines and its quorum.
 
-use admin::StartOption;
+use admin_api::StartOption;
 use base::{Generation, NodeId, NodeSet, NodeState, StartMode};
 use lab_backend::machines;
+use lab_environment::RunState;
 use middle::settings::NodeSettings;
-use surroundings::RunState;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};

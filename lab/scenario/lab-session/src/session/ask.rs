@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{RequestId, Timestamp};
-use file::model::{Action, EXEC_TIMEOUT};
 use lab_backend::shell::{Command, End};
 use lab_backend::{faults, requests};
+use lab_environment::{Fault, MachineFault};
+use lab_file::model::{Action, EXEC_TIMEOUT};
 use middle::database::Value;
-use surroundings::{Fault, MachineFault};
 use top::api::{AdminCommand, AdminReply, Entry, Object};
 
 use super::{Session, Unfit};

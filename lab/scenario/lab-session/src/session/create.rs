@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use admin::{ObjectRef, Value};
+use admin_api::{ObjectRef, Value};
 use base::ResourceId;
-use file::model::{Group, Resource};
+use lab_file::model::{Group, Resource};
 use middle::settings::NetworkRole;
 use top::api::{AdminCommand, Object};
 use top::rcm::model::{GroupSettings, ResourceSettings};

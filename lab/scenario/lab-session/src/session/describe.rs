@@ -1,6 +1,6 @@
 //! Asks all members to describe the cluster, and merges their replies into one snapshot.
 
-use admin::Snapshot;
+use admin_api::Snapshot;
 use base::{NodeId, RequestId};
 use lab_backend::requests;
 use top::api::{AdminCommand, AdminReply, Described};

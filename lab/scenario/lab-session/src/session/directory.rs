@@ -2,8 +2,8 @@
 //! names to ids.
 
 use base::ResourceId;
-use file::model;
-use surroundings::names::DirectoryFault;
+use lab_environment::names::DirectoryFault;
+use lab_file::model;
 use top::rcm::ResourceParameters;
 
 use super::{Session, Unfit};

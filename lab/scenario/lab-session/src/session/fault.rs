@@ -3,18 +3,18 @@
 mod machines;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet, ResourceId};
-use file::model::{
+use lab_backend::backend::Unable;
+use lab_backend::faults;
+use lab_environment::net::{Rule, Station, Stations};
+use lab_environment::products::ProductFault;
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, FaultId, MachineFault, storage};
+use lab_file::model::{
     self, ArrayFault, CallFault, FaultKind, Impairment, LunFault, LunRef, NicSelector,
     ResourceFault, Selector, Sides, UpDown, Ways,
 };
-use lab_backend::backend::Unable;
-use lab_backend::faults;
+use lab_plan::Names;
 use middle::settings::Witness;
-use plan::Names;
-use surroundings::net::{Rule, Station, Stations};
-use surroundings::products::ProductFault;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, FaultId, MachineFault, storage};
 use top::rcm::ResourceParameters;
 
 use super::select::Drawn;

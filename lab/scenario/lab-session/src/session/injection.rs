@@ -12,10 +12,10 @@ mod networks;
 mod resources;
 mod storage;
 
-use file::model::FaultKind;
 use lab_backend::backend::{Backend, FaultTarget};
-use surroundings::Fault;
-use surroundings::script::{Behaviour, Scope};
+use lab_environment::Fault;
+use lab_environment::script::{Behaviour, Scope};
+use lab_file::model::FaultKind;
 
 use super::fault::Made;
 

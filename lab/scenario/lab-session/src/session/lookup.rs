@@ -1,9 +1,9 @@
 //! Parses steps given as text, and resolves the names in an operation to ids.
 
-use admin::{Kind, ObjectRef};
+use admin_api::{Kind, ObjectRef};
 use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
-use file::model::{Action, Expectation, Fault};
-use file::words::Context;
+use lab_file::model::{Action, Expectation, Fault};
+use lab_file::words::Context;
 use top::api::Object;
 
 use super::{Of, Session, Unfit};

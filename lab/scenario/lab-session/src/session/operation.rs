@@ -3,10 +3,10 @@
 //! Whether an operation is allowed is left to the cluster. Operations on machines, such as starting
 //! a service, are executed at once.
 
-use admin::Operation;
+use admin_api::Operation;
 use base::NodeId;
 use bottom::csvfs::PageIo;
-use surroundings::names::{REGISTER_DNS_RECORDS, REPAIR_OBJECT};
+use lab_environment::names::{REGISTER_DNS_RECORDS, REPAIR_OBJECT};
 use top::api::fault_domains::FaultDomainChange;
 use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 
@@ -30,7 +30,7 @@ impl Session {
                 // Use the current functional level: the cluster may have been upgraded since the
                 // lab file was read.
                 let (release, switch) = (self.world.functional_level(), service_switch.as_deref());
-                let option = file::words::start_option(&self.lab, release, *option, switch);
+                let option = lab_file::words::start_option(&self.lab, release, *option, switch);
                 let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
                 self.start(&nodes, option)
             }

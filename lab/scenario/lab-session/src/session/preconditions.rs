@@ -3,8 +3,8 @@
 use base::{NodeId, code};
 use lab_backend::machines;
 use lab_backend::observation::authority;
+use lab_environment::RunState;
 use middle::settings::Settings;
-use surroundings::RunState;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};

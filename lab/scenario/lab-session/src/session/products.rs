@@ -1,10 +1,10 @@
 //! Faults and operations of availability groups, virtual machines and Storage Spaces Direct.
 
-use admin::MigrationType;
+use admin_api::MigrationType;
 use base::migration::Migration;
 use base::{NodeId, ResourceId};
-use file::model::{self, Selector};
-use surroundings::products::ProductFault;
+use lab_environment::products::ProductFault;
+use lab_file::model::{self, Selector};
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};

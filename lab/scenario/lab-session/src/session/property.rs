@@ -1,6 +1,6 @@
 //! Converts the values of properties to the types that the cluster database stores.
 
-use admin::{ObjectRef, Value};
+use admin_api::{ObjectRef, Value};
 use base::restype::ResourceKind;
 use middle::database::Value as Stored;
 use top::api::property::Form;

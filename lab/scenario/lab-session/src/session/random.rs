@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Rng, Timestamp};
-use file::model::{Fault, RandomFault, RandomFaults};
+use lab_file::model::{Fault, RandomFault, RandomFaults};
 
 use super::Session;
 use crate::random::{Generator, catalog};

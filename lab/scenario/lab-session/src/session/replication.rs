@@ -2,8 +2,8 @@
 //! to the cluster, and so need no quorum.
 
 use base::{DiskId, NodeSet};
-use file::model::{LunRef, ReplicationChange, Selector};
-use surroundings::products::ReplicatedDisk;
+use lab_environment::products::ReplicatedDisk;
+use lab_file::model::{LunRef, ReplicationChange, Selector};
 
 use super::{Session, Unfit};
 

@@ -2,11 +2,11 @@
 //! and groups at the moment when a step runs.
 
 use base::{GroupId, NetworkId, NodeId, NodeSet};
-use file::model::Selector;
-use file::model::core::AVAILABLE_STORAGE;
-use plan::Plan;
-use surroundings::RunState;
-use surroundings::net::{Station, Stations};
+use lab_environment::RunState;
+use lab_environment::net::{Station, Stations};
+use lab_file::model::Selector;
+use lab_file::model::core::AVAILABLE_STORAGE;
+use lab_plan::Plan;
 
 use super::{Session, Unfit};
 
@@ -131,7 +131,7 @@ impl Session {
             .map(|it| it.spare.as_ref().map(|_| &it.machine));
         let machines = (0..=u8::MAX).zip(members.chain(plan.others.iter().map(Some)));
         let picks =
-            |it: &plan::Machine| selector.surely_picks(&it.name, it.site.as_deref(), it.kind);
+            |it: &lab_plan::Machine| selector.surely_picks(&it.name, it.site.as_deref(), it.kind);
         let picked = machines.filter(|(_, it)| it.is_some_and(picks));
         picked.map(|(number, _)| Station(number)).collect()
     }
@@ -223,7 +223,7 @@ impl Session {
     /// Returns the members that a selector picks regardless of cluster state and random draws.
     pub(super) fn fixed(&self, selector: &Selector) -> NodeSet {
         let members = self.world.plan.members.iter();
-        let picks = |member: &&plan::Member| {
+        let picks = |member: &&lab_plan::Member| {
             let machine = &member.machine;
             selector.surely_picks(&machine.name, machine.site.as_deref(), machine.kind)
         };

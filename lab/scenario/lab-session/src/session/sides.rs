@@ -2,8 +2,8 @@
 //! machine is on two sides.
 
 use base::{NodeId, NodeSet};
-use file::model::{PartitionShape, Selector};
-use surroundings::net::{Station, Stations};
+use lab_environment::net::{Station, Stations};
+use lab_file::model::{PartitionShape, Selector};
 
 use super::select::{Draw, majority_of, minority_of};
 use super::{Session, Unfit};

@@ -1,8 +1,8 @@
 //! Operations of steps with `try: true`, which go on while the scenario continues.
 
 use base::{RequestId, Timestamp};
-use file::model::Action;
 use lab_backend::backend::Backend;
+use lab_file::model::Action;
 
 use super::{Session, Unfit};
 use crate::operation::Underway;

@@ -1,11 +1,11 @@
 //! Changes of the witness. A simulated lab gets the share or cloud account that an administrator
 //! names, if its file does not declare it.
 
-use admin::snapshot::server_of;
-use file::Position;
-use file::model::{self, Endpoint, EndpointHost, EndpointKind};
+use admin_api::snapshot::server_of;
+use lab_environment::net::Station;
+use lab_file::Position;
+use lab_file::model::{self, Endpoint, EndpointHost, EndpointKind};
 use middle::settings::Witness;
-use surroundings::net::Station;
 use top::api::AdminCommand;
 use top::rcm::ResourceParameters;
 
@@ -15,26 +15,26 @@ use crate::description::share_path;
 impl Session {
     pub(super) fn set_quorum(
         &mut self,
-        witness: &admin::Witness,
+        witness: &admin_api::Witness,
         disk_only: bool,
     ) -> Result<AdminCommand, Unfit> {
         let (declared, witness) = match witness {
-            admin::Witness::None => (model::Witness::None, Witness::None),
-            admin::Witness::Disk { disk } => (
+            admin_api::Witness::None => (model::Witness::None, Witness::None),
+            admin_api::Witness::Disk { disk } => (
                 witness.clone().into(),
                 Witness::Disk(self.disk_named(disk)?),
             ),
-            admin::Witness::Share { endpoint } => (
+            admin_api::Witness::Share { endpoint } => (
                 model::Witness::Share(self.endpoint(endpoint, false)?),
                 Witness::Share,
             ),
-            admin::Witness::Cloud { endpoint } => (
+            admin_api::Witness::Cloud { endpoint } => (
                 model::Witness::Cloud(self.endpoint(endpoint, true)?),
                 Witness::Cloud,
             ),
         };
-        file::words::check_witness(&self.lab, &declared).map_err(Unfit::Unplanned)?;
-        let is_declared = |it: &plan::WitnessShare| {
+        lab_file::words::check_witness(&self.lab, &declared).map_err(Unfit::Unplanned)?;
+        let is_declared = |it: &lab_plan::WitnessShare| {
             use model::Witness::{Cloud, Share};
             matches!(&declared, Share(name) | Cloud(name) if *name == it.endpoint)
         };
@@ -122,7 +122,7 @@ impl Session {
         };
         let mut lab = self.lab.clone();
         lab.endpoints.push(endpoint.clone());
-        file::words::check_witness(&lab, &witness).map_err(Unfit::Unplanned)?;
+        lab_file::words::check_witness(&lab, &witness).map_err(Unfit::Unplanned)?;
         let state = self.world.state_mut();
         let share = state.plan.add_witness_share(&lab, &endpoint);
         let share = share.map_err(|why| Unfit::Unplanned(why.to_string()))?;

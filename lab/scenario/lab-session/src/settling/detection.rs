@@ -9,11 +9,11 @@ use lab_backend::log::{Entry, HoldEvent, What, WorldEvent};
 use lab_backend::machines::hang_policy;
 use lab_backend::observation::{has_failed, really_on};
 use lab_backend::serving::is_reported_online;
-use surroundings::net::Rule;
-use surroundings::products::ProductFault;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::storage::{self, ANSWER_DEADLINE};
-use surroundings::{Fault, FaultId, MachineFault};
+use lab_environment::net::Rule;
+use lab_environment::products::ProductFault;
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::storage::{self, ANSWER_DEADLINE};
+use lab_environment::{Fault, FaultId, MachineFault};
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 

@@ -2,8 +2,8 @@
 
 use base::NodeId;
 use lab_backend::backend::Backend;
+use lab_environment::net::Impairment;
 use middle::settings::NetworkRole;
-use surroundings::net::Impairment;
 
 /// Loss is heavy if it removes a node within this many seconds, on average.
 const HORIZON_S: f64 = 12.0 * 3_600.0;

@@ -14,12 +14,12 @@ mod returns;
 use std::time::Duration;
 
 use base::{InterfaceState, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
-use file::model::VirtualDiskState;
 use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::observation::Observer;
-use surroundings::RunState;
+use lab_environment::RunState;
+use lab_file::model::VirtualDiskState;
 
 use decisions::Decisions;
 use detection::Detection;

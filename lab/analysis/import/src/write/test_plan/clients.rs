@@ -1,7 +1,7 @@
 //! The clients of a failover test, which measure the outages of roles.
 
-use admin::Value;
-use admin::snapshot::GroupInfo;
+use admin_api::Value;
+use admin_api::snapshot::GroupInfo;
 use base::restype::{ResourceKind, Runner};
 
 use crate::model::{Model, kind_of};
@@ -68,7 +68,7 @@ impl Model {
     }
 
     pub(super) fn add_clients(&self, clients: &[PlanClient], lab: &mut Yaml) {
-        let is_public = |it: &&admin::snapshot::NetworkInfo| {
+        let is_public = |it: &&admin_api::snapshot::NetworkInfo| {
             it.properties
                 .get("Role")
                 .is_none_or(|it| *it == Value::Number(3))
@@ -98,7 +98,7 @@ impl Model {
             map([
                 (
                     "name",
-                    if file::is_name(&it.role) {
+                    if lab_file::is_name(&it.role) {
                         text(&it.role)
                     } else {
                         raw(format!("client{number}"))

@@ -10,7 +10,7 @@ mod placement;
 mod quarantine;
 mod rounds;
 
-use admin::GroupState;
+use admin_api::GroupState;
 
 use super::comment;
 use super::scenario::{in_listed_states, is, within};

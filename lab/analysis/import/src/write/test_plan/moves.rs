@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::NodeState;
+use admin_api::NodeState;
 
 use super::placement::Role;
 use super::{Planner, expecting, for_each};

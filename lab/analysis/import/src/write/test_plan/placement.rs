@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
-use admin::{GroupState, NodeState, Value};
+use admin_api::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
+use admin_api::{GroupState, NodeState, Value};
 
 use crate::model::{Model, kind_of};
 use crate::snapshot::affinity::{AffinityRule, CLASSES, Demand, ENFORCED, RULE};

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use admin::Value;
-use admin::snapshot::NodeInfo;
+use admin_api::Value;
+use admin_api::snapshot::NodeInfo;
 use top::api::Object;
 
 use crate::model::Model;

@@ -1,7 +1,7 @@
 //! Writes the rounds of a failover test, which drain, restart, power off or cut off each node in
 //! turn. Each turn ends when the node is back and all copies of data are current again.
 
-use admin::NodeState;
+use admin_api::NodeState;
 
 use super::placement::Role;
 use super::quarantine::Losses;

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupState, code};
-use file::model::Operation;
 use lab_backend::Backend;
 use lab_backend::observation::authority;
+use lab_file::model::Operation;
 use lab_report::report::FailureKind;
 use middle::database::Value;
 use top::api::AdminReply;

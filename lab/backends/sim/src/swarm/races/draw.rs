@@ -8,9 +8,9 @@
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Rng};
-use file::model::Lab;
+use lab_file::model::Lab;
+use lab_plan::{Plan, PlanError};
 use lab_session::random::catalog::{self, template};
-use plan::{Plan, PlanError};
 
 use super::{Race, Rivals};
 use crate::swarm::draw::Drawer;

@@ -1,7 +1,7 @@
 //! Races that once broke an invariant, and every pair of operations.
 
 use base::{Generation, QuorumModel};
-use file::words::Context;
+use lab_file::words::Context;
 use lab_session::random::catalog::OPERATIONS;
 
 use super::draw::{TRIGGER_AT, plan};
@@ -14,7 +14,7 @@ const TO_DISK_ONLY: &str =
     "action: set-quorum, witness: { kind: disk, disk: san/quorum }, disk-only: true";
 const TO_OTHER_SHARE: &str = "action: set-quorum, witness: { kind: share, endpoint: other }";
 
-fn act(lab: &file::model::Lab, keys: &str) -> Act {
+fn act(lab: &lab_file::model::Lab, keys: &str) -> Act {
     let context = Context::of(&lab.text).unwrap();
     match keys.starts_with("action:") {
         true => Act::operation(&context, keys, None).unwrap(),
@@ -22,7 +22,7 @@ fn act(lab: &file::model::Lab, keys: &str) -> Act {
     }
 }
 
-fn race_in(lab: file::model::Lab, trigger: &str, fault: &str) -> Race {
+fn race_in(lab: lab_file::model::Lab, trigger: &str, fault: &str) -> Race {
     let (trigger, faults) = (act(&lab, trigger), vec![vec![act(&lab, fault)]]);
     Race {
         rivals: Rivals::Faults { faults, pairs: 0 },
@@ -114,7 +114,7 @@ nodes: { n1: { networks: [lan], clock: { drift: -100000ppm } }, 'n[2-3]': { netw
 cluster: { name: C1, address: 10.1.1.100, SameSubnetThreshold: 120,
   regroup: { wait-for-lost-owner: true }, roles: { app: { owners: { preferred: [n1] },
     resources: { prog: { type: generic-application, command: demo } } } } }";
-    let read = |text: &str| file::check("a.lab.yaml", text.as_bytes()).lab.unwrap();
+    let read = |text: &str| lab_file::check("a.lab.yaml", text.as_bytes()).lab.unwrap();
     let trigger = "action: move-group, group: Cluster Group";
     let cut = "partition: { between: [n1, [n2, n3]] }, for: 200s";
     let race = race_in(read(text), trigger, cut);
@@ -144,7 +144,7 @@ fn every_two_kinds_of_operation_end_as_one_of_their_serial_orders() {
         let mut acts = drawer.preparation(|_| true);
         let rest = &OPERATIONS[usize::try_from(seed).unwrap()..];
         acts.push((TRIGGER_AT, drawer.operation(rest[0].template, 0).unwrap()));
-        let rivals = depth::sample(12, rest).map(|it| drawer.operation(it.template, 1));
+        let rivals = test_depth::sample(12, rest).map(|it| drawer.operation(it.template, 1));
         let rivals: Vec<Act> = rivals.flatten().collect();
         let race = Race {
             plan: plan(seed, lab.clone(), acts),

@@ -3,8 +3,8 @@
 //! A relation that depends on how machines become stations also runs with a planted fault in the
 //! plan, and has to find it.
 
+use lab_plan::Plan;
 use lab_report::report::{StepType, Verdict};
-use plan::Plan;
 use sim::{Options, World};
 
 use crate::evidence::generated::{Generated, Machine, Role};

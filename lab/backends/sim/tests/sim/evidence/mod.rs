@@ -6,15 +6,15 @@ mod metamorphic;
 mod not_passed;
 mod targets;
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::{RunReport, Verdict};
 
 /// Ends when `app` is online on n1; `idle` has never been online.
 const LAB: &str = include_str!("evidence.lab.yaml");
 
 fn read(text: &str) -> Lab {
-    let checked = file::check("evidence.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("evidence.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{problems}\n{text}"))
 }
 

@@ -23,7 +23,7 @@ fn assert_verdicts(folder: &str, more_than: usize) {
         .iter()
         .filter_map(|path| {
             let text = std::fs::read_to_string(path).unwrap();
-            let lab = file::check("lab.yaml", text.as_bytes()).lab;
+            let lab = lab_file::check("lab.yaml", text.as_bytes()).lab;
             let found = match lab.map(|lab| sim::play(&lab, sim::Options::new(1)).unwrap().verdict)
             {
                 None => "refused",

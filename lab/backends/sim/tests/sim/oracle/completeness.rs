@@ -73,7 +73,7 @@ fn faults_of(start: &str, lab: &str) -> Option<Vec<String>> {
 
 #[test]
 fn every_fault_operation_and_expectation_is_drawn() {
-    let schema: Value = serde_json::from_str(&file::schema::json_schema()).unwrap();
+    let schema: Value = serde_json::from_str(&lab_file::schema::json_schema()).unwrap();
     let types = &schema["$defs"];
     let keys = |of: &str| types[of]["properties"].as_object().unwrap().keys().cloned();
     let words = |key: &str, of: &Value| -> Vec<String> {

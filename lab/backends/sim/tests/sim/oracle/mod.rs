@@ -21,8 +21,8 @@ use trial::{Class, Outcome};
 
 #[test]
 fn no_lab_passes_against_the_oracle() {
-    let usual = depth::choose(1..=70, 1..=700);
-    let seeds = depth::seeds("ORACLE_SEEDS", usual);
+    let usual = test_depth::choose(1..=70, 1..=700);
+    let seeds = test_depth::seeds("ORACLE_SEEDS", usual);
     let tally = search(seeds.clone());
     let is_single = seeds.start() == seeds.end();
     let examples = tally.examples(|it| is_single || it >= Class::FalseAlarm);

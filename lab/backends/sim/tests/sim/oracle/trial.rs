@@ -3,9 +3,9 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
-use file::Severity;
-use file::model::Lab;
 use lab_backend::{Backend, Stop};
+use lab_file::Severity;
+use lab_file::model::Lab;
 use lab_report::report::{RunReport, Step, StepType, Verdict};
 
 use crate::oracle::reference::{Objection, Reading, Record, Rule};
@@ -62,8 +62,8 @@ struct Watched {
 }
 
 /// Reads a lab file, or returns its first error.
-pub(crate) fn read(text: &str) -> Result<Lab, file::Diagnostic> {
-    let checked = file::check("drawn.lab.yaml", text.as_bytes());
+pub(crate) fn read(text: &str) -> Result<Lab, lab_file::Diagnostic> {
+    let checked = lab_file::check("drawn.lab.yaml", text.as_bytes());
     let mut problems = checked.diagnostics.into_iter();
     let error = || problems.find(|it| it.severity == Severity::Error).unwrap();
     checked.lab.ok_or_else(error)

@@ -7,7 +7,7 @@ const LISTING: &str =
     include_str!("../../../../../../fixtures/labs/good/names-of-administrators.lab.yaml");
 
 fn run(text: &str) -> RunReport {
-    let checked = file::check("x.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("x.lab.yaml", text.as_bytes());
     let errors: Vec<&String> = checked.diagnostics.iter().map(|it| &it.message).collect();
     let lab = checked.lab.unwrap_or_else(|| panic!("{errors:?}"));
     play(&lab, Options::new(1)).unwrap()

@@ -13,8 +13,8 @@ scenario:
   - {{ {step} }}
   - expect: {{ cluster: quorate }}"
     );
-    let checked = file::check("attempts.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("attempts.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     Ok(play(&checked.lab.ok_or(problems)?, Options::new(1))
         .unwrap()
         .verdict)

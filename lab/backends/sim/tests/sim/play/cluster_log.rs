@@ -11,7 +11,9 @@ storage: {{ san: {{ kind: iscsi, luns: {{ q: 1GiB }} }} }}
 cluster: {{ name: C1, address: 10.1.1.100, generation: {generation}, witness: {{ disk: san/q }} }}
 scenario: [{{ run: 2m }}, {steps}]"
     );
-    let lab = file::check("log.lab.yaml", text.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("log.lab.yaml", text.as_bytes())
+        .lab
+        .unwrap();
     let mut session = sim::open(lab, Options::new(1)).unwrap();
     lab_player::prepare(&mut session);
     let world = session.world();

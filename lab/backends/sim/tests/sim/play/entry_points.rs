@@ -29,7 +29,7 @@ const TYPES: [&str; 2] = [
 fn verdict(fault: &str, steps: &str) -> Verdict {
     let text = format!("{LAB}  - fault: {{ resource: app/p, {fault} }}{steps}");
     let [program, disk] = TYPES.map(|it| {
-        let checked = file::check("entry-points.lab.yaml", text.replace("TYPE", it).as_bytes());
+        let checked = lab_file::check("entry-points.lab.yaml", text.replace("TYPE", it).as_bytes());
         play(&checked.lab.unwrap(), Options::new(1))
             .unwrap()
             .verdict

@@ -30,7 +30,9 @@ scenario:
 
 #[test]
 fn a_node_that_joins_does_not_start_what_an_evicted_node_still_runs() {
-    let lab = file::check("joiner.lab.yaml", LAB.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("joiner.lab.yaml", LAB.as_bytes())
+        .lab
+        .unwrap();
     let report = sim::play(&lab, sim::Options::new(1)).unwrap();
     assert!(report.violations.is_empty(), "{:?}", report.violations);
     let last = report.steps.last().unwrap();

@@ -20,7 +20,7 @@ cluster:
 {rest}"
     );
     sim::play(
-        &file::check("small", text.as_bytes()).lab.unwrap(),
+        &lab_file::check("small", text.as_bytes()).lab.unwrap(),
         sim::Options::new(1),
     )
     .unwrap()

@@ -41,9 +41,9 @@ scenario:{steps}
     )
 }
 
-fn lab(text: &str) -> file::model::Lab {
-    let checked = file::check("held.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+fn lab(text: &str) -> lab_file::model::Lab {
+    let checked = lab_file::check("held.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{problems}"))
 }
 
@@ -177,8 +177,8 @@ fn a_timer_that_cannot_apply_is_reported() {
         ),
         ("PDORemovePeriod: 4294967295,", "at most 12m"),
     ] {
-        let checked = file::check("held.lab.yaml", text(array, " [{ run: 1s }]").as_bytes());
-        let problems = file::render::render(&checked, false);
+        let checked = lab_file::check("held.lab.yaml", text(array, " [{ run: 1s }]").as_bytes());
+        let problems = lab_file::render::render(&checked, false);
         assert!(problems.contains(message), "{problems}");
     }
 }

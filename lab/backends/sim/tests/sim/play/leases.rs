@@ -22,7 +22,7 @@ scenario:
   - run: 20s{scenario}
   - {{ run: 2m, expect: {{ cluster: quorate }} }}"
     );
-    let checked = file::check("leases.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("leases.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.violations);
     report

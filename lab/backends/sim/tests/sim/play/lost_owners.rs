@@ -32,8 +32,8 @@ scenario:
   - run: 3m
   - expect: {{ role: app, is: online }}"
     );
-    let checked = file::check("lost.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("lost.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     let lab = checked.lab.unwrap_or_else(|| panic!("{problems}"));
     play(&lab, Options::new(1)).unwrap()
 }

@@ -24,7 +24,7 @@ scenario:
   - run: 10m
   - expect: {{ {end} }}"
     );
-    let checked = file::check("majority.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("majority.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.failure, None, "mode {mode}");
     assert!(report.violations.is_empty(), "{:?}", report.violations);

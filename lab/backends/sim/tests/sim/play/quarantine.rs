@@ -26,7 +26,7 @@ scenario:
 }
 
 fn is_kept_out(restart: u32, first: &str) -> bool {
-    let lab = file::check("x.lab.yaml", lab(restart, first).as_bytes()).lab;
+    let lab = lab_file::check("x.lab.yaml", lab(restart, first).as_bytes()).lab;
     play(&lab.unwrap(), Options::new(1)).unwrap().verdict == Verdict::Passed
 }
 
@@ -59,7 +59,7 @@ scenario:
   - {{ fault: {{ node: n5, do: power-off }}, run: 2m }}
 {steps}"
     );
-    let checked = file::check("x.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("x.lab.yaml", text.as_bytes());
     play(&checked.lab.unwrap(), Options::new(1))
         .unwrap()
         .verdict

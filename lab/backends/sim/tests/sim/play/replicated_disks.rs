@@ -1,6 +1,6 @@
 //! Replicated disks: who takes over, what clients feel, and which writes are lost.
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_report::report::{RunReport, Verdict};
 use sim::Options;
 
@@ -29,8 +29,8 @@ fn text(keys: &str, changes: &[(&str, &str)], steps: &str) -> String {
 }
 
 fn read(text: &str) -> Result<Lab, String> {
-    let checked = file::check("stretch.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("stretch.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.ok_or(problems)
 }
 
@@ -326,7 +326,7 @@ fn drawn_steps(seed: u64, may_force: bool) -> String {
 #[test]
 fn no_write_that_was_acknowledged_while_in_sync_is_lost() {
     let (mut turns, mut losses) = (0, 0);
-    for seed in depth::seeds("STRETCH_SEEDS", depth::choose(1..=12, 1..=200)) {
+    for seed in test_depth::seeds("STRETCH_SEEDS", test_depth::choose(1..=12, 1..=200)) {
         let may_force = seed % 4 == 0;
         let lab = text("", &[VERIFY], &drawn_steps(seed, may_force));
         let report = run(&lab, seed);
@@ -350,5 +350,8 @@ fn no_write_that_was_acknowledged_while_in_sync_is_lost() {
         turns += times(&report, "direction of replication turns").len();
     }
     assert!(turns > 0, "no seed has turned the direction");
-    assert!(losses > 0 || !depth::is_full(), "no force has lost a write");
+    assert!(
+        losses > 0 || !test_depth::is_full(),
+        "no force has lost a write"
+    );
 }

@@ -1,9 +1,9 @@
 //! Keys and `do: set` take what the cluster takes, and a run says where its settings are not real.
 
 use base::property::NONE;
-use file::model::Lab;
-use file::properties::{CLUSTER, GROUP, NETWORK, RESOURCE, Unit};
-use file::{Rule, Severity};
+use lab_file::model::Lab;
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, RESOURCE, Unit};
+use lab_file::{Rule, Severity};
 use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
 
@@ -18,12 +18,12 @@ fn written(entries: &[(&str, &str)], steps: &[&str]) -> String {
 }
 
 fn found(text: &str) -> Vec<(Severity, Rule)> {
-    let all = file::check("x", text.as_bytes()).diagnostics;
+    let all = lab_file::check("x", text.as_bytes()).diagnostics;
     all.iter().map(|it| (it.severity, it.rule)).collect()
 }
 
 fn accepted(text: &str) -> Option<Lab> {
-    file::check("x", text.as_bytes()).lab
+    lab_file::check("x", text.as_bytes()).lab
 }
 
 fn run(text: &str) -> RunReport {

@@ -1,10 +1,10 @@
 //! Who stands on which side of a cut.
 
 use base::NodeId;
-use file::model::{PartitionShape, Selector};
+use lab_environment::net::Station;
+use lab_file::model::{PartitionShape, Selector};
 use lab_session::session::{Cut, Unfit};
 use sim::{Options, Session};
-use surroundings::net::Station;
 
 const LAB: &str = "
 lab: 6
@@ -19,7 +19,9 @@ cluster:
 ";
 
 fn session(seed: u64) -> Session {
-    let lab = file::check("five.lab.yaml", LAB.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("five.lab.yaml", LAB.as_bytes())
+        .lab
+        .unwrap();
     let mut session = sim::open(lab, Options::new(seed)).unwrap();
     session.run_until(std::time::Duration::from_secs(60), |it| {
         let seen = it.observe();

@@ -1,7 +1,7 @@
 //! The words of Windows in lab files mean what the cluster means by them.
 
-use file::model::{Failback, Lab};
-use file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Unit};
+use lab_file::model::{Failback, Lab};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Unit};
 use lab_report::report::Verdict;
 use sim::{Options, play};
 
@@ -27,7 +27,7 @@ pub(super) fn text(entries: &[(&str, &str)]) -> String {
 }
 
 fn checked(text: &str) -> (Option<Lab>, String) {
-    let checked = file::check("words.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("words.lab.yaml", text.as_bytes());
     let lines = checked
         .diagnostics
         .iter()
@@ -207,10 +207,13 @@ fn an_included_file_is_overridden_in_any_spelling() {
     let upper = "include: lower
 nodes: { n2: { NodeWeight: 0 } }
 Cluster: { heartbeat: { SameSubnet: { missed: 7 } }, groups: { web: { Priority: 3000 } } }";
-    let checked = file::check_among("upper", &[("upper", upper), ("lower", &lower)]);
+    let checked = lab_file::check_among("upper", &[("upper", upper), ("lower", &lower)]);
     let lab = checked.lab.unwrap();
     assert_eq!(lab.cluster.heartbeat.same_subnet.missed, Some(7));
-    assert_eq!(lab.cluster.groups[0].priority, file::model::Priority::High);
+    assert_eq!(
+        lab.cluster.groups[0].priority,
+        lab_file::model::Priority::High
+    );
     assert_eq!(
         lab.nodes.iter().map(|it| it.votes).collect::<Vec<_>>(),
         [1, 0, 1]

@@ -22,7 +22,7 @@ cluster:
 
 #[test]
 fn two_moments_differ_by_what_happened_between_them() {
-    let lab = file::check("two.lab.yaml", LAB.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("two.lab.yaml", LAB.as_bytes()).lab.unwrap();
     let mut session = sim::open(lab, Options::new(1)).unwrap();
     let before = StateDump::of(session.world());
     assert_eq!(before.changes_since(&before), Vec::<String>::new());

@@ -1,6 +1,6 @@
 //! What the words of a scenario mean, shown with small labs.
 
-use file::model::Lab;
+use lab_file::model::Lab;
 use lab_player::{Asking, Pupil, play_lesson};
 use lab_report::report::{Answered, FailureKind, RunReport, StepType, Verdict};
 use sim::{Options, play};
@@ -30,7 +30,7 @@ scenario:
 
 fn lab(scenario: &str) -> Lab {
     let text = format!("{HEAD}{scenario}");
-    let checked = file::check("small.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("small.lab.yaml", text.as_bytes());
     let errors: Vec<&String> = checked.diagnostics.iter().map(|it| &it.message).collect();
     checked.lab.unwrap_or_else(|| panic!("{errors:?}"))
 }
@@ -261,7 +261,7 @@ fn the_phases_of_a_failover_add_up_to_its_total() {
 #[test]
 fn the_wait_for_a_lost_owner_is_a_phase_that_the_prediction_leaves_out() {
     let text = include_str!("../../../../../../topologies/two-node-disk-witness.lab.yaml");
-    let mut lab = file::check("first", text.as_bytes()).lab.unwrap();
+    let mut lab = lab_file::check("first", text.as_bytes()).lab.unwrap();
     let report = play(&lab, Options::new(1)).unwrap();
     assert_eq!(report.failovers[0].phases.emulator_wait, None);
     lab.cluster.regroup.waits_for_lost_owner = true;
@@ -299,7 +299,9 @@ fn a_disk_on_an_array_without_reservations_never_comes_online() {
         + "  - expect: { log: \"san/data refuses persistent reservations\" }
   - expect: { resource: fs1/disk, is: failed }
 ";
-    let lab = file::check("none.lab.yaml", text.as_bytes()).lab.unwrap();
+    let lab = lab_file::check("none.lab.yaml", text.as_bytes())
+        .lab
+        .unwrap();
     let report = play(&lab, Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
 }
@@ -447,7 +449,7 @@ fn a_machine_that_needs_others_starts_after_them() {
   n2: { networks: [lan], needs: { node: n1 } }
   n3: { networks: [lan] }\n",
     );
-    let checked = file::check("small.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("small.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
     let events = report.log.events();
@@ -469,7 +471,7 @@ fn an_evicted_machine_is_installed_anew_and_comes_back_with_its_release() {
   - expect: { node: n1, is: up, within: 60s }
   - expect: { cluster: mixed-version }
 ";
-    let checked = file::check("small.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("small.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
 }

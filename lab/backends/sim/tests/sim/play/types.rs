@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::code;
-use file::model::Action;
 use lab_backend::Backend;
+use lab_file::model::Action;
 use lab_report::report::Verdict;
 use lab_session::Session;
 use lab_session::session::{Of, Told};
@@ -15,8 +15,8 @@ use top::rcm::model::ResourceSettings;
 const LAB: &str = include_str!("../../../../../../fixtures/labs/good/registered-types.lab.yaml");
 const BOUND: Duration = Duration::from_secs(120);
 
-fn lab(text: &str) -> file::model::Lab {
-    file::check("x.lab.yaml", text.as_bytes()).lab.unwrap()
+fn lab(text: &str) -> lab_file::model::Lab {
+    lab_file::check("x.lab.yaml", text.as_bytes()).lab.unwrap()
 }
 
 fn running() -> Session<World> {

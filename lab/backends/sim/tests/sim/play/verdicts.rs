@@ -25,8 +25,8 @@ const COMMAND: &str = "  - { expect: { exec: 'true', node: n1 } }\n";
 const SKIPPED_PASS: &str = "skipped: pass\n";
 
 fn run(text: &str) -> RunReport {
-    let checked = file::check("verdicts.lab.yaml", text.as_bytes());
-    let found = file::render::render(&checked, false);
+    let checked = lab_file::check("verdicts.lab.yaml", text.as_bytes());
+    let found = lab_file::render::render(&checked, false);
     play(&checked.lab.expect(&found), Options::new(1)).unwrap()
 }
 

@@ -15,7 +15,7 @@ scenario:
   - fault: {{ {fault} }}
   - run: 30m"
     );
-    let checked = file::check("watchdog.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("watchdog.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     format!("{:?}", report.log.events())
 }
@@ -56,7 +56,7 @@ scenario:
   - fault: { node: n1, do: hang }
   - fault: { partition: { between: [n1, n2] } }
   - expect: { event: 1177, node: n2, within: 90s }";
-    let checked = file::check("hung.lab.yaml", text.as_bytes());
+    let checked = lab_file::check("hung.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed);
 }

@@ -16,7 +16,7 @@ fn pair() -> (World, NodeId, NodeId) {
         model: QuorumModel::NodeMajority,
         ..Shape::default()
     };
-    let mut world = World::new(plan::Plan::new(&shape.lab()).unwrap(), Options::new(1));
+    let mut world = World::new(lab_plan::Plan::new(&shape.lab()).unwrap(), Options::new(1));
     run(&mut world);
     let all = world.plan.all();
     let voter = voters(&world).first().unwrap();

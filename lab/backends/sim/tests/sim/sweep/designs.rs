@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use file::edit::{Document, without_scenario};
-use file::model::Lab;
+use lab_file::edit::{Document, without_scenario};
+use lab_file::model::Lab;
 
 const WITNESSES: [(&str, &str); 4] = [
     ("none", "none"),
@@ -32,7 +32,7 @@ fn design(template: &str, (kind, witness): (&str, &str), networks: u8) -> Result
     let name = format!("{}-{kind}-{networks}", lab.get(&["name"]).unwrap());
     lab.remove(&["workload"]);
     lab.set(&["name"], &name)?;
-    lab.set(&["lab"], &file::SCHEMA_VERSION.to_string())?;
+    lab.set(&["lab"], &lab_file::SCHEMA_VERSION.to_string())?;
     lab.set(&["cluster", "witness"], witness)?;
     lab.remove(&["storage", "san", "luns", "quorum"]);
     if kind == "disk" {
@@ -55,7 +55,7 @@ fn design(template: &str, (kind, witness): (&str, &str), networks: u8) -> Result
 }
 
 fn checked(lab: &Document) -> Result<Lab, String> {
-    let checked = file::check("sweep.lab.yaml", lab.text().as_bytes());
-    let problems = file::render::render(&checked, false);
+    let checked = lab_file::check("sweep.lab.yaml", lab.text().as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.ok_or(problems)
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use file::model::Lab;
+use lab_file::model::Lab;
+use lab_plan::Plan;
 use middle::settings::Witness;
-use plan::Plan;
 
 /// How much shorter or longer than a timer a fault is. A silence can begin up to one heartbeat
 /// before its fault.

@@ -7,9 +7,9 @@ mod faults;
 use std::time::Duration;
 
 use base::{Notice, ResourceId, ResourceState, Timestamp};
-use file::model::Lab;
-use file::words::Context;
 use lab_backend::log::{Entry, What, WorldEvent};
+use lab_file::model::Lab;
+use lab_file::words::Context;
 use sim::swarm::{Act, ActKind, Swarm, SwarmPlan, run_kept};
 
 use faults::Fault;
@@ -35,7 +35,7 @@ fn everyday_designs_recover_from_each_fault_and_ride_out_short_pauses() {
         Ok("all") => all.collect(),
         Ok(text) => all.filter(|it| name(it).contains(text)).collect(),
         // Primes, so that the sample takes other faults from each design.
-        Err(_) => all.step_by(depth::choose(401, 47)).collect(),
+        Err(_) => all.step_by(test_depth::choose(401, 47)).collect(),
     };
     assert!(!cases.is_empty(), "SWEEP matches no case");
     let numbers = Swarm {

@@ -35,7 +35,7 @@ pub(crate) fn is_impossible(test: &str) -> bool {
     let mut unshare = Command::new("unshare");
     unshare.args(["-Urm", "true"]).uid(NOBODY).gid(NOBODY);
     match test {
-        WITH_CGROUPS => lab::requirements::cgroups().is_err(),
+        WITH_CGROUPS => lab_live::requirements::cgroups().is_err(),
         WITH_USER_NAMESPACES => !unshare.output().is_ok_and(|it| it.status.success()),
         _ => false,
     }

@@ -4,12 +4,12 @@ use std::cell::Cell;
 use std::sync::{Arc, Mutex};
 
 use base::{Incarnation, Now, Timestamp};
-use lab::{Live, LiveOptions};
+use lab_live::{Live, LiveOptions};
+use lab_plan::Plan;
 use lab_player::play_in;
 use lab_report::report::RunReport;
 use lab_session::Session;
 use node::{Effect, Event, Node, NodeConfig, NodeSnapshot};
-use plan::Plan;
 use runtime::Between;
 use sim::{Options, Service, World};
 
@@ -25,9 +25,9 @@ pub(crate) enum On {
     Local,
 }
 
-pub(crate) fn read(text: &str) -> file::model::Lab {
-    let checked = file::check("test.lab.yaml", text.as_bytes());
-    let problems = file::render::render(&checked, false);
+pub(crate) fn read(text: &str) -> lab_file::model::Lab {
+    let checked = lab_file::check("test.lab.yaml", text.as_bytes());
+    let problems = lab_file::render::render(&checked, false);
     checked.lab.unwrap_or_else(|| panic!("{problems}"))
 }
 

@@ -19,10 +19,10 @@ use std::path::PathBuf;
 
 use base::Generation;
 use conformance::{BackendSubject, Factory, Refusal, Subject, Verdict, all_cases, run_case};
-use lab::{Backend, Live, LiveOptions};
+use lab_live::{Backend, Live, LiveOptions};
+use lab_plan::Plan;
 use lab_session::Session;
 use libtest_mimic::{Failed, Trial};
-use plan::Plan;
 
 /// A planted fault.
 struct Plant {
@@ -137,7 +137,7 @@ impl Factory for Nodes {
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
         let nodes = self.clone();
-        let build = move |lab: file::model::Lab, text: &str| {
+        let build = move |lab: lab_file::model::Lab, text: &str| {
             let broken = |why: String| Refusal::Broken(why);
             let plan = Plan::new(&lab).map_err(|why| broken(why.to_string()))?;
             let live = Live::build(plan, text, options(&nodes));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use file::model::{Claim, Expectation, GroupClaim, Step, StepKind, Timing};
+use lab_file::model::{Claim, Expectation, GroupClaim, Step, StepKind, Timing};
 use lab_report::report::{RunReport, StepType, Verdict};
 use libtest_mimic::Trial;
 use serde_json::Value;
@@ -353,12 +353,12 @@ fn each_command_check_fails() {
 
 /// Their checks cannot pass there unchecked. Once they can be played, they need mutants there.
 fn local_refuses_share_clients() {
-    let plan = plan::Plan::new(&read(SHARE_LAB)).unwrap();
+    let plan = lab_plan::Plan::new(&read(SHARE_LAB)).unwrap();
     assert!(plan.only_simulated.is_some());
 }
 
 fn every_keyword_is_mutated() {
-    let schema: Value = serde_json::from_str(&file::schema::json_schema()).unwrap();
+    let schema: Value = serde_json::from_str(&lab_file::schema::json_schema()).unwrap();
     let keys = |of: &str| {
         schema["$defs"][of]["properties"]
             .as_object()

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use base::StartMode;
-use lab::NodeStart;
-use plan::Plan;
+use lab_live::NodeStart;
+use lab_plan::Plan;
 
 use crate::sabotaged::meddle;
 
@@ -27,7 +27,7 @@ pub(crate) fn run() -> ExitCode {
     let fault = name.unwrap_or_default().to_string_lossy().into_owned();
     let given = Given::read(&argv[2..]);
     let text = std::fs::read(&given.file).expect("the lab file is there");
-    let lab = file::check("lab", &text).lab.expect("the lab is good");
+    let lab = lab_file::check("lab", &text).lab.expect("the lab is good");
     let plan = Plan::new(&lab).expect("the lab can be planned");
     let options = given.start(&plan).options(&plan).expect("a member");
     let driver = tokio::runtime::Builder::new_current_thread()
@@ -75,7 +75,7 @@ impl Given {
 
     fn start(&self, plan: &Plan) -> NodeStart {
         let secret = self.word("chap-file");
-        let secret = secret.map(|it| lab::chap::read(it.as_ref()).expect("a secret"));
+        let secret = secret.map(|it| lab_live::chap::read(it.as_ref()).expect("a secret"));
         let arrays = plan.arrays.iter().filter(|it| it.chap);
         let path = |flag| PathBuf::from(self.word(flag).expect(flag));
         let portals = self.argv.get("portal").into_iter().flatten();

@@ -4,9 +4,9 @@ use std::fs;
 use std::time::Duration;
 
 use conformance::{BackendSubject, Of, Subject, Told};
-use lab::{Backend, Live, LiveOptions};
+use lab_live::{Backend, Live, LiveOptions};
+use lab_plan::Plan;
 use lab_session::Session;
-use plan::Plan;
 
 use crate::local::bench::{Bench, LAB, shown_group, wait};
 

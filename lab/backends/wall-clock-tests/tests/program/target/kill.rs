@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use scsi::pr::{FullStatus, InAction, Out};
 use scsi::{Command, NexusId, Outcome, ReservationKey, ReservationType};
-use target::{Array, Config, PortId, UnitConfig};
+use scsi_target::{Array, Config, PortId, UnitConfig};
 
 use super::client::Client;
 use super::process::{Dice, LUN, NAME, Target, identity, rounds};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fs, io};
 
-use arraysuite::{Accounts, ControllerFailover, Options, Secret};
+use array_suite::{Accounts, ControllerFailover, Options, Secret};
 use clap::Args;
 
 /// How a disk array is tested.

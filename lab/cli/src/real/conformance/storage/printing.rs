@@ -8,7 +8,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use arraysuite::{
+use array_suite::{
     Cause, Findings, LunFailure, Planned, Status, TestResult, Transcript, Validation,
 };
 use conformance::Verdict;

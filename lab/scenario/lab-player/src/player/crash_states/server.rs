@@ -118,7 +118,7 @@ impl Server {
             return Ok(true);
         }
         if now.since(attempt.began) > self.within {
-            let within = file::span_text(self.within);
+            let within = lab_file::span_text(self.within);
             return Err(format!("the server does not {verb} within {within}"));
         }
         if now >= attempt.next_request {

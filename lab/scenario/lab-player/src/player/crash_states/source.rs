@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use base::Timestamp;
-use file::model::CrashStates;
 use lab_backend::backend::Backend;
 use lab_backend::crash::{CrashDisks, DiskState, Recording};
 use lab_backend::millis::Millis;
+use lab_file::model::CrashStates;
 use lab_report::report::Verdict;
 use lab_report::report::crash::{CrashState, Unflushed, VERSION};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{GroupState, Notice, StateChangeCause, Timestamp};
 use lab_backend::log::{Entry, What, WorldEvent};
-use surroundings::Fault;
+use lab_environment::Fault;
 
 use super::Move;
 

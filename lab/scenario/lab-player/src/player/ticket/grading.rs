@@ -6,11 +6,11 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use admin::{Kind, ObjectRef, Operation, Value};
+use admin_api::{Kind, ObjectRef, Operation, Value};
 use base::{GroupId, NodeId};
-use file::Position;
-use file::model::{Fault, FaultKind, NodeFault, Selector, Step};
 use lab_backend::serving;
+use lab_file::Position;
+use lab_file::model::{Fault, FaultKind, NodeFault, Selector, Step};
 use lab_session::Session;
 use lab_session::session::SessionCopy;
 use lab_session::settling::Rest;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use base::restype::Runner;
 use base::{DiskId, GroupId, ResourceId};
-use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use lab_backend::backend::Backend;
 use lab_backend::serving::{self, OutageReason};
-use plan::Plan;
+use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
+use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use base::Timestamp;
-use file::model::Anomaly;
+use lab_file::model::Anomaly;
 use lab_report::report::ranges::Ranges;
 use lab_report::report::writes::{AnomalySeen, LostWrites, Writes};
 
@@ -204,7 +204,7 @@ impl CommandClient {
             return Some(format!("no write was acknowledged{last_write}"));
         }
         self.commands.read.as_ref()?;
-        let settle = file::span_text(self.commands.settle);
+        let settle = lab_file::span_text(self.commands.settle);
         if self.final_read().is_none() {
             let last = self
                 .history

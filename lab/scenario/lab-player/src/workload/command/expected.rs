@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::Anomaly;
 use lab_backend::shell::Finished;
+use lab_file::model::Anomaly;
 use lab_report::report::crash::Expected;
 use lab_report::report::ranges::Ranges;
 

@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::Anomaly;
+use lab_file::model::Anomaly;
 use lab_report::report::ranges::Ranges;
 
 use super::numbers::Numbers;

@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 
 use ResourceState::{Online, OnlinePending};
+use lab_environment::{Fault, FaultId, MachineFault};
 use lab_report::report::writes::StepRef;
-use surroundings::{Fault, FaultId, MachineFault};
 
 use super::*;
 use crate::workload::Disruption;
@@ -38,7 +38,7 @@ struct Run {
 impl Run {
     /// Creates a log in which the server runs on n1.
     fn new() -> Self {
-        let plan = Plan::new(&file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
+        let plan = Plan::new(&lab_file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
         let program = plan.names.resource("db", "store").unwrap();
         let mut run = Self {
             role: plan.model.resources.get(&program).unwrap().group,

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use base::ResourceId;
-use file::model::GuestState;
 use lab_backend::backend::Backend;
 use lab_backend::lookup::data_disks;
+use lab_file::model::GuestState;
 
 use super::super::replicated;
 use super::super::route::{Route, resource_at, server_at};

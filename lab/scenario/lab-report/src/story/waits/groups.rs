@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::{Feature, GroupId, NodeId, Notice, PlacementRule, ResourceState, Timestamp};
 use lab_backend::log::WorldEvent;
 use lab_backend::lookup::disk_of;
-use plan::Plan;
+use lab_plan::Plan;
 use top::api::{AdminCommand, Object};
 use top::rcm::model::{CORE_GROUP, Failback, GroupSettings};
 

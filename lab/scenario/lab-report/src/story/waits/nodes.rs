@@ -9,10 +9,10 @@ use base::{
 };
 use lab_backend::log::{HoldEvent, WorldEvent};
 use lab_backend::lookup::disk_of;
+use lab_environment::storage::ANSWER_DEADLINE;
+use lab_environment::{Fault, MachineFault};
+use lab_plan::Plan;
 use middle::settings::Witness;
-use plan::Plan;
-use surroundings::storage::ANSWER_DEADLINE;
-use surroundings::{Fault, MachineFault};
 use top::api::AdminCommand;
 
 use super::Ending::{Early, Expired};

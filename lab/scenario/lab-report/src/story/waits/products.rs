@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::{NodeId, Notice, ProductEvent, ResourceId};
 use lab_backend::log::WorldEvent;
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::Ending::{Early, Expired};
 use super::{LONG, Slot, Timers, reasons};

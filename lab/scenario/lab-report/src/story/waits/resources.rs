@@ -6,12 +6,12 @@ use std::time::Duration;
 use base::{
     EntryName, Feature, NodeId, Notice, ProductEvent, ResourceId, ResourceState, Timestamp,
 };
-use file::model::SqlFault;
 use lab_backend::log::WorldEvent;
-use plan::Plan;
-use surroundings::products::ProductFault;
-use surroundings::script::Behaviour;
-use surroundings::{Fault, FaultId};
+use lab_environment::products::ProductFault;
+use lab_environment::script::Behaviour;
+use lab_environment::{Fault, FaultId};
+use lab_file::model::SqlFault;
+use lab_plan::Plan;
 use top::api::AdminCommand;
 
 use super::Ending::{Early, Expired};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{InterfaceState, NodeId, Notice, Timestamp};
-use plan::Plan;
+use lab_plan::Plan;
 
 use super::{Ending, Reason, Timers, reasons};
 use crate::story::subjects::Subject;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use file::model::Selector;
+use lab_file::model::Selector;
 
 use super::Inspector;
 use crate::claims::{Found, text};

@@ -7,12 +7,12 @@ mod products;
 mod view;
 
 use base::NodeState;
-use file::model::{Claim, LunRef, NodeClaim, Selector};
 use lab_backend::backend::Backend;
 use lab_backend::observation::authority;
 use lab_backend::words;
+use lab_environment::RunState;
+use lab_file::model::{Claim, LunRef, NodeClaim, Selector};
 use node::NodeSnapshot;
-use surroundings::RunState;
 
 use super::{Found, Mismatch, Truth, asked, contains, text};
 use crate::session::Session;

@@ -2,11 +2,11 @@
 //! and adapters, as the live members report them.
 
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
-use file::model::{NicSelector, Selector, VolumeKeyword};
+use lab_file::model::{NicSelector, Selector, VolumeKeyword};
 use middle::settings::NetworkRole;
 
-use surroundings::RunState;
-use surroundings::net::Station;
+use lab_environment::RunState;
+use lab_environment::net::Station;
 
 use super::{Inspector, member};
 use crate::claims::{Emulated, Found, asked, text};

@@ -1,11 +1,11 @@
 //! Evaluates claims (the conditions in a scenario's expectations) about availability groups, guests
 //! of virtual machines, Storage Spaces Direct and replicated disks.
 
-use file::model::{
+use lab_backend::serving;
+use lab_file::model::{
     Bounds, CopyState, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector,
     VirtualDiskState,
 };
-use lab_backend::serving;
 
 use super::Inspector;
 use crate::claims::{Found, text, within};

@@ -1,17 +1,17 @@
 //! The ground truth of an emulated cluster as a [`ClusterView`].
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
-use file::model::{Claim, Selector};
 use lab_backend::backend::Backend;
 use lab_backend::log::failover_count;
 use lab_backend::observation::{GroupSeen, authority};
 use lab_backend::serving;
 use lab_backend::words::status_messages;
+use lab_environment::RunState;
+use lab_file::model::{Claim, Selector};
+use lab_plan::Plan;
 use middle::quorum::Tally;
 use middle::settings::Settings;
 use middle::settings::votes::Configuration;
-use plan::Plan;
-use surroundings::RunState;
 
 use super::{Inspector, member};
 use crate::claims::{ClusterView, Emulated, Membership, Mismatch, NodeView, Observed, Truth};
@@ -211,7 +211,7 @@ fn absence(world: &dyn Backend, node: NodeId) -> Option<String> {
         RunState::Off => "off".to_owned(),
         RunState::Stopped if booted_at.is_some_and(|at| world.now() <= at) => format!(
             "still booting, which takes {} (times.boot)",
-            file::span_text(world.plan.times.boot)
+            lab_file::span_text(world.plan.times.boot)
         ),
         RunState::Stopped => "without its cluster service".to_owned(),
         RunState::Frozen => "frozen".to_owned(),

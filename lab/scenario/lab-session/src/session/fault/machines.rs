@@ -1,10 +1,10 @@
 //! Faults of machines. Every machine can lose power, restart and pause; the other faults need a
 //! cluster node.
 
-use file::model::{NodeFault, Selector};
 use lab_backend::faults;
-use surroundings::net::{Rule, Station};
-use surroundings::{Fault, FaultId, MachineFault};
+use lab_environment::net::{Rule, Station};
+use lab_environment::{Fault, FaultId, MachineFault};
+use lab_file::model::{NodeFault, Selector};
 
 use super::Made;
 use crate::session::select::Drawn;

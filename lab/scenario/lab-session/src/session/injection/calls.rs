@@ -8,8 +8,8 @@ use base::{EntryName, EntryResult, NodeId, Notice, ResourceId, ResourceState, Ti
 use lab_backend::backend::Backend;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::words::fault_text;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, FaultId};
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, FaultId};
 
 use super::{Finding, Named};
 

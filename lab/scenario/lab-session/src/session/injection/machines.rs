@@ -1,8 +1,8 @@
 //! Checks whether a fault has hit a machine or its processes.
 
 use lab_backend::backend::{Backend, MachineSeen};
-use surroundings::MachineFault;
-use surroundings::net::Station;
+use lab_environment::MachineFault;
+use lab_environment::net::Station;
 
 use super::{Finding, Named};
 

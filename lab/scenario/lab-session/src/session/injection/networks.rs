@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use base::NetworkId;
-use file::model::{FaultKind, Selector, Sides};
 use lab_backend::backend::Backend;
+use lab_environment::net::{Networks, Rule, Station, Stations};
+use lab_file::model::{FaultKind, Selector, Sides};
 use middle::settings::NetworkRole;
-use surroundings::net::{Networks, Rule, Station, Stations};
 
 use super::{Finding, Named};
 

@@ -5,10 +5,10 @@ use base::{NodeId, NodeSet, ResourceId, ResourceState};
 use lab_backend::backend::Backend;
 use lab_backend::observation::Observer;
 use lab_backend::words::fault_text;
-use surroundings::Fault;
-use surroundings::names::{AccountFault, DirectoryFault};
-use surroundings::products::ProductFault;
-use surroundings::script::{Behaviour, Scope};
+use lab_environment::Fault;
+use lab_environment::names::{AccountFault, DirectoryFault};
+use lab_environment::products::ProductFault;
+use lab_environment::script::{Behaviour, Scope};
 use top::rcm::ResourceParameters;
 
 use super::storage::reaches_witness;

@@ -2,9 +2,9 @@
 
 use base::{DiskId, NodeId, NodeSet};
 use lab_backend::backend::Backend;
+use lab_environment::storage::Rule;
+use lab_environment::volumes::corruption_of;
 use middle::settings::Witness;
-use surroundings::storage::Rule;
-use surroundings::volumes::corruption_of;
 
 use super::{Finding, Named};
 

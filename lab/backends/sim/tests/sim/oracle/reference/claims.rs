@@ -6,14 +6,14 @@ use base::{
     GroupId, GroupState, InterfaceState, NetworkState, NodeId, NodeSet, NodeState, ResourceId,
     ResourceState, VolumeState,
 };
-use file::model::{
+use lab_environment::net::Station;
+use lab_file::model::{
     Bounds, Claim, ClusterState, GroupClaim, GuestState, NodeChange, NodeClaim, ReplicaRole,
     ReplicaState, ResourceClaim, Selector, VolumeKeyword, WitnessState,
 };
 use middle::settings::Settings;
 use middle::settings::votes::Configuration;
 use node::NodeSnapshot;
-use surroundings::net::Station;
 
 use super::answer::{Answer, NO};
 use super::client::Client;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use base::restype::Runner;
 use base::{DiskId, GroupId, NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState};
-use file::model::{GuestState, ReplicaRole, Workload, WorkloadKind};
 use lab_backend::Backend;
+use lab_environment::storage::Rule;
+use lab_file::model::{GuestState, ReplicaRole, Workload, WorkloadKind};
 use node::NodeSnapshot;
-use surroundings::storage::Rule;
 use top::rcm::ResourceParameters;
 
 use super::answer::{Answer, Cause, NO};

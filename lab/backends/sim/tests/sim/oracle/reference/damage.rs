@@ -6,13 +6,13 @@ use std::time::Duration;
 use base::{
     EntryName, NodeId, NodeSet, Notice, ProductEvent, ResourceId, ResourceState, Timestamp,
 };
-use file::model::SqlFault;
 use lab_backend::LabState;
 use lab_backend::log::{What, WorldEvent};
-use surroundings::net::Rule;
-use surroundings::products::ProductFault;
-use surroundings::script::{Behaviour, Scope};
-use surroundings::{Fault, FaultId};
+use lab_environment::net::Rule;
+use lab_environment::products::ProductFault;
+use lab_environment::script::{Behaviour, Scope};
+use lab_environment::{Fault, FaultId};
+use lab_file::model::SqlFault;
 
 use super::answer::{Answer, Cause};
 

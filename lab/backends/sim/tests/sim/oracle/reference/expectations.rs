@@ -6,7 +6,7 @@ mod one_rule;
 use std::time::Duration;
 
 use base::{GroupState, ResourceState};
-use file::model::{
+use lab_file::model::{
     Claim, ClusterState, Expectation, GuestState, ReplicaRole, ResourceClaim, WorkloadKind,
 };
 

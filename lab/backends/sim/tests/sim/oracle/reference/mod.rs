@@ -15,8 +15,8 @@ mod series;
 use std::time::Duration;
 
 use base::GroupId;
-use file::model::Ending;
-use plan::Names;
+use lab_file::model::Ending;
+use lab_plan::Names;
 
 use answer::{Answer, Cause};
 use expectations::Expected;

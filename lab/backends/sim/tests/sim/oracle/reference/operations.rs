@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use admin::{MigrationType, Operation};
+use admin_api::{MigrationType, Operation};
 use base::{GroupId, NodeId};
-use file::model::Action;
-use plan::Names;
+use lab_file::model::Action;
+use lab_plan::Names;
 
 use super::answer::{Answer, Cause};
 use super::claims::name;

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, ResourceState, Timestamp};
-use file::Position;
-use file::model::{Action, Claim, Ending, Expectation, Lab, Step, StepKind};
 use lab_backend::Backend;
+use lab_file::Position;
+use lab_file::model::{Action, Claim, Ending, Expectation, Lab, Step, StepKind};
 
 use super::answer::Answer;
 use super::claims::Memory;

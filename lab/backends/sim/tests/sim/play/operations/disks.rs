@@ -1,6 +1,6 @@
 //! Available Storage, shared volumes, and resources that change their group.
 
-use admin::ResourceState::{Offline, Online};
+use admin_api::ResourceState::{Offline, Online};
 use base::{Notice, code};
 
 use super::{Cluster, LAB, failure, lab_with};

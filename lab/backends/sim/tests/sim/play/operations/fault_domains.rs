@@ -1,6 +1,6 @@
 //! The tree of fault domains, and what the site of a node does.
 
-use admin::snapshot::FaultDomainInfo;
+use admin_api::snapshot::FaultDomainInfo;
 use base::code;
 
 use super::{Cluster, LAB, failure, lab_with};

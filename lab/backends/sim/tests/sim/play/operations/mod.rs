@@ -8,8 +8,8 @@ mod witness;
 
 use std::time::Duration;
 
-use admin::snapshot::ResourceInfo;
-use admin::{ResourceState, Snapshot};
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{ResourceState, Snapshot};
 use base::RequestId;
 use lab_backend::Backend;
 use lab_report::report::Verdict;
@@ -40,8 +40,8 @@ cluster:
       resources: { prog: { type: generic-application, command: x } }
 ";
 
-fn read(text: &str) -> file::model::Lab {
-    let checked = file::check("x.lab.yaml", text.as_bytes());
+fn read(text: &str) -> lab_file::model::Lab {
+    let checked = lab_file::check("x.lab.yaml", text.as_bytes());
     let errors: Vec<&String> = checked.diagnostics.iter().map(|it| &it.message).collect();
     checked.lab.unwrap_or_else(|| panic!("{errors:?}"))
 }

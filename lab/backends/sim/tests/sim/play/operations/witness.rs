@@ -1,7 +1,7 @@
 //! Changes of the witness.
 
-use admin::ResourceState::{Offline, Online};
-use admin::{Value, Witness};
+use admin_api::ResourceState::{Offline, Online};
+use admin_api::{Value, Witness};
 use base::code;
 
 use super::{Cluster, LAB, failure, lab_with};
@@ -103,7 +103,7 @@ fn the_snapshot_names_the_endpoint_that_is_the_witness_now() {
 fn a_cluster_of_2003_keeps_its_quorum_model() {
     let mut cluster = Cluster::of(&lab_with("generation: 2003\n  witness: { disk: san/vote }"));
     let (witness, disk_only) = (Witness::None, false);
-    let none = serde_json::json!(admin::Operation::SetQuorum { witness, disk_only });
+    let none = serde_json::json!(admin_api::Operation::SetQuorum { witness, disk_only });
     assert_eq!(
         cluster.refusal(&none.to_string()),
         Some(code::INVALID_REQUEST)

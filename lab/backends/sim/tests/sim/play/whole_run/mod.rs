@@ -49,15 +49,15 @@ fn run(steps: &str) -> RunReport {
     play(&lab(steps), Options::new(1)).unwrap()
 }
 
-fn lab(steps: &str) -> file::model::Lab {
+fn lab(steps: &str) -> lab_file::model::Lab {
     let line = |it: &str| match it.trim_start() {
         step if step.starts_with('-') => format!("  {step}\n"),
         key => format!("{key}\n"),
     };
     let steps: String = steps.lines().map(line).collect();
     let text = format!("{LAB}{steps}");
-    let checked = file::check("whole-run.lab.yaml", text.as_bytes());
-    let found = file::render::render(&checked, false);
+    let checked = lab_file::check("whole-run.lab.yaml", text.as_bytes());
+    let found = lab_file::render::render(&checked, false);
     checked.lab.expect(&found)
 }
 

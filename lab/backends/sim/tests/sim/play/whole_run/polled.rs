@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeSet, ResourceId, ResourceState, Timestamp};
-use file::model::{Lab, Selector, Step, StepKind};
 use lab_backend::Stop;
 use lab_backend::observation::GroupSeen;
+use lab_file::model::{Lab, Selector, Step, StepKind};
+use lab_plan::Plan;
 use lab_report::report::Verdict;
 use lab_session::claims::{ClusterView, Emulated, Membership, NodeView, Observed, Truth};
 use lab_session::operation::Underway;
 use lab_session::session::{Mark, Unfit};
 use lab_session::{ClusterUnderTest, Rest};
-use plan::Plan;
 
 const POLL: Duration = Duration::from_secs(1);
 

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Anomaly, WorkloadCommands};
 use lab_backend::shell::{Command, CommandId, End, Finished, Shell};
+use lab_environment::net::Station;
+use lab_file::model::{Anomaly, WorkloadCommands};
 use lab_report::report::writes::{FailoverRef, StepRef, Writes};
-use surroundings::net::Station;
 
 use crate::workload::command::CommandClient;
 use crate::workload::lost::{Disruption, Explained, Suspects};

@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use file::model::{Claim, WorkloadKind};
+use lab_file::model::{Claim, WorkloadKind};
 
 use super::super::answer::Answer;
 use super::super::record::Item;

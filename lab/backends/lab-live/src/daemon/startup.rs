@@ -1,0 +1,257 @@
+//! The checks with which `looksalive up --wait` decides that a lab is ready, and their failure
+//! messages.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base::{GroupId, GroupState, NodeId, NodeState, ResourceId, ResourceState, Timestamp};
+use bottom::txlog::FileName;
+use lab_backend::Backend;
+use lab_backend::observation::Observation;
+use lab_file::model::{ColdStart, Priority};
+use lab_session::Session;
+use top::rcm::model::{self, GroupSettings, ResourceSettings};
+use top::restype::Runner;
+
+use crate::Live;
+
+/// How long a lab must stay ready, in real time.
+const STEADY: Duration = Duration::from_secs(1);
+/// After so long without a question, in real time, it is not known whether a lab has stayed ready.
+const UNWATCHED_MAX: Duration = Duration::from_secs(3);
+
+/// The timeouts and options of a lab's start.
+#[derive(Clone, Copy, Debug)]
+pub struct Startup {
+    /// The time allowed for reaching quorum, by the lab's clock, which may run faster than real
+    /// time.
+    pub quorum: Duration,
+    /// The time allowed until all members are up and the roles are online, in real time since the
+    /// lab started; `None` does not wait for that.
+    pub roles: Option<Duration>,
+    /// Whether the lab's scenario is played before the lab is ready.
+    pub plays_scenario: bool,
+}
+
+/// The reason why a lab has not started.
+#[derive(Clone, Debug)]
+pub enum NotStarted {
+    /// The lab did not reach quorum. Holds the cause if that is known, such as a full disk.
+    NoQuorum(Option<String>),
+    /// These steps of its scenario did not pass.
+    Scenario(Vec<String>),
+    /// These nodes and roles were not ready; a line each, and their details.
+    NotReady(Vec<String>),
+    /// The commands of these machines have failed; a line each, and their output.
+    CommandFailed(Vec<String>),
+    /// The lab's record cannot be written, for this reason.
+    NotKept(String),
+}
+
+/// What says which roles must be online.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Roles {
+    /// The lab file, while the lab is built.
+    OfLabFile,
+    /// The cluster database, which an administrator may have changed since.
+    Stored,
+}
+
+/// Watches whether all members are up, and the groups that start with the cluster are online.
+///
+/// A program counts as online from its start until a health check fails, even if it exits at once.
+/// So the lab must stay ready for a moment. If no process of an online program is visible, the lab
+/// must also stay ready for one LooksAlive interval, so that a check can fail. A user other than
+/// root does not see the processes in containers.
+pub(super) struct Readiness {
+    roles: Roles,
+    ready_since: Option<Timestamp>,
+    asked_at: Timestamp,
+}
+
+impl Readiness {
+    pub(super) fn new(roles: Roles) -> Self {
+        Self {
+            roles,
+            ready_since: None,
+            asked_at: Timestamp::default(),
+        }
+    }
+
+    pub(super) fn is_ready(&mut self, session: &Session<Live>) -> bool {
+        let (lab, seen) = (session.world(), session.observe());
+        if !lab.unhealthy_machines().is_empty()
+            || !late_nodes(session, &seen).is_empty()
+            || !late_groups(session, &seen, self.roles).is_empty()
+        {
+            self.ready_since = None;
+            return false;
+        }
+        let ready_for = lab.now().since(*self.ready_since.get_or_insert(lab.now()));
+        let steady = STEADY * lab.clock_speed();
+        let is_checked = |it: &&ResourceSettings| {
+            let intervals = lab.plan.model.intervals(it, &lab.plan.defaults);
+            ready_for >= intervals.looks_alive_interval.saturating_add(steady)
+        };
+        ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
+    }
+
+    /// Answers a client that keeps asking what is not ready.
+    pub(super) fn pending(&mut self, session: &Session<Live>) -> Vec<String> {
+        let lab = session.world();
+        let unwatched = lab
+            .now()
+            .since(std::mem::replace(&mut self.asked_at, lab.now()));
+        if unwatched > UNWATCHED_MAX * lab.clock_speed() {
+            self.ready_since = None;
+        }
+        match self.is_ready(session) {
+            true => Vec::new(),
+            false => not_ready(session, self.roles),
+        }
+    }
+}
+
+/// Describes the machines whose command has failed, with their last output; empty if there is none.
+pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
+    let failed = lab.machines_with_failed_command();
+    let lines = failed.map(|(name, problem)| [vec![problem], log_tail(lab, name)].concat());
+    lines.flatten().collect()
+}
+
+/// Describes the nodes and roles that are not ready, with their log messages.
+pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
+    let (lab, seen) = (session.world(), session.observe());
+    let nodes = late_nodes(session, &seen).into_iter();
+    let nodes = nodes.map(|name| format!("node {name} is not up"));
+    let mut groups = BTreeSet::from_iter(late_groups(session, &seen, roles));
+    let mut exited = Vec::new();
+    for resource in without_process(lab, &seen) {
+        groups.insert(resource.group);
+        exited.push(format!("the program of {} has exited", resource.name));
+    }
+    let groups = groups.into_iter().flat_map(|it| describe(lab, &seen, it));
+    nodes
+        .chain(exited)
+        .chain(lab.unhealthy_machines())
+        .chain(groups)
+        .collect()
+}
+
+/// Returns the program resources that are online but have no process on this computer.
+fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSettings> {
+    let running = lab.running_programs();
+    let gone = lab.plan.model.resources.iter().filter(|(id, it)| {
+        let state = seen.resources.get(id).and_then(|it| it.state());
+        matches!(it.parameters.runner(), Runner::Program { .. })
+            && state == Some(ResourceState::Online)
+            && running.iter().all(|(_, resource)| resource != *id)
+    });
+    gone.map(|(_, it)| it).collect()
+}
+
+/// Describes the nodes of a resumed lab that cannot read their cluster database.
+pub(super) fn damaged_databases(session: &Session<Live>) -> Vec<String> {
+    let lab = session.world();
+    let damaged = lab.plan.members.iter().filter(|it| is_damaged(lab, it.id));
+    let describe = |name: &String| {
+        let file = lab.folder().node(name).join(FileName::Hive.label());
+        format!(
+            "{name} cannot read its cluster database {}; evict the node and add it again, \
+             or `looksalive restore` a snapshot",
+            file.display()
+        )
+    };
+    damaged.map(|it| describe(&it.machine.name)).collect()
+}
+
+/// Returns whether a lab has resumed with nothing but damaged databases.
+pub(super) fn has_no_database(session: &Session<Live>) -> bool {
+    let lab = session.world();
+    let nodes = || lab.plan.members.iter().map(|it| it.id);
+    let is_evicted = |node| lab.machine(node).is_some_and(|it| it.evicted);
+    nodes().any(|it| is_damaged(lab, it)) && nodes().all(|it| is_damaged(lab, it) || is_evicted(it))
+}
+
+fn is_damaged(lab: &Live, node: NodeId) -> bool {
+    lab.blank_members.contains(&node)
+        || (lab.is_resumed && lab.machine(node).is_some_and(|it| it.unreadable))
+}
+
+/// Returns the nodes that are not up, and can still come.
+pub(super) fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
+    let lab = session.world();
+    let late = lab.plan.members.iter().filter(|it| {
+        let seen = seen.nodes.get(&it.id).filter(|it| it.quorate);
+        let is_up = seen.is_some_and(|it| matches!(it.state, NodeState::Up | NodeState::Paused));
+        !is_up && !is_damaged(lab, it.id) && lab.machine(it.id).is_some_and(|it| !it.evicted)
+    });
+    late.map(|it| it.machine.name.clone()).collect()
+}
+
+fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec<GroupId> {
+    if roles == Roles::Stored {
+        return late_stored_groups(session.world(), seen);
+    }
+    let names = &session.world().plan.names;
+    let starting = session.lab().cluster.groups.iter().filter(|it| {
+        it.start && it.priority != Priority::NoAutoStart && it.cold_start != ColdStart::DoNotStart
+    });
+    let groups = starting.filter_map(|it| names.group(&it.name));
+    let is_late = |id: &GroupId| {
+        let seen = seen.groups.get(id);
+        !seen.is_some_and(|it| it.resources == 0 || it.state == Some(GroupState::Online))
+    };
+    let has_members = !session.lab().cluster.members.is_empty();
+    groups
+        .chain(has_members.then_some(lab_backend::CORE_GROUP))
+        .filter(is_late)
+        .collect()
+}
+
+/// Returns the groups with a resource that is not online, although the cluster database says that
+/// it starts with the cluster.
+fn late_stored_groups(lab: &Live, seen: &Observation) -> Vec<GroupId> {
+    let is_late = |id: &ResourceId, group: &GroupSettings| {
+        let stored = lab.plan.model.resources.get(id);
+        let state = seen.resources.get(id).and_then(|it| it.state());
+        let starts = stored.and_then(|it| it.persistent_state);
+        starts.unwrap_or(group.persistent_state) && state != Some(ResourceState::Online)
+    };
+    let late = lab.plan.model.groups.iter().filter(|(_, group)| {
+        !lab.plan.members.is_empty()
+            && group.priority != model::Priority::NoAutoStart
+            && group.cold_start != model::ColdStart::DoNotStart
+            && group.resources.iter().any(|it| is_late(it, group))
+    });
+    late.map(|(id, _)| *id).collect()
+}
+
+fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
+    let names = &lab.plan.names;
+    let state = seen.groups.get(&group).and_then(|it| it.state);
+    let state = state.map_or("not online".to_owned(), |it| it.to_string());
+    let owner = seen.owner(group).map(|it| names.of_node(it));
+    let on = owner.as_ref().map(|it| format!(" on {it}"));
+    let (name, on) = (names.of_group(group), on.unwrap_or_default());
+    let mut lines = vec![format!("group {name} is {state}{on}")];
+    let resources = lab.plan.model.of_group(group);
+    lines.extend(resources.filter_map(|(id, it)| resource(lab, seen, id, &it.name)));
+    lines.extend(owner.iter().flat_map(|it| log_tail(lab, it)));
+    lines
+}
+
+/// Describes a resource that is not online; `None` for one that is.
+fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
+    let state = seen.resources.get(&id)?.state()?;
+    let status = lab_backend::words::status_messages(lab.log.entries(), &lab.plan, id);
+    let status: String = status.iter().map(|it| format!("; {it}")).collect();
+    (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
+}
+
+/// Returns the last lines that a node's programs have printed. A failure message must quote them,
+/// because the node's log is deleted with the lab.
+fn log_tail(lab: &Live, node: &str) -> Vec<String> {
+    let lines = crate::part_logs::output_tail(&lab.folder().log(node));
+    lines.iter().map(|it| format!("  {node}: {it}")).collect()
+}

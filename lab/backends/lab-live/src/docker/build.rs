@@ -1,0 +1,63 @@
+//! Builds the images of `build` with the engine's own command, which knows `.dockerignore`,
+//! BuildKit and the user's credentials.
+
+use std::io;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use lab_file::model::Build;
+
+use super::engine::Engine;
+use crate::hash::hash;
+use crate::requirements::find_program;
+use crate::{LabError, binds};
+
+/// Builds an image and returns its name. The engine's cache makes that fast if nothing has changed.
+pub(super) fn build(
+    engine: &Engine,
+    lab: &crate::Uid,
+    name: &str,
+    build: &Build,
+    file_directory: Option<&Path>,
+) -> Result<String, LabError> {
+    let context = binds::absolute(&build.context, file_directory);
+    let name = match name {
+        Build::REPOSITORY => format!(
+            "{name}:{:.16}",
+            hash(format!("{}{build:?}", context.display()).as_bytes())
+        ),
+        named => named.to_owned(),
+    };
+    let failed =
+        |why: String| engine.error(&format!("build an image from {}", context.display()), why);
+    let program = find_program("docker").or_else(|| find_program("podman"));
+    let mut command = Command::new(
+        program.ok_or_else(|| failed("there is no `docker` command; install it".to_owned()))?,
+    );
+    let host = format!("unix://{}", engine.socket().display());
+    command
+        .env("DOCKER_HOST", &host)
+        .env("CONTAINER_HOST", &host)
+        .args(["build", "--force-rm", "--tag", &name]);
+    if let Some(file) = &build.dockerfile {
+        command.arg("--file").arg(context.join(file));
+    }
+    command.args(build.target.iter().map(|it| format!("--target={it}")));
+    command.args(
+        build
+            .arguments
+            .iter()
+            .map(|(name, value)| format!("--build-arg={name}={value}")),
+    );
+    match command
+        .arg(&context)
+        .env(rhs::family::LAB, lab.as_str())
+        .stdin(Stdio::null())
+        .stdout(io::stderr())
+        .status()
+    {
+        Ok(status) if status.success() => Ok(name),
+        Ok(_) => Err(failed("see the output of the build above".to_owned())),
+        Err(why) => Err(failed(why.to_string())),
+    }
+}

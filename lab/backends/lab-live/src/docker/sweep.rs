@@ -1,0 +1,142 @@
+//! Removes the containers and images of labs.
+
+use admin_server::access::Folder;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
+
+use super::engine::Engine;
+use super::image::Image;
+use super::listing::Listed;
+use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger, in_parallel, kept};
+use crate::ledger::{self, LedgerEntry};
+use crate::{LabError, LabFolder, Uid};
+
+/// The most rounds of listing and removing containers, since new ones may appear meanwhile.
+const ROUNDS_MAX: usize = 50;
+
+/// Removes all containers of a lab, and the images of its snapshots.
+///
+/// # Errors
+/// When the engine is not there, or refuses.
+pub(crate) fn remove(lab: &Uid) -> Result<(), LabError> {
+    remove_containers(lab)?;
+    kept::remove_images(&Engine::connect()?, lab, &[])
+}
+
+/// Kills the containers of a lab, and keeps their files.
+pub(crate) fn halt(lab: &Uid) -> Result<(), LabError> {
+    let engine = Engine::connect()?;
+    in_parallel(containers(&engine, lab)?, |it| engine.kill(&it.id)).map(drop)
+}
+
+pub(super) fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabError> {
+    let mut listed = engine.containers(&format!("{LAB_LABEL}={lab}"))?;
+    listed.retain(|it| lab_of(it).is_some());
+    Ok(listed)
+}
+
+/// Removes all containers of a lab.
+pub(crate) fn remove_containers(lab: &Uid) -> Result<(), LabError> {
+    let engine = Engine::connect()?;
+    for _round in 0..ROUNDS_MAX {
+        let left = containers(&engine, lab)?;
+        if left.is_empty() {
+            return Ok(());
+        }
+        in_parallel(left, |it| engine.remove(&it.id))?;
+        thread::sleep(Duration::from_millis(10));
+    }
+    let what = format!("remove the containers of lab {lab}");
+    Err(engine.error(&what, "there are always more of them"))
+}
+
+/// The result of searching an engine for the leftovers of labs.
+#[derive(Debug, Default)]
+pub(crate) struct Found {
+    /// The labs that have containers, except those whose folder still exists below another root
+    /// folder of labs.
+    pub(crate) labs: BTreeSet<Uid>,
+    /// The number of images that were removed because no container used them.
+    pub(crate) images: usize,
+    /// The errors of the engine.
+    pub(crate) errors: Vec<LabError>,
+}
+
+/// Looks for containers of labs, and removes the images that other builds of the program have made
+/// and no container uses. `root` is the folder that holds the labs' folders. Without an engine
+/// nothing is found.
+pub(crate) fn collect(root: &Path) -> Found {
+    let mut found = Found::default();
+    let Ok(engine) = Engine::connect() else {
+        return found;
+    };
+    match remove_images(&engine, root) {
+        Ok(count) => found.images = count,
+        Err(error) => found.errors.push(error),
+    }
+    match engine.containers(LAB_LABEL) {
+        Ok(listed) => found
+            .labs
+            .extend(listed.iter().filter_map(|it| lab_below(it, root))),
+        Err(error) => found.errors.push(error),
+    }
+    found
+}
+
+/// Removes the images that labs have recorded as their own, except the image of this build of the
+/// program; returns how many were removed.
+fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
+    let labs = Folder::all(root).into_iter().map(LabFolder);
+    let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));
+    let mut recorded = image_ledger::names();
+    recorded.extend(entries.filter_map(|entry| match entry {
+        LedgerEntry::Image { name } => Some(name),
+        _ => None,
+    }));
+    if recorded.is_empty() {
+        return Ok(0);
+    }
+    let own = std::env::current_exe().and_then(|it| Image::of(&it));
+    let own = own.map_err(LabError::system("cannot read the looksalive executable"))?;
+    recorded.retain(|it| *it != own.name());
+    let mut removed = 0;
+    for listed in engine.images(IMAGE_LABEL)? {
+        let name = without_registry(&listed);
+        if recorded.iter().any(|it| it == name) && engine.remove_image(&listed)? {
+            image_ledger::forget(name);
+            removed += 1;
+        }
+    }
+    Ok(removed)
+}
+
+/// Returns the name of a listed image as it was given; Podman lists names with their registry.
+pub(super) fn without_registry(listed: &str) -> &str {
+    let mut registries = ["localhost/", "docker.io/library/"].into_iter();
+    let name = registries.find_map(|it| listed.strip_prefix(it));
+    name.unwrap_or(listed)
+}
+
+/// Returns the lab that has created a container. The label alone is not enough: a user's container
+/// has it too if its image was committed from one of ours.
+fn lab_of(listed: &Listed) -> Option<Uid> {
+    let uid: Uid = listed.label(LAB_LABEL)?.parse().ok()?;
+    let prefix = container_name(&uid, "");
+    listed
+        .names()
+        .all(|it| it.starts_with(&prefix))
+        .then_some(uid)
+}
+
+/// Returns the lab of a container, unless that lab still exists below another root.
+fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
+    let uid = lab_of(listed)?;
+    let of = listed.label(ROOT_LABEL).map(PathBuf::from);
+    let elsewhere = of.filter(|it| it != root);
+    // The folder of another user's lab cannot be examined.
+    let is_gone = |root: PathBuf| matches!(root.join(uid.as_str()).try_exists(), Ok(false));
+    elsewhere.is_none_or(is_gone).then_some(uid)
+}

@@ -1,0 +1,128 @@
+//! Checks the files of a kept lab before a command relies on them.
+//!
+//! The lab file says which files there must be, also in the labs of earlier releases. Their seals
+//! say what is in them. Cluster databases are left to their nodes, and the content of disks and of
+//! the nodes' directories is the user's.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use durable::seal::{self, Damage, Flaw, Seal, Sum};
+use lab_file::model::{Lab, NodeKind};
+use lab_plan::Plan;
+
+use super::Record;
+use crate::live::{RELEASE, disk_file};
+use crate::{Backend, LabError, LabFolder, docker, mounts};
+
+/// Checks the files that no snapshot has, and returns the lab that they describe.
+///
+/// # Errors
+/// One of them is damaged.
+pub fn description(folder: &LabFolder) -> Result<(Lab, Record), LabError> {
+    let record = Record::read(folder)?;
+    let read = || {
+        let record = record.ok_or_else(|| Flaw::Missing.of(&folder.record()))?;
+        seal::verify_all(folder.path())?;
+        seal::verify_all(&folder.scripts())?;
+        exists(&folder.ledger())?;
+        let path = folder.lab_file();
+        let text = fs::read(&path).map_err(Damage::reading(&path))?;
+        let invalid = || Flaw::Invalid("`looksalive check` says where".to_owned()).of(&path);
+        let mut lab = lab_file::check("lab.yaml", &text).lab.ok_or_else(invalid)?;
+        lab.file_directory
+            .clone_from(&record.settings.file_directory);
+        Ok((lab, record))
+    };
+    let (lab, record) = read().map_err(LabError::DamagedLab)?;
+    if Plan::new(&lab)?.arrays.iter().any(|it| it.chap) {
+        crate::chap::read(&folder.chap_file())?;
+    }
+    Ok((lab, record))
+}
+
+/// Checks a lab with the `data` in its own folder, or in that of a snapshot.
+pub(super) fn verify(
+    folder: &LabFolder,
+    data: &Path,
+    blame: fn(Damage) -> LabError,
+) -> Result<(), LabError> {
+    let (lab, record) = description(folder)?;
+    verify_data(&Plan::new(&lab)?, data).map_err(blame)?;
+    match record.settings.backend {
+        Backend::Docker => docker::kept::verify(data).map_err(blame),
+        Backend::Local => Ok(()),
+    }
+}
+
+fn verify_data(plan: &Plan, data: &Path) -> Result<(), Damage> {
+    for (place, array) in plan.arrays.iter().enumerate() {
+        let array = data.join("arrays").join(&array.name);
+        for disk in plan.disks.iter().filter(|it| it.array == place) {
+            let bytes = disk.blocks * u64::from(disk.block_bytes);
+            Seal::Length(bytes).check(&disk_file(&array, disk.lun))?;
+        }
+        exists(&array.join("identity"))?;
+        seal::verify_all(&array)?;
+    }
+    // A domain controller need not have a container, and then has no directory.
+    for machine in plan
+        .machines()
+        .filter(|it| it.kind != Some(NodeKind::Controller))
+    {
+        exists(&data.join("nodes").join(&machine.name))?;
+    }
+    for member in &plan.members {
+        let node = data.join("nodes").join(&member.machine.name);
+        seal::verify(&node.join(RELEASE))?;
+        parses::<base::Generation>(&node.join(RELEASE))?;
+        parses::<u64>(&node.join("incarnation"))?;
+    }
+    if plan.directory.is_some() {
+        directoryd::verify(&data.join("directory"))?;
+    }
+    mounts::verify(plan, data)
+}
+
+/// Seals the files that never change, unless they are sealed.
+pub(crate) fn seal_description(folder: &LabFolder) -> io::Result<()> {
+    let mut files = vec![folder.lab_file(), folder.name_file(), folder.chap_file()];
+    if folder.scripts().exists() {
+        for script in fs::read_dir(folder.scripts())? {
+            files.push(script?.path());
+        }
+    }
+    let is_content = |it: &PathBuf| it.is_file() && !seal::is_seal(it);
+    for file in files.into_iter().filter(is_content) {
+        if Seal::of(&file).map_err(io::Error::other)?.is_none() {
+            Seal::Whole(Sum::of(&fs::read(&file)?)).set(&file)?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the name in a lab's file, if the file that repeats it is damaged. A lab must be found
+/// to be refused, or `up` would build an empty one beside it.
+#[must_use]
+pub fn lost_name(folder: &LabFolder) -> Option<String> {
+    let file = folder.name_file();
+    if seal::verify(&file).is_ok() && Seal::Length(1).check(&file).is_ok() {
+        return None;
+    }
+    let lab = lab_file::check("lab.yaml", &fs::read(folder.lab_file()).ok()?).lab;
+    lab.map(|it| it.name)
+}
+
+fn exists(path: &Path) -> Result<(), Damage> {
+    Seal::Length(0).check(path)
+}
+
+/// Checks that a file, if it exists, holds a `T`.
+fn parses<T: std::str::FromStr>(path: &Path) -> Result<(), Damage> {
+    if !path.exists() {
+        return Ok(());
+    }
+    let bytes = fs::read(path).map_err(Damage::reading(path))?;
+    let value = String::from_utf8_lossy(&bytes).trim().parse::<T>();
+    value.map(drop).map_err(|_| Flaw::Garbled.of(path))
+}

@@ -1,0 +1,56 @@
+//! The orchestrator: labs that run in real time on this computer, as processes or as containers.
+//!
+//! A lab file becomes a folder, a fabric (the software switch), and iSCSI targets and cluster
+//! nodes, each on a machine of its own. The same scenarios run on them as in the simulator, with
+//! the same checks. Whatever a lab creates outside its folder is first written to its ledger (a
+//! file that lists things to remove), so that the leftovers of a killed lab can be removed. This
+//! crate makes no cluster decisions and checks no expectations. Start with [`Live`], the running
+//! lab, and [`serve`], its daemon.
+
+mod binds;
+mod boot;
+mod capacity;
+mod capture;
+mod cgroup;
+pub mod chap;
+pub mod cluster_exe;
+mod daemon;
+pub mod docker;
+mod env_files;
+mod error;
+mod external;
+mod folder;
+mod gate;
+mod hash;
+mod holder;
+pub mod kept;
+mod ledger;
+mod live;
+mod load;
+mod local;
+mod machine;
+mod mounts;
+mod nic_start;
+pub mod parity;
+mod part_logs;
+mod ports;
+mod programs;
+mod remove;
+pub mod requirements;
+mod shared_memory;
+mod start;
+mod wanted;
+
+pub use admin_server::access::{Uid, client, kept_root, root, roots};
+pub use capacity::Capacity;
+pub use capture::Capture;
+pub use daemon::{NotStarted, Recorder, Startup, serve};
+pub use env_files::secrets_outside;
+pub use error::LabError;
+pub use folder::LabFolder;
+pub use gate::take_all_down;
+pub use live::{Backend, Live, LiveOptions, ask_to_stop};
+pub use nic_start::{NicStart, UnknownMachine, every_machine};
+pub use part_logs::{copy_log, follow_log};
+pub use remove::{Collected, Removed, collect, remove};
+pub use start::{NodeStart, UnknownNode};

@@ -1,0 +1,354 @@
+//! The Active Directory of a live lab ("the directory"): the services of the lab's domain on
+//! sockets of this computer, and the operations of Network Name resources on them.
+//!
+//! Without virtual NICs, network names call the services' handlers directly (design decision 0039).
+//! With virtual NICs they send packets, as clients do; see the module `registration`.
+
+use std::io::Write;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::thread;
+
+use base::{NetworkId, NodeId, ResourceId, Timestamp, WallTime};
+use directory::Entropy;
+use directory::store::Store;
+use directoryd::{Inside, Options, Server, StartError, UserOption};
+use lab_environment::names::{HOST, Names, Services};
+use lab_environment::net::Station;
+use lab_environment::outside::Outside;
+use lab_file::model::{Directory, Unsupported};
+use lab_plan::Plan;
+use nameservice::dns;
+use nameservice::netbios::Outgoing;
+use rhs::outside::FromLab;
+use top::rcm::{NameReport, ResourceParameters};
+
+use super::input::ConnectionId;
+use super::registration::Controller;
+use super::time::Later;
+use super::{Live, resolver};
+use crate::{LabError, LabFolder, every_machine};
+
+/// The default address of the services.
+const LISTEN: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+/// The offsets that are tried, if the lab file gives none, for adding to the services' standard
+/// port numbers. The first offset with which all ports are free is used.
+const PORT_BASES: std::ops::RangeInclusive<u16> = 20_000..=59_000;
+const PORT_BASE_STEP: usize = 1_000;
+/// The name of the domain's administrator account, and the number of random bytes in its password.
+const ADMINISTRATOR: &str = "Administrator";
+const PASSWORD_BYTES: usize = 16;
+
+/// The services of a directory that runs in this process.
+#[derive(Clone, Debug)]
+pub(super) struct Running {
+    inside: Inside,
+    server: Arc<Server>,
+}
+
+impl Running {
+    /// Returns the address of each service.
+    pub(super) fn addresses(&self) -> Vec<(&'static str, SocketAddr)> {
+        self.server.addresses().to_vec()
+    }
+}
+
+impl Services for Running {
+    fn dns(&mut self, _now: WallTime, message: &[u8]) -> Option<Vec<u8>> {
+        self.inside.dns(message)
+    }
+
+    fn look_up(&self, question: &[u8]) -> Option<Vec<u8>> {
+        self.inside.dns(question)
+    }
+
+    fn set_dns_faults(&mut self, faults: &[dns::Fault]) {
+        self.inside.set_dns_faults(faults);
+    }
+
+    fn netbios(&mut self, _now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
+        self.inside.netbios(from, packet)
+    }
+
+    fn set_netbios_down(&mut self, is_down: bool) {
+        self.inside.set_netbios_down(is_down);
+    }
+
+    fn wins(&self) -> SocketAddrV4 {
+        self.inside.wins()
+    }
+
+    fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
+        self.inside.accounts(act);
+    }
+}
+
+/// The network location of a machine with virtual NICs.
+#[derive(Clone, Debug)]
+struct Place {
+    station: Station,
+    /// The network of its first adapter.
+    network: NetworkId,
+    /// Its address, at which the services listen.
+    address: IpAddr,
+    /// Its network namespace.
+    namespace: PathBuf,
+}
+
+/// Starts the directory: in the network namespace of the domain controller's machine if that
+/// machine has one, and otherwise on loopback.
+fn start(
+    (plan, directory): (&Plan, &Directory),
+    folder: &LabFolder,
+    place: Option<&Place>,
+    progress: fn(&str),
+) -> Result<Running, LabError> {
+    let at = place.map_or(LISTEN, |place| place.address);
+    let (server, base) = match place {
+        Some(place) => {
+            let (server, base) = listen_there(directory, folder, place.clone(), progress)?;
+            let added = add_machines(server.inside(), plan, directory);
+            added.map_err(|why| failed(directory, &StartError::Name(why)))?;
+            (server, base)
+        }
+        None => listen(directory, folder, progress)?,
+    };
+    progress(&format!(
+        "directory of {} on {at}, ports shifted by {base}; files for clients in {}",
+        directory.domain,
+        folder.directory().display()
+    ));
+    // Machines may have bound this file already, so it is written in place.
+    let keytab = folder.keytab();
+    let written = durable::private::create(&keytab);
+    let written = written.and_then(|mut it| it.write_all(server.key_table()));
+    written.map_err(LabError::path("write to", &keytab))?;
+    Ok(Running {
+        inside: server.inside().clone(),
+        server: Arc::new(server),
+    })
+}
+
+/// Adds DNS records for the lab's machines, and tells the account store the host names of the
+/// domain controllers' machines, under which clients may address the controller.
+fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
+    inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
+    let aliases = resolver::aliases(plan).into_iter();
+    for (alias, addresses) in aliases.filter(|it| !it.0.contains('.')) {
+        inside.add_host(&format!("{alias}.{}", directory.domain), &addresses)?;
+    }
+    // Skip a machine whose name is the value of `HOST`, the domain controller's host name: the
+    // domain's SRV records point to that name.
+    let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));
+    for machine in machines {
+        let host = format!("{}.{}", machine.name, directory.domain);
+        inside.add_host(&host, &resolver::addresses_of(plan, machine))?;
+    }
+    Ok(())
+}
+
+/// Starts the services from a thread in the controller's network namespace. Their sockets stay in
+/// that namespace.
+fn listen_there(
+    directory: &Directory,
+    folder: &LabFolder,
+    place: Place,
+    progress: fn(&str),
+) -> Result<(Server, u16), LabError> {
+    let base = directory.port_base.unwrap_or_default();
+    let options = Options {
+        listen: place.address,
+        port_base: base,
+        ..options(directory, folder)?
+    };
+    let start = move || {
+        rhs::enter(&place.namespace)?;
+        Server::start(&options, listener(progress))
+    };
+    let ended = |_| Err(StartError::Name("its thread ended early".to_owned()));
+    let started = thread::spawn(start).join().unwrap_or_else(ended);
+    let server = started.map_err(|error| failed(directory, &error))?;
+    Ok((server, base))
+}
+
+fn failed(directory: &Directory, error: &StartError) -> LabError {
+    LabError::Process {
+        what: format!("the directory of {}", directory.domain),
+        why: error.to_string(),
+    }
+}
+
+fn listen(
+    directory: &Directory,
+    folder: &LabFolder,
+    progress: fn(&str),
+) -> Result<(Server, u16), LabError> {
+    let failed = |error: StartError| failed(directory, &error);
+    let mut options = options(directory, folder)?;
+    if let Some(base) = directory.port_base {
+        options.port_base = base;
+        let server = Server::start(&options, listener(progress)).map_err(failed)?;
+        return Ok((server, base));
+    }
+    let mut last = None;
+    for base in PORT_BASES.step_by(PORT_BASE_STEP) {
+        options.port_base = base;
+        match Server::start(&options, listener(progress)) {
+            Ok(server) => return Ok((server, base)),
+            Err(error @ StartError::Listen(..)) => last = Some(error),
+            Err(error) => return Err(failed(error)),
+        }
+    }
+    let nothing = || StartError::Name("no port base was tried".to_owned());
+    Err(failed(last.unwrap_or_else(nothing)))
+}
+
+/// Returns a listener that reports repairs; clients see the directory's errors in their replies.
+fn listener(progress: fn(&str)) -> directoryd::Listener {
+    Arc::new(move |event| {
+        if let directoryd::Event::Repaired { file } = event {
+            let file = file.display();
+            progress(&format!("warning: dropped the torn last record of {file}"));
+        }
+    })
+}
+
+fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabError> {
+    let state = folder.directory();
+    let mut users = directory.users.clone();
+    if !users
+        .keys()
+        .any(|it| it.eq_ignore_ascii_case(ADMINISTRATOR))
+    {
+        users.insert(ADMINISTRATOR.to_owned(), password()?);
+    }
+    let updates = lab_environment::names::updates_of(directory);
+    Ok(Options {
+        listen: LISTEN,
+        domain: directory.domain.clone(),
+        netbios: directory.netbios_domain(),
+        controller: HOST.to_owned(),
+        port_base: 0,
+        updates,
+        zones: Vec::new(),
+        keys: Vec::new(),
+        users: users
+            .into_iter()
+            .map(|(name, password)| UserOption { name, password })
+            .collect(),
+        policy: lab_environment::names::policy_of(directory),
+        admitted: loopback::Users::from_environment(),
+        control: None,
+        state,
+    })
+}
+
+/// Generates a password that meets a domain's complexity rules.
+pub(super) fn password() -> Result<String, LabError> {
+    let mut bytes = [0_u8; PASSWORD_BYTES];
+    let other = |error: getrandom::Error| std::io::Error::other(error.to_string());
+    getrandom::fill(&mut bytes)
+        .map_err(other)
+        .map_err(LabError::system("cannot make a password"))?;
+    Ok(format!("Aa.{}", hex::encode(bytes)))
+}
+
+impl Live {
+    /// Returns the location of the domain controller's machine, if it has adapters.
+    fn place(&self) -> Option<Place> {
+        let name = self.state.plan.directory.as_ref()?.controllers.first()?;
+        let mut machines = every_machine(&self.state.plan).zip(0..);
+        let (machine, station) = machines.find(|(machine, _)| machine.name == *name)?;
+        let (network, address) = *machine.adapters.first()?;
+        Some(Place {
+            station: Station(u8::try_from(station).ok()?),
+            network,
+            address: IpAddr::V4(address),
+            namespace: self.sockets_of(station)?.namespace?,
+        })
+    }
+
+    /// Starts the services of the directory, once machines have their adapters.
+    pub(super) fn start_directory(&mut self) -> Result<(), LabError> {
+        let place = self.place();
+        if place.is_some() && self.state.plan.controllers.len() > 1 {
+            let backend = self.machines.backend();
+            let what = Unsupported::SEVERAL_CONTROLLERS;
+            return Err(LabError::NotHere { backend, what });
+        }
+        // Resolvers can only use port 53, so they cannot use a DNS server whose port is shifted.
+        let port_base = self
+            .state
+            .plan
+            .directory
+            .as_ref()
+            .and_then(|it| it.port_base);
+        let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
+        self.resolver.server = server.map(|it| it.address);
+        let progress = self.options.progress;
+        let names = match &self.state.plan.directory {
+            None => Names::of(&self.state.plan),
+            Some(directory) => {
+                let of = (&self.state.plan, directory);
+                let running = start(of, &self.folder, place.as_ref(), progress)?;
+                if resolver::relays_kdc(&self.state.plan, &self.options) {
+                    self.resolver.relayed_kdc = running
+                        .addresses()
+                        .iter()
+                        .find(|it| it.0 == "kerberos")
+                        .map(|it| it.1);
+                }
+                self.controller = place.map(|it| Controller {
+                    running: running.clone(),
+                    station: it.station,
+                    network: it.network,
+                });
+                Names::behind(&self.state.plan, directory, Box::new(running))
+            }
+        };
+        self.state.outside = Outside::with(names).beside(&self.state.plan);
+        self.configure_resolvers()
+    }
+
+    /// Sends the result of a network name's directory operation to its resource host, and schedules
+    /// the name's next registration.
+    pub(super) fn send_name_result(
+        &mut self,
+        connection: ConnectionId,
+        node: NodeId,
+        resource: ResourceId,
+        serves: &mut Option<ResourceParameters>,
+    ) {
+        let again = self.state.outside.registered_again_after(resource);
+        let Some(outcome) = self.state.outside.take_report(resource) else {
+            return;
+        };
+        self.follow_network_names();
+        if let (Some(ResourceParameters::NetworkName { settings, .. }), Some(account)) =
+            (serves, &outcome.report.account)
+        {
+            settings.account.clone_from(account);
+        }
+        if !outcome.report.is_empty() {
+            let report = outcome.report;
+            self.do_later(
+                outcome.delay,
+                Later::NameReport {
+                    node,
+                    resource,
+                    report,
+                },
+            );
+        }
+        let waits = |(_, later): &(Timestamp, Later)| *later != Later::Register(connection);
+        self.later.retain(waits);
+        if let Some(after) = again {
+            self.do_later(after, Later::Register(connection));
+        }
+    }
+
+    pub(super) fn report_name(&mut self, node: NodeId, resource: ResourceId, report: NameReport) {
+        self.tell_hosts_of(node, &FromLab::Name { resource, report });
+    }
+}

@@ -1,0 +1,88 @@
+//! The messages that a running lab receives from its threads. An incarnation is one run of a
+//! process, from its start to its exit.
+
+use std::os::unix::net::UnixStream;
+
+use base::{DiskId, IoId, NodeId, RequestId, Timestamp};
+use bottom::share::ShareRequest;
+use lab_backend::backend::Look;
+use lab_backend::shell::{CommandId, Finished};
+use lab_environment::net::Station;
+use rhs::outside::ToLab;
+use runtime::telemetry::Record;
+use top::api::AdminReply;
+
+use super::reservations::Reserved;
+use crate::machine::MachineId;
+
+/// The id of a connection of a resource host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ConnectionId(pub(crate) u64);
+
+/// A message in the lab's inbox.
+#[derive(Debug)]
+pub(crate) enum Input {
+    /// An incarnation of a node has sent a report.
+    Record {
+        node: NodeId,
+        incarnation: u32,
+        record: Box<Record>,
+    },
+    /// An incarnation of a node has ended.
+    Ended {
+        node: NodeId,
+        incarnation: u32,
+        at: Timestamp,
+    },
+    /// A node sends a request to the file server of the witness share.
+    Share {
+        node: NodeId,
+        io: IoId,
+        request: ShareRequest,
+    },
+    /// A resource host connects.
+    Connected(ConnectionId, UnixStream),
+    /// A resource host has sent a message.
+    Outside(ConnectionId, ToLab, Timestamp),
+    /// A request of a resource host that was held back until all earlier reports of the host's node
+    /// had reached the inbox.
+    CaughtUp(ConnectionId, ToLab),
+    /// A network name has finished its exchange with the lab's Active Directory.
+    Registered(Box<super::registration::Registered>),
+    /// A resource host is gone.
+    Gone(ConnectionId, Timestamp),
+    /// An administrator's request was answered.
+    Replied(RequestId, AdminReply),
+    /// The node that was sent a request ended without replying. `unheard` means that the node never
+    /// received the request.
+    Unanswered { request: RequestId, unheard: bool },
+    /// Polling an iSCSI target has found a change of a disk's reservation holder.
+    Holder(DiskId, Option<NodeId>),
+    /// The iSCSI target of the array with index `place` has logged a change of a reservation
+    /// holder.
+    Reserved { place: usize, logged: Reserved },
+    /// A client has sent a request to the lab's daemon.
+    Call(admin_server::Call),
+    /// A machine has lost or regained power, and the lab did not cause that.
+    Power(MachineId, bool),
+    /// The process that provides a machine's virtual NICs has ended.
+    NicEnded { station: usize, incarnation: u32 },
+    /// That process has a line for its machine's log.
+    Log(Station, String),
+    /// That process could not change the machine's adapters.
+    NicError(Station, String),
+    /// The container engine could not start or kill the machine with this name.
+    EngineError(String, String),
+    /// A background client has made a probe.
+    Looked { name: String, look: Look },
+    /// A signal asks the lab to stop in order.
+    Stop,
+    /// A thread of the lab has a line for the lab's log.
+    Note(String),
+    /// A shell command has ended, at this time.
+    CommandEnded(CommandId, Timestamp, Box<Finished>),
+    /// An incarnation of an iSCSI target's process has begun to listen.
+    TargetReady { place: usize, incarnation: u32 },
+    /// An incarnation of an iSCSI target's process has ended.
+    TargetEnded { place: usize, incarnation: u32 },
+}

@@ -1,0 +1,86 @@
+//! One replica of an availability group on one node.
+
+use base::{NodeId, ProductEvent, ResourceId};
+use lab_file::model::{ReplicaRole, ReplicaState, SqlFault};
+use lab_plan::products::SqlServer;
+use top::api::replicas::ReplicaRecord;
+
+use super::inputs::Turn;
+use super::log::Log;
+
+/// The databases of a replica, and its knowledge of the group.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Replica {
+    pub log: Log,
+    /// The availability group's record as last read from this node's cluster database. The next
+    /// field, `authority`, identifies the ForceQuorum start that the node's cluster descends from.
+    pub record: ReplicaRecord,
+    pub authority: u64,
+    /// The latest term (the number of a primary's period in that role) that the cluster has
+    /// recorded and that this replica has led or followed. It follows no primary of an earlier
+    /// term.
+    pub known_term: u32,
+    /// Its SQL Server runs and answers.
+    pub works: bool,
+    /// One of its databases has lost its disk.
+    pub lacks_database: bool,
+    /// The reason why it would refuse to come online, if any.
+    pub refusal: Option<ProductEvent>,
+    /// It is in a failover cluster instance that runs on no node, so its Online has to wait.
+    pub awaits_instance: bool,
+    /// Its resource has come online since the last update.
+    pub starts: bool,
+    pub has_lost_lease: bool,
+    /// It began its term without all acknowledged writes, which is still to be logged.
+    pub lacks_writes: bool,
+    pub role: Option<ReplicaRole>,
+    pub state: Option<ReplicaState>,
+}
+
+impl Replica {
+    /// Reads the record from its node's database, and determines whether it works and may become
+    /// primary.
+    pub(super) fn refresh(
+        &mut self,
+        id: ResourceId,
+        node: NodeId,
+        of: &SqlServer,
+        turn: &Turn<'_>,
+    ) {
+        if let Some(snapshot) = (turn.inputs.snapshot)(node) {
+            self.record = ReplicaRecord::read(&snapshot.hive, id);
+            let authority = snapshot.tag.authority();
+            if std::mem::replace(&mut self.authority, authority) != authority {
+                self.known_term = 0;
+            }
+        }
+        let runs = turn.inputs.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
+        self.works = runs && turn.is_up(id, node);
+        self.lacks_database = turn.has(id, node, SqlFault::DatabaseDiskLost);
+        let host = of
+            .instances
+            .get(&node)
+            .map(|instance| turn.servers.get(instance));
+        self.awaits_instance = host == Some(None);
+        self.refusal = match host {
+            Some(Some(host)) if *host != node => Some(ProductEvent::ServiceDown),
+            _ if self.lacks_database && of.db_failover => Some(ProductEvent::DatabaseOffline),
+            _ => self.why_not_primary(node, of),
+        };
+    }
+
+    pub(super) fn is_forced_on(&self, node: NodeId) -> bool {
+        self.record.is_forced && self.record.target == Some(node)
+    }
+
+    fn why_not_primary(&self, node: NodeId, of: &SqlServer) -> Option<ProductEvent> {
+        let record = &self.record;
+        let last = record.primary.filter(|_| !self.is_forced_on(node))?;
+        let is_allowed = record.target == Some(node) || of.owners(last).contains(&node);
+        if record.authority != self.authority {
+            return Some(ProductEvent::NeedsForcedFailover);
+        }
+        let is_ready = of.hosts(node).iter().any(|it| record.is_failover_ready(it));
+        (!is_allowed || !is_ready).then_some(ProductEvent::NotFailoverReady)
+    }
+}

@@ -1,0 +1,157 @@
+//! All replicated disks of a lab: reads from the cluster who owns each and which nodes are linked,
+//! and tells the backend which nodes reach it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::{DiskId, NodeId, NodeSet, ProductEvent, ResourceId, ResourceState};
+use lab_plan::Plan;
+
+use super::inputs::{Inputs, Turn};
+use super::product::{Faults, Product, Service};
+use super::replicated_disk::{ReplicatedDisk, Situation};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Replication {
+    pub disks: BTreeMap<DiskId, ReplicatedDisk>,
+    /// The nodes that have ever been members. Others replicate while they are awake, because a lab
+    /// starts as if its cluster had been running.
+    joined: NodeSet,
+    /// The source and the standby nodes of each disk, as the backend knows them.
+    published: Vec<(NodeSet, NodeSet)>,
+    /// The nodes that are trying to bring a disk online on a copy that may not take over.
+    refused: BTreeSet<(DiskId, NodeId)>,
+}
+
+impl Replication {
+    pub(super) fn of(plan: &Plan) -> Self {
+        let all = plan.products.replicated.iter();
+        Self {
+            disks: all
+                .map(|(id, it)| (*id, ReplicatedDisk::new(*it)))
+                .collect(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Product for Replication {
+    fn update(&mut self, turn: &mut Turn<'_>) {
+        if self.disks.is_empty() {
+            return;
+        }
+        let inputs = turn.inputs;
+        let is_member = |it: &NodeId| inputs.member(*it).is_some();
+        let members: NodeSet = inputs.awake.iter().filter(is_member).collect();
+        self.joined = self.joined.union(members);
+        let running = members.union(inputs.awake.difference(self.joined));
+        let refused_before = std::mem::take(&mut self.refused);
+        for (id, disk) in &mut self.disks {
+            let has_path = |it: &NodeId| (inputs.has_path)(*it, *id);
+            let cluster = Cluster {
+                inputs,
+                resource: inputs.plan.products.replicated_resources.get(id).copied(),
+                usable: running.iter().filter(has_path).collect(),
+            };
+            let owner = cluster.owner();
+            let claimants = disk.destination().intersection(cluster.usable);
+            if let Some(claimant) = owner.filter(|it| claimants.contains(*it)) {
+                let link = cluster.link(disk.source(), NodeSet::one(claimant));
+                if !disk.take_over(link.is_some(), turn.now)
+                    && cluster.has(claimant, ResourceState::OnlinePending)
+                {
+                    let is_new = !refused_before.contains(&(*id, claimant));
+                    disk.events
+                        .extend(is_new.then_some(ProductEvent::CopyNotReady));
+                    self.refused.insert((*id, claimant));
+                }
+            }
+            disk.update(cluster.situation(disk, owner), turn);
+            let logger = owner.or(disk.source().intersection(inputs.awake).first());
+            let logger = logger.or(inputs.awake.first()).zip(cluster.resource);
+            for event in std::mem::take(&mut disk.events) {
+                logger.inspect(|(node, resource)| turn.log(*node, *resource, event));
+            }
+        }
+        let nodes = self.disks.values().map(|it| (it.source(), it.standby()));
+        if !nodes.clone().eq(self.published.iter().copied()) {
+            self.published = nodes.collect();
+            let sources = self.disks.iter().map(|(id, it)| (*id, it.source()));
+            turn.effects.sources = Some(sources.collect());
+        }
+    }
+
+    fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {
+        let mut holding = self.disks.iter().filter(|it| it.1.holds_writes());
+        let (disk, _) = holding.find(|it| of.plan.written_disks(of.resource).contains(it.0))?;
+        let (name, disk) = (of.name(), of.plan.names.of_disk(*disk));
+        Some(format!(
+            "the writes of {name} wait for the other copy of {disk}"
+        ))
+    }
+
+    fn is_busy(&self) -> bool {
+        self.disks.values().any(ReplicatedDisk::is_changing)
+    }
+
+    fn detection_time(&self, _: &Plan) -> Option<Duration> {
+        self.disks.values().map(ReplicatedDisk::timeout).max()
+    }
+}
+
+/// The cluster, as it concerns one disk.
+struct Cluster<'a> {
+    inputs: Inputs<'a>,
+    resource: Option<ResourceId>,
+    /// The nodes that can read and write their own copy for replication.
+    usable: NodeSet,
+}
+
+impl Cluster<'_> {
+    /// Returns the owner of the disk's group, if it is active. Only the newest state of the cluster
+    /// counts, so that a former owner which is cut off cannot turn the direction back.
+    fn owner(&self) -> Option<NodeId> {
+        let inputs = &self.inputs;
+        let group = inputs.plan.model.resources.get(&self.resource?)?.group;
+        let members = inputs.powered.iter().filter_map(|it| inputs.member(it));
+        let newest = members.max_by_key(|it| (it.view.map(|(view, _)| view.epoch), it.applied))?;
+        let owner = newest.groups.get(&group)?.owner;
+        let is_in_view = inputs.member(owner)?.view == newest.view;
+        (is_in_view && inputs.active.contains(owner)).then_some(owner)
+    }
+
+    fn has(&self, node: NodeId, state: ResourceState) -> bool {
+        let known = self.inputs.member(node).zip(self.resource);
+        known.is_some_and(|(member, id)| member.running.get(&id) == Some(&state))
+    }
+
+    /// Returns a usable node of each set that can exchange data.
+    fn link(&self, from: NodeSet, to: NodeSet) -> Option<(NodeId, NodeId)> {
+        let (from, to) = (from.intersection(self.usable), to.intersection(self.usable));
+        let mut pairs = from
+            .iter()
+            .flat_map(|one| to.iter().map(move |it| (one, it)));
+        pairs.find(|(one, other)| self.inputs.are_connected(*one, *other))
+    }
+
+    fn situation(&self, disk: &ReplicatedDisk, owner: Option<NodeId>) -> Situation {
+        let source = disk.source().intersection(self.usable);
+        let holds = |it: &NodeId| source.contains(*it) && self.has(*it, ResourceState::Online);
+        let holder = owner.into_iter().chain(source.iter()).find(holds);
+        Situation {
+            holder,
+            can_record: holder.is_some_and(|it| self.can_commit(it)),
+            link: self.link(holder.map_or(source, NodeSet::one), disk.destination()),
+        }
+    }
+
+    /// Returns whether a node is active, and all members of its view answer it.
+    fn can_commit(&self, node: NodeId) -> bool {
+        let inputs = &self.inputs;
+        let answers = |it: NodeId| {
+            inputs.active.contains(it) && (it == node || inputs.are_connected(node, it))
+        };
+        let view = inputs.member(node).and_then(|it| it.view);
+        view.is_some_and(|(_, members)| members.iter().all(answers))
+    }
+}
