@@ -11,12 +11,14 @@ use lab_file::{Checked, Severity};
 use lab_plan::Plan;
 use serde_json::{Value as Json, json};
 
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::format::{Format, VerdictFormat};
-use crate::github::{self, Finding, Level};
-use crate::variables::Variables;
-use crate::{built_in, output, real};
+use crate::arguments::backend::Backend;
+use crate::arguments::built_in;
+use crate::arguments::variables::Variables;
+use crate::real;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::{Format, VerdictFormat};
+use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::output;
 
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;

@@ -9,8 +9,9 @@ use anyhow::Context;
 use clap::{Args, Subcommand};
 use page::course;
 
-use crate::exit::Exit;
-use crate::{output, run};
+use crate::run;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// List the lessons, take one in the terminal, or grade a class
 #[derive(Debug, Args)]

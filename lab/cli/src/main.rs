@@ -1,52 +1,25 @@
 //! The `looksalive` program: reads the command line, runs one command, and turns its outcome into
 //! an exit code. Every command is a module of its own; start with the module `run`.
 
-mod audit;
-mod backend;
-mod built_in;
+mod analysis;
+mod arguments;
 mod check;
-mod cluster_name;
-mod completion;
-mod contact;
-mod examples;
-mod exit;
-mod format;
-mod github;
 mod help;
-mod import;
-mod left_out;
 mod lessons;
-mod logging;
-mod manual;
 #[cfg(not(live))]
 mod missing;
-mod mistyped;
 mod new;
 mod open;
-mod output;
-mod progress;
 #[cfg(live)]
 mod real;
-mod replay;
-#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
-mod results;
 mod run;
 #[cfg(feature = "suite")]
 mod running;
-mod schedule;
 mod schema;
-#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
-mod shard;
-mod shrink;
-mod spellings;
+mod seeds;
 #[cfg(feature = "suite")]
 mod suite;
-#[cfg_attr(not(live), expect(dead_code, reason = "`merge` and `job` use it"))]
-mod swarm;
-mod units;
-mod variables;
-mod why;
-mod wrapping;
+mod terminal;
 
 #[cfg(not(live))]
 use std::ffi::OsString;
@@ -56,7 +29,13 @@ use std::process::ExitCode;
 
 use clap::{ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use exit::Exit;
+use analysis::{audit, import, why};
+use arguments::spellings;
+use help::{completion, examples, manual, mistyped};
+use seeds::{replay, shrink, swarm};
+use terminal::exit::{self, Exit};
+use terminal::{logging, output};
+
 #[cfg(not(live))]
 use missing::real;
 #[cfg(not(feature = "suite"))]

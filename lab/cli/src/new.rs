@@ -7,11 +7,12 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use lab_file::edit::{Document, quote};
 
-use crate::built_in::ENDING;
-use crate::exit::Exit;
-use crate::output::files::{self, Replaces};
-use crate::variables::Variables;
-use crate::{check, output};
+use crate::arguments::built_in::ENDING;
+use crate::arguments::variables::Variables;
+use crate::check;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Replaces};
 
 /// A lab that shows the most used keys, faults and expectations.
 const COMMON_KEYS: &str = include_str!("common-keys.yaml");

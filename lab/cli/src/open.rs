@@ -20,11 +20,13 @@ use page::html::{self, Contents};
 use page::recording::Card;
 use page::{Route, course};
 
-use crate::backend::Backend;
-use crate::exit::Exit;
+use crate::arguments::backend::Backend;
+use crate::arguments::built_in;
+use crate::arguments::variables::{self, Variables};
 use crate::run::lesson;
-use crate::variables::{self, Variables};
-use crate::{built_in, check, output, running};
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::{check, running};
 use http::{Request, Response};
 pub(crate) use live::Watched;
 

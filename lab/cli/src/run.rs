@@ -24,13 +24,16 @@ use page::html::{self, Contents};
 use page::recording::{Recorder, Recording};
 use sim::Options;
 
-use crate::backend::{Backend, Expose, LiveRun};
-use crate::cluster_name::ClusterFlags;
-use crate::exit::Exit;
-use crate::format::{Format, VerdictFormat};
-use crate::output::files::{self, Kind};
-use crate::variables::{self, Variables};
-use crate::{check, output, real, shrink, units};
+use crate::arguments::backend::{Backend, Expose, LiveRun};
+use crate::arguments::cluster_name::ClusterFlags;
+use crate::arguments::units;
+use crate::arguments::variables::{self, Variables};
+use crate::seeds::shrink;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::{Format, VerdictFormat};
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
+use crate::{check, real};
 
 /// The seed if neither the command line nor the lab file names one.
 const DEFAULT_SEED: u64 = 1;
@@ -126,12 +129,12 @@ pub(crate) struct RealFlags {
     pub(crate) despite_defects: bool,
     /// Fail, and restore the service, once a role or client has been down this long [default: a
     /// minute more than twice the longest predicted outage; on Pacemaker the resources' timeouts]
-    #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
+    #[arg(long, value_name = "TIME", value_parser = crate::arguments::units::duration)]
     #[arg(requires = "real_cluster")]
     pub(crate) max_outage: Option<Duration>,
     /// How long a restarted role stays on its new node before the next step [default: its IsAlive
     /// or monitor interval]
-    #[arg(long, value_name = "TIME", value_parser = crate::units::duration)]
+    #[arg(long, value_name = "TIME", value_parser = crate::arguments::units::duration)]
     #[arg(requires = "real_cluster")]
     pub(crate) stay: Option<Duration>,
     /// Show what has become slower since this earlier report: its page, JSON or folder

@@ -2,8 +2,8 @@
 
 use clap::Args;
 
-use crate::exit::Exit;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Print the JSON Schema of lab files, for editors
 #[derive(Debug, Args)]

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 pub(super) const LIST: &str = "xtask/lint/exempt.txt";
 /// The checksum of the paths in the list. It changes only when a listed file moves.
-const CHECKSUM: u64 = 0xde24_f5d2_a503_1133;
+const CHECKSUM: u64 = 0xc0c5_56bf_a8f4_acf7;
 
 /// Returns the paths that are still exempt.
 pub(super) fn read(tree: &Tree) -> Result<BTreeSet<&str>> {

@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use lab_file::{Checked, Fix, Unfixable};
 
-use crate::output::files::{self, Replaces};
-use crate::{built_in, output};
+use crate::arguments::built_in;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Replaces};
 
 /// Why a lab was left as it is.
 pub(super) struct Refusal {

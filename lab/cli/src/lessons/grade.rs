@@ -16,10 +16,11 @@ use sim::Options;
 
 use super::csv;
 use super::hand_in::{self, Class, Given, HandIn, Help, folded};
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::variables::Variables;
-use crate::{check, output, run};
+use crate::arguments::variables::Variables;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
+use crate::{check, run};
 
 /// Grade the answers of a class, and print one sheet
 #[derive(Debug, Args)]

@@ -12,8 +12,10 @@ use std::ffi::OsString;
 
 use clap::CommandFactory;
 
-use crate::exit::Exit;
-use crate::{Arguments, mistyped, output};
+use crate::Arguments;
+use crate::help::mistyped;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Prints what a mistyped command probably meant, or how to get one that this build lacks.
 pub(crate) fn refuse(argv: &[OsString]) -> Exit {

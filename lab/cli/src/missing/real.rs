@@ -9,7 +9,7 @@ use lab_report::report::RunReport;
 use page::Recording;
 
 use super::lacks;
-use crate::backend::{Backend, LiveRun};
+use crate::arguments::backend::{Backend, LiveRun};
 
 #[cfg(feature = "suite")]
 pub(crate) use for_suite::{

@@ -16,9 +16,9 @@ pub(crate) mod svg {
 pub(crate) mod failover {
     use std::path::Path;
 
-    use crate::cluster_name::ClusterName;
-    use crate::exit::Exit;
-    use crate::format::Format;
+    use crate::arguments::cluster_name::ClusterName;
+    use crate::terminal::exit::Exit;
+    use crate::terminal::format::Format;
 
     pub(crate) fn run(
         _: &lab_file::model::Lab,

@@ -14,9 +14,9 @@ use serde_json::json;
 use sim::shape::Shape;
 use sim::{Options, World};
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 mod cost;
 

@@ -10,10 +10,10 @@ use std::process::{Command, Stdio};
 use anyhow::Context;
 use clap::Args;
 
-use crate::exit::Exit;
-use crate::output;
-use crate::output::files::{self, Kind};
 use crate::running::requests;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
 
 /// Stream a running lab's frames to Wireshark, or as pcapng to a pipe or file
 #[derive(Debug, Args)]

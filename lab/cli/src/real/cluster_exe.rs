@@ -14,9 +14,9 @@ use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NO
 use lab_live::client::{self, NotFound};
 use lab_live::cluster_exe::NAMES;
 
-use crate::output;
-use crate::output::files::{self, Replaces};
 use crate::running::requests;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Replaces};
 use objects::Object;
 use syntax::{Given, Line, Switch};
 

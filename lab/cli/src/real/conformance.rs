@@ -12,9 +12,9 @@ use clap::Args;
 use conformance::{Factory, Listed};
 
 use super::local::Subjects;
-use crate::backend::Backend;
-use crate::exit::Exit;
+use crate::arguments::backend::Backend;
 use crate::suite::conformance::{Run, no_array};
+use crate::terminal::exit::Exit;
 
 pub(crate) use array_suite::without_secret;
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 
-use crate::exit::Exit;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// The timeout for a standalone service's answer.
 const DEADLINE: Duration = Duration::from_secs(30);

@@ -11,10 +11,10 @@ use lab_session::Session;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::local;
-use crate::backend::Backend;
-use crate::exit::Exit;
+use crate::arguments::backend::Backend;
 use crate::running::live::Recorder;
 use crate::running::up::{Up, report};
+use crate::terminal::exit::Exit;
 
 /// How long a lab may take to become quorate before `up` gives up and takes it down.
 const QUORATE_MAX: Duration = Duration::from_secs(120);
@@ -50,7 +50,7 @@ pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Resul
     let (mut lab, record) = lab_live::kept::description(&folder)?;
     let settings = record.settings;
     if lab.file_directory.is_none() {
-        crate::built_in::add_scripts(&mut lab);
+        crate::arguments::built_in::add_scripts(&mut lab);
     }
     serve(
         lab,

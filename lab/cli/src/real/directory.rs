@@ -10,9 +10,9 @@ use clap::{Args, ValueEnum};
 use directoryd::{Event, KeyOption, Options, Policy, Server, StartError, UserOption, Users};
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::output;
-use crate::output::files::{self, Kind};
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
 
 /// Serve a test domain: DNS, Kerberos, LDAP, NetBIOS and SMB
 #[derive(Debug, Args)]

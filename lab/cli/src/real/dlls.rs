@@ -7,7 +7,7 @@ use lab_file::Position;
 use lab_file::model::Lab;
 use resdll::{Tools, Width};
 
-use crate::backend::Backend;
+use crate::arguments::backend::Backend;
 use crate::running::pwsh::module::caches;
 
 /// Returns the user's cache directory.

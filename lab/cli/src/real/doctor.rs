@@ -12,10 +12,10 @@ use resdll::Width;
 use serde_json::{Value, json};
 
 use super::trial;
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::arguments::backend::Backend;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// One thing that a backend needs.
 struct Need {

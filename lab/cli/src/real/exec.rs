@@ -8,10 +8,9 @@ use anyhow::Context;
 use clap::Args;
 use lab_live::cluster_exe;
 
-use crate::exit::Exit;
-
-use crate::output;
 use crate::running::requests;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Print a node's log and the output of its programs
 #[derive(Debug, Args)]

@@ -3,9 +3,9 @@
 use lab_live::Collected;
 use serde_json::{Value, json};
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Removes what killed labs have left behind.
 pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 
-use crate::exit::Exit;
-use crate::output;
-use crate::output::files::{self, Kind};
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
 
 /// Write the container image of this program as a tar archive
 #[derive(Debug, Args)]

@@ -8,10 +8,12 @@ use std::path::{Component, Path, PathBuf};
 use anyhow::Context;
 use clap::{Args, Subcommand};
 
-use crate::exit::Exit;
+use crate::arguments::shard;
+use crate::check;
+use crate::seeds::swarm::Attack;
 use crate::suite::{conformance, merge};
-use crate::swarm::Attack;
-use crate::{check, output, shard};
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 use manifest::{LabFile, Pods};
 
 /// The largest lab file in bytes; a `ConfigMap` holds 1 MiB including its metadata.

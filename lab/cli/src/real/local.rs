@@ -11,9 +11,8 @@ use lab_live::kept::Settings;
 use lab_live::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
 use lab_plan::Plan;
 
-use crate::backend::{self, Expose};
-
-use crate::output;
+use crate::arguments::backend::{self, Expose};
+use crate::terminal::output;
 
 impl backend::Backend {
     /// Converts the backend to the type of the crate `lab`, which runs machines; `None` for the
@@ -100,7 +99,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         expose_tun: false,
         keeps_data: false,
         capture: None,
-        environment: crate::logging::environment(),
+        environment: crate::terminal::logging::environment(),
     })
 }
 

@@ -7,7 +7,7 @@ use anyhow::Context;
 use clap::Args;
 use lab_live::docker::{MachineOptions, run_machine};
 
-use crate::exit::Exit;
+use crate::terminal::exit::Exit;
 
 /// Internal: a machine of a lab, started by the container engine
 #[derive(Debug, Args)]

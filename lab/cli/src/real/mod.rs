@@ -38,9 +38,9 @@ use lab_report::report::RunReport;
 use lab_session::Session;
 use page::Recording;
 
-use crate::backend::{Backend, LiveRun};
-use crate::exit::Exit;
+use crate::arguments::backend::{Backend, LiveRun};
 use crate::run;
+use crate::terminal::exit::Exit;
 
 pub(crate) use descriptors::allow_many as allow_many_files;
 pub(crate) use dlls::unloadable;
@@ -127,7 +127,7 @@ pub(crate) fn play(
         *pcap = capture.file();
         if let dropped @ 1.. = capture.dropped() {
             let text = format!("the capture lacks {dropped} frames from the middle of the run");
-            crate::output::error(&text);
+            crate::terminal::output::error(&text);
         }
     }
     Ok(played)

@@ -15,8 +15,9 @@ use nic::watch::{self, Look};
 use runtime::Clock;
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::{check, output};
+use crate::check;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Probe an address over virtual NICs; labs also run their NICs with it
 #[derive(Debug, Args)]

@@ -11,8 +11,9 @@ use lab_live::NodeStart;
 use lab_plan::Plan;
 use scsi::iscsi::chap::Credentials;
 
-use crate::exit::Exit;
-use crate::{check, output};
+use crate::check;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Internal: the cluster service of one node, until SIGTERM
 #[derive(Debug, Args)]

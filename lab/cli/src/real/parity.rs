@@ -11,12 +11,13 @@ use lab_session::Session;
 use serde_json::{Value, json};
 use sim::Options;
 
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::arguments::backend::Backend;
+use crate::arguments::variables::Variables;
 use crate::real::local;
-use crate::variables::Variables;
-use crate::{check, output, run};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
+use crate::{check, run};
 
 /// Compare the order of events in the simulator and in real runs
 #[derive(Debug, Args)]

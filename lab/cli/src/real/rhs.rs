@@ -7,7 +7,7 @@ use anyhow::Context;
 use base::{HostId, NodeId};
 use clap::Args;
 
-use crate::exit::Exit;
+use crate::terminal::exit::Exit;
 
 /// Internal: a resource host, started by a node
 #[derive(Debug, Args)]

@@ -13,10 +13,11 @@ use lab_plan::Plan;
 use rhs::server::{FromServer, Offered, SERVER_SERVICE, ToServer, ask};
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::check;
 use crate::running::requests;
-use crate::{check, output};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// List or change the SMB shares of a node
 #[derive(Debug, Args)]

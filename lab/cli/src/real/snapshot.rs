@@ -8,10 +8,10 @@ use lab_live::kept::{Kept, Snapshot};
 use serde_json::json;
 
 use super::kept::{self, Starting};
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
 use crate::running::show;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Save the state of a lab, to reset the lab to it later
 #[derive(Debug, Args)]

@@ -3,7 +3,7 @@
 use clap::Args;
 use rhs::launch;
 
-use crate::exit::Exit;
+use crate::terminal::exit::Exit;
 
 /// Internal: runs a command on a machine of a lab
 #[derive(Debug, Args)]

@@ -11,8 +11,8 @@ use scsi::iscsi::chap::Credentials;
 use serde_json::json;
 use targetd::{Event, Options, Server, UnitOptions, Users};
 
-use crate::exit::Exit;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Serve an iSCSI target with SCSI-3 persistent reservations
 #[derive(Debug, Args)]

@@ -5,7 +5,7 @@ use std::path::Path;
 use lab_report::report::{RunReport, Step, Verdict};
 
 use super::case::cases;
-use crate::github::{self, Finding, Level};
+use crate::terminal::github::{self, Finding, Level};
 
 /// Prints the annotations of a run, and adds the run to the summary of the workflow step.
 pub(super) fn tell(file: &Path, run: &RunReport) -> anyhow::Result<()> {

@@ -13,7 +13,7 @@ use lab_report::report::{RunLog, RunReport, Verdict};
 use serde::Serialize;
 
 use super::{json, junit, libtest, tap};
-use crate::output::files::{Folder, Refusal};
+use crate::terminal::output::files::{Folder, Refusal};
 
 const JSON_FILE: &str = "report.json";
 const JUNIT_FILE: &str = "junit.xml";

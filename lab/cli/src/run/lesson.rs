@@ -12,7 +12,7 @@ use lab_player::{Asking, Attempt, Pupil};
 use lab_report::report::{Answered, RunReport, Step};
 use page::task::{self, Outcome};
 
-use crate::output;
+use crate::terminal::output;
 
 /// The learner, who reads questions on standard output and answers on standard input.
 #[derive(Debug)]

@@ -4,9 +4,9 @@ use lab_file::model::Lab;
 use page::shipped;
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Version of the JSON.
 const FORMAT_VERSION: u32 = 1;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use lab_file::model::EmulationGap;
 use lab_report::report::{RunReport, Verdict};
 
-use crate::output;
+use crate::terminal::output;
 
 /// Prints all warnings. `speed` is the value of `--speed`.
 pub(super) fn print(report: &RunReport, gaps: &BTreeSet<EmulationGap>, speed: Option<u32>) {

@@ -11,10 +11,10 @@ use std::path::Path;
 
 use commands::Action;
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
 use crate::running::{requests, show};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Administer the cluster of a running lab
 #[derive(Debug, Args)]
@@ -28,7 +28,7 @@ pub(crate) struct Cluster {
     /// Wait at most this long for the end of a move, start, stop, drain, online or offline; exit
     /// with 1 if it fails
     #[arg(long, global = true, value_name = "TIME")]
-    #[arg(value_parser = crate::units::seconds::<u32>)]
+    #[arg(value_parser = crate::arguments::units::seconds::<u32>)]
     wait: Option<u32>,
     #[command(subcommand)]
     action: Action,

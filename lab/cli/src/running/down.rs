@@ -4,12 +4,11 @@ use admin_server::access::Folder;
 use admin_server::access::client::{self, Found};
 use clap::Args;
 
-use crate::exit::Exit;
-
-use crate::output;
+use crate::arguments::variables::Variables;
 use crate::real::kept;
 use crate::running::requests;
-use crate::variables::Variables;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Delete a running or stopped lab, and everything that it created
 #[derive(Debug, Args)]
@@ -31,7 +30,7 @@ impl Down {
         // The argument may be a lab file. That file may have been edited or deleted since the lab
         // started, so take only the lab's name from it.
         let named = self.lab.as_deref().map(|word| {
-            match crate::built_in::read(word.as_ref(), &self.variables) {
+            match crate::arguments::built_in::read(word.as_ref(), &self.variables) {
                 Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),
                 Err(_) => word.to_owned(),
             }

@@ -7,8 +7,8 @@ use admin_server::access::client;
 use clap::Args;
 
 use super::requests;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
 
 /// Print the timeline of a running lab
 #[derive(Debug, Args)]
@@ -35,7 +35,7 @@ impl Events {
         let (mut printed, mut exit) = (Ok(()), Exit::Good);
         client::ask(&folder, &what, |response| {
             if let Response::Refused { refusal } = &response {
-                crate::output::error(&refusal.reason);
+                crate::terminal::output::error(&refusal.reason);
                 exit = Exit::Usage;
             }
             let Response::Event { event } = response else {

@@ -6,10 +6,11 @@ use clap::Args;
 use lab_report::report::{VERSION, Verdict};
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::run;
 use crate::running::requests;
-use crate::{output, run};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Check expectations against a running lab
 #[derive(Debug, Args)]

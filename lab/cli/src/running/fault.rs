@@ -9,10 +9,10 @@ use admin_api::Request;
 
 use clap::Args;
 
-use crate::exit::Exit;
-use crate::output;
 use crate::real::control::{self, send};
 use crate::running::requests;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Inject a fault into a running lab, target or directory
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ pub(crate) struct Fault {
     #[arg(value_name = "[LAB] FAULT", num_args = 1..=4, required = true)]
     words: Vec<String>,
     /// End a fault that is given in words after this time
-    #[arg(long = "for", value_name = "TIME", value_parser = crate::units::duration)]
+    #[arg(long = "for", value_name = "TIME", value_parser = crate::arguments::units::duration)]
     length: Option<Duration>,
 }
 

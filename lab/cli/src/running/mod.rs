@@ -17,7 +17,8 @@ pub(crate) mod up;
 
 use clap::Subcommand;
 
-use crate::exit::Exit;
+use crate::terminal::exit::Exit;
+
 pub(crate) use show::inspect;
 
 #[derive(Debug, Subcommand)]

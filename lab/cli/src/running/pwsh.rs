@@ -16,10 +16,10 @@ use anyhow::Context;
 use clap::Args;
 
 use super::requests;
-use crate::exit::Exit;
-use crate::output;
-use crate::output::files::{self, Kind};
 use crate::real::shell as system;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
 
 /// Start PowerShell with the FailoverClusters module for a running lab
 #[derive(Debug, Args)]

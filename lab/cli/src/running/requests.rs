@@ -5,8 +5,8 @@ use admin_server::access::Folder;
 use admin_server::access::client::{self, NotFound};
 use anyhow::{Context, bail};
 
-use crate::exit::Exit;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// Finds the named lab, or the only lab that is up; prints why if there is none.
 pub(crate) fn find(name: Option<&str>) -> Result<Folder, Exit> {

@@ -11,10 +11,10 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
 use crate::running::{machine_table, requests};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// List running and stopped labs, and leftovers of killed ones
 #[derive(Debug, Args)]

@@ -13,7 +13,7 @@ use lab_session::Session;
 
 use super::live::Recorder;
 use super::up::{Up, report};
-use crate::exit::{Exit, INTERRUPTED};
+use crate::terminal::exit::{Exit, INTERRUPTED};
 
 /// The longest real time between two advances of the lab.
 const TICK: Duration = Duration::from_millis(10);

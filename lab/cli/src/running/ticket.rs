@@ -4,9 +4,9 @@ use admin_api::{Request, Response, TicketInfo};
 use clap::Args;
 
 use super::requests;
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Test your repair of a running ticket, on a copy of its lab
 #[derive(Debug, Args)]

@@ -13,13 +13,14 @@ use clap::Args;
 use parking_lot::Mutex;
 
 use super::{show, simulated};
-use crate::backend::Backend;
-use crate::backend::Expose;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::arguments::backend::{Backend, Expose};
+use crate::arguments::variables::Variables;
+use crate::arguments::{built_in, units};
+use crate::check;
 use crate::real::daemon;
-use crate::variables::Variables;
-use crate::{built_in, check, output, units};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Local
@@ -55,7 +56,7 @@ pub(crate) struct Up {
     pub(crate) seed: Option<u64>,
     /// Run the clocks of the lab N times faster
     #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = crate::units::speed)]
+    #[arg(value_parser = crate::arguments::units::speed)]
     pub(crate) speed: u32,
     /// Delete the lab of this name with its data, if there is one, and build it again
     #[arg(long)]
@@ -175,7 +176,7 @@ pub(crate) fn launch(mut daemon: Command, format: Format, launch: Launch) -> any
     };
     let began = Instant::now();
     let interrupts = Interrupts::listen(at_interrupt)?;
-    daemon.envs(crate::logging::environment());
+    daemon.envs(crate::terminal::logging::environment());
     daemon.stdin(Stdio::null()).stdout(Stdio::piped());
     let daemon = platform::local::spawn_daemon(&mut daemon);
     let mut daemon = daemon.context("cannot start the lab daemon")?;

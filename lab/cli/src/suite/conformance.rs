@@ -18,14 +18,15 @@ use conformance::{Selection, list};
 use lab_file::{May, RealCluster};
 
 use super::subject;
-use crate::backend::Backend;
-use crate::cluster_name::ClusterName;
-use crate::contact::Contact;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::analysis::contact::Contact;
+use crate::arguments::backend::Backend;
+use crate::arguments::cluster_name::ClusterName;
+use crate::arguments::shard::Shard;
+use crate::arguments::units;
 use crate::real::conformance as linux;
-use crate::shard::Shard;
-use crate::{output, units};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 use opening::Opened;
 use printing::Style;
 use review::ReviewFlags;
@@ -101,13 +102,13 @@ pub(crate) struct Suite {
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
     /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
     #[arg(long = "timeout", alias = "patience", value_name = "TIME")]
-    #[arg(value_parser = crate::units::seconds::<u64>)]
+    #[arg(value_parser = crate::arguments::units::seconds::<u64>)]
     pub(crate) timeout: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
     /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
     /// at a lower speed keeps its first verdict and is reported as flaky
     #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = crate::units::speed)]
+    #[arg(value_parser = crate::arguments::units::speed)]
     pub(crate) speed: u32,
     /// How many cases run at a time; default: one for each CPU on `sim`, eight for each on `local`
     /// and `docker`, where cases mostly wait

@@ -17,10 +17,12 @@ use logs::{Code, CodeKind, Event, Provider};
 use serde::Serialize;
 use why::Status;
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::{built_in, output};
 use topics::Topic;
+
+use crate::arguments::built_in;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// The maximum number of lines in each part of the text output; JSON has all.
 const SHOWN_MAX: usize = 6;

@@ -15,14 +15,14 @@ use lab_report::report::{Step, StepType};
 use real_cluster::scenario::Connection;
 use remote_sessions::Secrets;
 
-use crate::cluster_name::ClusterName;
-use crate::contact::Contact;
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
-use crate::output::files::{self, Folder, Kind};
+use crate::analysis::contact::Contact;
+use crate::arguments::cluster_name::ClusterName;
 use crate::run::case::{self, Case};
 use crate::run::{RealFlags, junit};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Folder, Kind};
 
 /// The files of `--report`.
 const FILES: [&str; 3] = ["report.json", "report.html", "junit.xml"];

@@ -9,9 +9,9 @@ use real_cluster::{Leftovers, Rollback, Services};
 use serde_json::json;
 
 use super::subject::print;
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Rolls back the changes of a killed run. At a terminal it asks first, unless `is_agreed`.
 pub(super) fn run(

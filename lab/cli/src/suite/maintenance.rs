@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::{gc, subject};
-use crate::backend::Backend;
-use crate::cluster_name::{ClusterFlags, ClusterName};
-use crate::contact::Contact;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::analysis::contact::Contact;
+use crate::arguments::backend::Backend;
+use crate::arguments::cluster_name::{ClusterFlags, ClusterName};
 use crate::real;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
 
 /// Show the nodes, roles, disks and faults of a running lab, or which cases apply to a real cluster
 #[derive(Debug, Args)]
@@ -76,7 +76,7 @@ impl Doctor {
         let default = ClusterName::by_default().filter(|_| self.backend.is_none());
         let Some(name) = self.cluster.name().or(default) else {
             if self.report.is_some() {
-                crate::output::error(
+                crate::terminal::output::error(
                     "--report is for a real cluster: name it with --subject or --cluster",
                 );
                 return Ok(Exit::Usage);

@@ -7,16 +7,16 @@ use clap::{Args, Parser};
 use conformance::{Earlier, Kept, Verdict};
 use serde_json::{Value, json};
 
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::results::{self, Census, Work};
 #[cfg(live)]
-use crate::shard::Shard;
-use crate::suite;
+use crate::arguments::shard::Shard;
+use crate::seeds::results::{self, Census, Work};
+use crate::seeds::swarm::{Attack, Tally};
 use crate::suite::conformance::review::ReviewFlags;
 use crate::suite::conformance::{Suite, printing};
-use crate::swarm::{Attack, Tally};
-use crate::{Arguments, Command, output};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
+use crate::{Arguments, Command, suite};
 
 /// Version of the JSON that the command prints for the results of `looksalive swarm`.
 const FORMAT_VERSION: u32 = 1;

@@ -14,7 +14,7 @@ pub(crate) mod svg;
 
 use clap::Subcommand;
 
-use crate::exit::Exit;
+use crate::terminal::exit::Exit;
 
 /// Rolls back what this process has done to real clusters.
 pub(crate) fn roll_back() {

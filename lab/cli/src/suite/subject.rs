@@ -16,13 +16,14 @@ use remote_sessions::{Finding, connect_timeout};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::backend::Backend;
-use crate::cluster_name::ClusterName;
-use crate::contact::{Collecting, Contact};
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
 use coverage::Coverage;
+
+use crate::analysis::contact::{Collecting, Contact};
+use crate::arguments::backend::Backend;
+use crate::arguments::cluster_name::ClusterName;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// The default time limit for a case on a real cluster.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(900);

@@ -2,11 +2,11 @@
 
 use admin_server::access::{Folder, client};
 
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::arguments::backend::Backend;
 use crate::missing::lacks;
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 fn refuse(what: &str) -> anyhow::Result<Exit> {
     output::error(&lacks(what));

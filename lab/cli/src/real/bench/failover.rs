@@ -14,12 +14,13 @@ use lab_session::Session;
 use serde_json::{Value, json};
 use sim::Options;
 
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::arguments::backend::Backend;
+use crate::arguments::variables::Variables;
+use crate::check;
 use crate::real::local;
-use crate::variables::Variables;
-use crate::{check, output};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// The target: a failover exceeds the prediction by at most 200 ms or 5 %, whichever is more.
 const AIM_MS: f64 = 200.0;

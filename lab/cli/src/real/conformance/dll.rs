@@ -8,13 +8,13 @@ use clap::Args;
 use dll_suite::Subject;
 use resdll::{Tools, Width};
 
-use crate::exit::Exit;
-use crate::output;
 use crate::real::dlls;
 use crate::suite::conformance::folder;
 use crate::suite::conformance::printing::{Results, Style};
 use crate::suite::conformance::{Run, nothing};
 use crate::suite::subject::Kind;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 

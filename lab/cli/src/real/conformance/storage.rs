@@ -13,11 +13,11 @@ use anyhow::anyhow;
 use array_suite::block::Device;
 use array_suite::{Accounts, Address, Options, Subject};
 
-use crate::exit::Exit;
-use crate::output;
 use crate::suite::conformance::printing::Style;
 use crate::suite::conformance::{Run, exit, nothing};
 use crate::suite::subject::Kind;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 pub(super) use flags::Flags;
 use printing::Printer;
 

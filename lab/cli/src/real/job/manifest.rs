@@ -4,7 +4,7 @@
 use lab_live::docker::PROGRAM;
 use serde_json::{Value, json};
 
-use crate::shard::COMPLETIONS;
+use crate::arguments::shard::COMPLETIONS;
 
 /// Pods that run a command of this program.
 pub(super) struct Pods {

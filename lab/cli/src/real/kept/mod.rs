@@ -14,12 +14,13 @@ use lab_live::LabFolder;
 use lab_live::kept::{Kept, Record, Snapshot, State};
 
 use super::daemon;
-use crate::exit::Exit;
-use crate::format::Format;
+use crate::arguments::variables::Variables;
+use crate::arguments::{built_in, units};
 use crate::running::show::{self, Stored};
 use crate::running::{machine_table, requests, up};
-use crate::variables::Variables;
-use crate::{built_in, output, units};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 pub(crate) use recognition::{recognise, take_turn};
 
 /// Shut a lab down in order, and keep its data for `start`

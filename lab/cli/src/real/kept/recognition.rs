@@ -13,11 +13,11 @@ use lab_file::model::Lab;
 use lab_live::kept::{Record, Settings, State};
 
 use super::{Starting, can_be_kept, folder};
-use crate::backend::Backend;
-use crate::exit::Exit;
-use crate::output;
+use crate::arguments::backend::Backend;
 use crate::running::down;
 use crate::running::up::Up;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// The most changed lines that are shown.
 const LINES_MAX: usize = 12;

@@ -10,7 +10,7 @@ use lab_file::settings::{Placed, Setting, Settings};
 use targetd::UnitOptions;
 
 use super::{Format, TargetArgs, credentials, name, portal};
-use crate::output;
+use crate::terminal::output;
 
 /// The description of the file in `--help`.
 pub(super) const HELP: &str = "\

@@ -8,10 +8,10 @@ use admin_api::{Request, Response, RoleDowntime};
 use admin_server::access::Folder;
 use anyhow::{Context, bail};
 
-use crate::exit::Exit;
-use crate::output;
-use crate::output::files::{self, Kind};
 use crate::running::requests;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Kind};
 
 /// Runs the shell and prints the outages. The inner error says why the shell did not start.
 pub(super) fn measure(

@@ -9,10 +9,10 @@ use quick_junit::TestSuite;
 use serde::Serialize;
 
 use super::printing::Results;
-use crate::output::files::Folder;
 use crate::run::case::Case;
 use crate::run::junit;
 use crate::suite::svg;
+use crate::terminal::output::files::Folder;
 
 pub(super) const JSON: &str = "report.json";
 const FILES: [&str; 3] = [JSON, "report.html", "junit.xml"];
@@ -36,7 +36,10 @@ pub(crate) fn write(
     results: &Results,
     facts: Vec<(&'static str, String)>,
 ) -> anyhow::Result<()> {
-    let (reports, date) = (results.reports(), &crate::results::date(SystemTime::now()));
+    let (reports, date) = (
+        results.reports(),
+        &crate::seeds::results::date(SystemTime::now()),
+    );
     let json = serde_json::to_string_pretty(&Dated { results, date })? + "\n";
     let mut page = conformance::page(reports, &svg::draw_timelines(reports)?);
     page.facts.splice(0..0, facts);

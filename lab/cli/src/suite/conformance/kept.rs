@@ -10,9 +10,9 @@ use conformance::{Heard, Kept, Report, Resumed, Row, Verdict};
 use parking_lot::Mutex;
 
 use super::{Opened, Suite};
-use crate::output;
-use crate::results::{Earlier, Journal, Work};
-use crate::shard::Shard;
+use crate::arguments::shard::Shard;
+use crate::seeds::results::{Earlier, Journal, Work};
+use crate::terminal::output;
 
 /// All runs of a shard, including those from before a restart.
 pub(super) struct KeptRuns {
@@ -128,7 +128,7 @@ mod tests {
         let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
         let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();
         runs.saver(0)(&Report::of_kept("local", &kept).unwrap().cases[0]);
-        let written = crate::results::read_one(folder.path(), None).unwrap();
+        let written = crate::seeds::results::read_one(folder.path(), None).unwrap();
         assert_eq!(written.map(|(_, it)| it), Some(found));
     }
 }

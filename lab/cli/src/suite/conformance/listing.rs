@@ -4,10 +4,10 @@ use conformance::{REFERENCE, Reference, list};
 use serde_json::json;
 
 use super::{Choice, nothing};
-use crate::exit::Exit;
-use crate::format::Format;
-use crate::output;
 use crate::real::conformance as linux;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Version of the JSON that `list` prints.
 const FORMAT_VERSION: u32 = 1;

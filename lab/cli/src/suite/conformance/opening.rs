@@ -9,11 +9,11 @@ use lab_file::{ClusterKind, RealCluster};
 use real_cluster::{Remote, Survey};
 
 use super::{Chosen, Suite, linux, subject};
-use crate::backend::Backend;
-use crate::cluster_name::ClusterName;
-use crate::contact::{Collecting, Contact};
-use crate::exit::Exit;
-use crate::output;
+use crate::analysis::contact::{Collecting, Contact};
+use crate::arguments::backend::Backend;
+use crate::arguments::cluster_name::ClusterName;
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 /// The time limit for the cases of the profile `safe`: its 15 minutes, less the time for the last
 /// rollback.

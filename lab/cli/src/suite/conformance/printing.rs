@@ -11,10 +11,10 @@ use libtest_mimic::{Arguments, ColorSetting};
 use serde::Serialize;
 
 use super::exit;
-use crate::exit::Exit;
-use crate::format::{Format, VerdictFormat};
-use crate::github::{self, Finding, Level};
-use crate::output;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::{Format, VerdictFormat};
+use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::output;
 
 /// The output format of a conformance run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

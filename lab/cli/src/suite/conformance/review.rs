@@ -8,8 +8,8 @@ use clap::Args;
 use conformance::{Earlier, KnownFailures, Report, Selection};
 
 use super::folder::JSON;
-use crate::output::files;
 use crate::suite::merge;
+use crate::terminal::output::files;
 
 /// The flags that `conformance run` and `merge` share.
 #[derive(Debug, Args)]

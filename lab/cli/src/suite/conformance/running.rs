@@ -12,11 +12,11 @@ use libtest_mimic::Arguments;
 use super::kept::{self, KeptRuns};
 use super::printing::{Results, Style, counting, progress};
 use super::{Chosen, Opened, Run, Suite, exit, folder, nothing};
-use crate::backend::Backend;
-use crate::contact::Contact;
-use crate::exit::Exit;
-use crate::output;
-use crate::shard::{self, Shard};
+use crate::analysis::contact::Contact;
+use crate::arguments::backend::Backend;
+use crate::arguments::shard::{self, Shard};
+use crate::terminal::exit::Exit;
+use crate::terminal::output;
 
 impl Run {
     pub(super) fn run(&self, contact: &mut Contact) -> anyhow::Result<Exit> {

@@ -69,7 +69,7 @@ mod tests {
     fn each_term_is_shown_by_a_built_in_lab() {
         for (term, ..) in CONCEPTS {
             assert!(
-                crate::built_in::names().contains(&of(term).unwrap().labs[0]),
+                crate::arguments::built_in::names().contains(&of(term).unwrap().labs[0]),
                 "{term}"
             );
         }

@@ -28,7 +28,7 @@ pub(crate) struct Flags {
     controller_failover: Option<String>,
     /// The hosts' DiskTimeoutValue, which the pause of that failover must stay below; default: 60
     #[arg(long, value_name = "TIME", requires = "controller_failover")]
-    #[arg(value_parser = crate::units::seconds::<std::num::NonZeroU16>)]
+    #[arg(value_parser = crate::arguments::units::seconds::<std::num::NonZeroU16>)]
     disk_timeout: Option<std::num::NonZeroU16>,
     /// An iSCSI initiator name that the array admits; give one for each host, at least two
     #[arg(long = "initiator", value_name = "NAME")]
@@ -122,13 +122,13 @@ impl Flags {
 /// Causes the controller failover. No message repeats the command, which may hold a password.
 fn fail_over(command: &str) -> Result<(), String> {
     if command == "ask" {
-        crate::output::error("fail the controller over and back now, then press Enter");
+        crate::terminal::output::error("fail the controller over and back now, then press Enter");
         return match io::stdin().read_line(&mut String::new()) {
             Ok(1..) => Ok(()),
             _ => Err("nobody has confirmed it".to_owned()),
         };
     }
-    crate::output::error("running the command of --controller-failover");
+    crate::terminal::output::error("running the command of --controller-failover");
     match platform::shell(command).stdout(io::stderr()).status() {
         Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(format!("the command ended with {status}")),

@@ -15,11 +15,11 @@ use conformance::Verdict;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::exit::Exit;
-use crate::format::{Format, VerdictFormat};
-use crate::github::{self, Finding, Level};
-use crate::output;
-use crate::output::files::{self, Folder, Kind};
+use crate::terminal::exit::Exit;
+use crate::terminal::format::{Format, VerdictFormat};
+use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::output;
+use crate::terminal::output::files::{self, Folder, Kind};
 
 /// The output of one run.
 pub(super) struct Printer {

@@ -1,0 +1,227 @@
+//! `looksalive audit`: what will take a cluster down, and what fixes it.
+
+mod report;
+
+use std::path::PathBuf;
+
+use ::audit::{FailureKind, Options, Subject, Verdict};
+use base::Generation;
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+use lab_file::Acceptance;
+
+use crate::analysis::contact::Contact;
+use crate::analysis::import::{Refusal, Sources};
+use crate::arguments::variables::Variables;
+use crate::check;
+use crate::terminal::exit::Exit;
+use crate::terminal::format::Format;
+use crate::terminal::output;
+use crate::terminal::progress::with_progress;
+
+/// Play every failure on a copy of a cluster: what takes it down, and what fixes it
+///
+/// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
+/// witness leaves a role down, with 2 if the input does not allow that assessment, and otherwise
+/// with 0. Nothing on the cluster is changed.
+#[derive(Debug, Args)]
+pub(crate) struct Audit {
+    #[command(flatten)]
+    sources: Sources,
+
+    #[command(flatten)]
+    variables: Variables,
+
+    /// 1: single failures and drains; 2: also pairs, together and in sequence
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
+    depth: u8,
+
+    /// Also exit with 1 if a failure of these kinds leaves a role down; `pair` implies --depth 2
+    #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = kinds())]
+    fail_on: Vec<String>,
+
+    /// A file that accepts findings and leaves out roles, each with a reason
+    #[arg(long, value_name = "FILE")]
+    accept: Option<PathBuf>,
+
+    /// Assume no defaults: play the worst value of every fact that the listings lack
+    #[arg(long)]
+    strict: bool,
+
+    /// The node, role, site or rack that has the witness share, or `outside`
+    #[arg(long, value_name = "NAME")]
+    witness_at: Option<String>,
+
+    /// The node, role, site or rack that has the array, or `outside`
+    #[arg(long, value_name = "NAME")]
+    array_at: Option<String>,
+
+    /// Play each failure, also where one of a node that is alike was played
+    #[arg(long)]
+    exhaustive: bool,
+
+    /// The release of the cluster, if the listings do not show it; default: 2022
+    #[arg(long = "release", value_name = "RELEASE")]
+    generation: Option<Generation>,
+
+    /// Write a report to hand in: the cluster, what it survives, findings, fixes and replays
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+
+    /// Write audit.json, a lab file for each finding and a zip of what was gathered into this
+    /// folder
+    #[arg(long, value_name = "FOLDER")]
+    report: Option<PathBuf>,
+
+    /// How to print the audit
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+fn kinds() -> PossibleValuesParser {
+    PossibleValuesParser::new(FailureKind::ALL.iter().map(|it| it.1).chain(["all"]))
+}
+
+impl Audit {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        Contact::during("audit", self.report.as_deref(), |it| self.audit(it))
+    }
+
+    fn audit(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
+        let Some(acceptance) = self.acceptance() else {
+            return Ok(Exit::Usage);
+        };
+        let options = self.options(acceptance);
+        let subject = match self.subject(contact)? {
+            Ok(subject) => subject,
+            Err(exit) => return Ok(exit),
+        };
+        report::prepare(self.html.as_deref(), self.report.as_deref())?;
+        let audit = match with_progress(|it| ::audit::Audit::of(&subject, &options, it)) {
+            Err(::audit::Error::Usage(why)) => {
+                output::error(&why);
+                return Ok(Exit::Usage);
+            }
+            other => other?,
+        };
+        self.print(&audit.report)?;
+        report::write(self.html.as_deref(), self.report.as_deref(), &audit.report)?;
+        Ok(match audit.report.verdict {
+            Verdict::Passed => Exit::Good,
+            Verdict::Failed => Exit::Failed,
+            Verdict::Inconclusive => Exit::Inconclusive,
+        })
+    }
+
+    /// Loads the cluster to audit. On bad input, prints the error and returns the exit code.
+    fn subject(&self, contact: &mut Contact) -> anyhow::Result<Result<Subject, Exit>> {
+        let lab = match self.sources.files.as_slice() {
+            [name] if !name.exists() && name.as_os_str() != "-" => {
+                let lab = check::load_with(name, &self.variables);
+                if lab.is_none() && crate::arguments::built_in::file_of(name).is_none() {
+                    output::error(&format!(
+                        "if that is a cluster: looksalive audit --cluster {}",
+                        name.display()
+                    ));
+                }
+                lab
+            }
+            [file] if !self.variables.overrides().is_empty() => {
+                check::load_with(file, &self.variables)
+            }
+            _ if !self.variables.overrides().is_empty() => {
+                output::error("--var needs one lab file");
+                None
+            }
+            files => match self.sources.inputs(contact)? {
+                Ok(read) if read.files.len() == 1 && !import::is_listing(&read.files[0]) => {
+                    lab_of(files.first(), &read.files[0])
+                }
+                read => {
+                    let subject =
+                        read.and_then(|it| Ok(Subject::of_listing(it.listed()?, self.generation)?));
+                    return subject.map_or_else(|it| self.refuse(&it).map(Err), |it| Ok(Ok(it)));
+                }
+            },
+        };
+        Ok(lab
+            .as_ref()
+            .map(Subject::of_lab)
+            .transpose()?
+            .ok_or(Exit::Usage))
+    }
+
+    fn refuse(&self, refusal: &Refusal) -> anyhow::Result<Exit> {
+        refusal.tell();
+        if self.format == Format::Json {
+            let document =
+                serde_json::json!({ "verdict": Verdict::Inconclusive, "error": refusal.why() });
+            output::print(&format!("{document:#}\n"))?;
+        }
+        Ok(Exit::Inconclusive)
+    }
+
+    /// Reads the file of `--accept`; prints the errors of one that cannot be used.
+    fn acceptance(&self) -> Option<Acceptance> {
+        let Some(path) = &self.accept else {
+            return Some(Acceptance::default());
+        };
+        let tell = |why: &_| output::error(&format!("cannot read {}: {why}", path.display()));
+        let (checked, acceptance) = Acceptance::read(path).inspect_err(tell).ok()?;
+        output::diagnostics(&checked);
+        acceptance
+    }
+
+    fn options(&self, acceptance: Acceptance) -> Options {
+        let (usual, is_named) = (Options::default(), |word: &str| {
+            self.fail_on.iter().any(|it| it == word)
+        });
+        let pairs = self.depth == 2 || is_named("pair");
+        let counts = |(kind, word): &(FailureKind, &str)| {
+            usual.fail_on.contains(kind)
+                || is_named(word)
+                || (is_named("all") && (pairs || *kind != FailureKind::Pair))
+        };
+        let fail_on = FailureKind::ALL
+            .into_iter()
+            .filter(counts)
+            .map(|it| it.0)
+            .collect();
+        Options {
+            pairs,
+            fail_on,
+            exhaustive: self.exhaustive,
+            strict: self.strict,
+            witness_at: self.witness_at.clone(),
+            array_at: self.array_at.clone(),
+            acceptance,
+        }
+    }
+
+    fn print(&self, report: &::audit::Report) -> anyhow::Result<()> {
+        let hint = match &self.report {
+            _ if report.findings.is_empty() => String::new(),
+            Some(folder) => format!(
+                "\nReplay a finding: looksalive run {}\n",
+                folder.join(report::lab_name(1)).display()
+            ),
+            None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
+        };
+        match self.format {
+            Format::Text => output::print_text(&format!("{report}{hint}"))?,
+            Format::Json => output::print(&(serde_json::to_string_pretty(report)? + "\n"))?,
+        }
+        Ok(())
+    }
+}
+
+/// Checks a lab file that has been read already, and prints its errors and warnings.
+fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<lab_file::model::Lab> {
+    let checked = lab_file::check_at(
+        &input.name,
+        path.map_or("-".as_ref(), PathBuf::as_path),
+        &input.bytes,
+    );
+    output::diagnostics(&checked);
+    checked.lab
+}
