@@ -39,6 +39,11 @@ mod words;
 mod tests;
 
 pub use attempt::{in_time, run_case, simulated_times};
+// The types of observations, so that a subject needs no other crate.
+pub use base::{
+    EntryName, Generation, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel,
+    ResourceId, ResourceState,
+};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use cases::events::when_logged;

@@ -10,6 +10,9 @@
 //! transport come from an [`environment`], which may be a simulated cluster.
 //!
 //! Not supported: forming a cluster, and any change that could not be rolled back.
+//!
+//! `polls` is the one poller, and `lock` keeps other operators out. Decisions 0110 and 0111 give
+//! the reasons for virtual time and for the rollback.
 
 mod cluster;
 mod dialect;

@@ -1,4 +1,5 @@
 //! The integration tests of the conformance suite.
 
+mod outside;
 mod planted;
 mod simulator;

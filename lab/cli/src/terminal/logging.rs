@@ -65,6 +65,8 @@ mod tests {
         assert!(
             filter.would_enable("lab", &Level::WARN) && !filter.would_enable("lab", &Level::INFO)
         );
+        // The manual gives `lab` for the lab daemon.
+        assert!(targets("lab=debug").would_enable("lab_live::daemon", &Level::DEBUG));
         assert!(targets("info").would_enable("lab", &Level::INFO));
     }
 }
