@@ -1,5 +1,9 @@
 //! The `looksalive` program: reads the command line, runs one command, and turns its outcome into
 //! an exit code. Every command is a module of its own; start with the module `run`.
+//!
+//! `terminal::output::files` writes every output, and spares the user's files. `cargo play` lacks
+//! the commands in `suite` and `running`, and Windows those in `real`, which need Linux (decision
+//! 0090).
 
 mod analysis;
 mod arguments;

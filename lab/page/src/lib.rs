@@ -3,6 +3,10 @@
 //!
 //! The same code runs in the program and in the WebAssembly module that pages embed, so both
 //! produce the same JSON. Other crates serve pages and write them to files.
+//!
+//! `manager` replays an administrator's actions, `builder` edits lab files, and `course` and
+//! `shipped` have the lessons and labs. The page itself is in the folder `web`: ES modules on
+//! Preact, with one state in `store.mjs`, and the drawing that `run --svg` runs too (`svg.mjs`).
 
 pub mod ask;
 pub mod builder;

@@ -3,7 +3,7 @@
 use super::{Config, Problem};
 use crate::tree::Tree;
 
-const CODE: [&str; 4] = [".rs", ".sh", "justfile", ".ci/run"];
+const CODE: [&str; 3] = [".rs", ".sh", ".ci/run"];
 
 pub(super) fn check(tree: &Tree, config: &Config) -> Vec<Problem> {
     let ours = |path: &str| {

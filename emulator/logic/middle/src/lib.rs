@@ -5,6 +5,10 @@
 //! [`host`] connects to peers, [`membership`] agrees on the set of members (a view), [`quorum`]
 //! counts the view's votes, and [`gum`] synchronises the replicas in [`database`]. The view is then
 //! open for updates. The managers share state only through [`Facts`].
+//!
+//! `messaging` carries what they send, from unicast to request-reply. `topology` has the networks
+//! and interfaces, `object` the objects of the database, `resilience` isolation and quarantine, and
+//! `witness` the one holder of the witness disk or share.
 
 pub mod database;
 pub mod gum;

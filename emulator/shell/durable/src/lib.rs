@@ -1,4 +1,6 @@
 //! Changes of files that survive a crash of this computer. Start reading at [`write()`].
+//!
+//! `seal` notices a damaged file (decision 0118), and `private` keeps other users out.
 
 pub mod private;
 pub mod seal;

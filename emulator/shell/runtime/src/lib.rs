@@ -7,6 +7,8 @@
 //! the node's iSCSI initiator, resource hosts are child processes, a server service offers the
 //! shares of virtual servers, administrators connect over a Unix socket, and telemetry goes to
 //! standard output. Restarting a node that has exited is left to the service control manager.
+//!
+//! `mounts` is the FUSE file below a mounted disk, and `volumes` shows shared volumes as folders.
 
 mod between;
 mod clock;

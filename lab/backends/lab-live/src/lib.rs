@@ -6,6 +6,11 @@
 //! file that lists things to remove), so that the leftovers of a killed lab can be removed. This
 //! crate makes no cluster decisions and checks no expectations. Start with [`Live`], the running
 //! lab, and [`serve`], its daemon.
+//!
+//! Machines are processes (`local`) or containers (`docker`), and `boot` runs their own commands.
+//! `kept` stops, saves and restores labs (decision 0113), `ports` publishes ports, `mounts` mounts
+//! clustered and own disks, `external` prepares arrays that are not ours, and `capture` records
+//! frames.
 
 mod binds;
 mod boot;

@@ -3,6 +3,11 @@
 //! A lab file goes through three forms: text, a syntax tree that mirrors the file key for key, and
 //! the resolved [`model`] that the simulator, the conformance suite and the lab run. Start at
 //! [`check`], which performs all steps. Nothing here builds or runs a lab.
+//!
+//! `spelling` turns the words of Windows into keys, `syntax` has the keys as types, and `resolve`
+//! their meaning and static rules; schema and messages are derived from the keys. `upgrade` makes
+//! old files new (decision 0119), `rounds` has the steps of a drill, and `secrets` what no output
+//! may show.
 
 mod acceptance;
 mod advice;
