@@ -1,9 +1,9 @@
 //! The failover test: plays a lab file on the user's own roles in a real cluster.
 //!
 //! Start at [`Test`]. It rehearses the scenario in the simulator (`rehearsal`), and translates it
-//! without sending anything (`preview`). [`Test::run`] then plays it through `real_cluster::scenario`,
-//! with clients on this machine (`workstation`). The [`Record`] has the measurement beside the
-//! prediction; `measure` derives both in the same way.
+//! without sending anything (`preview`). [`Test::run`] then plays it through
+//! `real_cluster::scenario`, with clients on this machine (`workstation`). The [`Record`] has the
+//! measurement beside the prediction; `measure` derives both in the same way.
 
 mod measure;
 mod preview;

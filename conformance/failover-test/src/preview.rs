@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, NodeSet, Timestamp};
-use lab_file::model::{Action, Backends, Claim, Step, StepKind};
+use lab_file::model::{Action, Backends, Claim, Operation, SimpleStep, Step, StepKind};
 use lab_file::position::Position;
 use lab_report::report::{StepType, Verdict};
 use real_cluster::scenario::{Binding, Connection, Job, Terms, Translator};
@@ -352,7 +352,7 @@ impl Preview {
         for (place, period) in run.periods() {
             let step = &run.steps[period.row];
             let is_failure = (step.step == StepType::Fault && self.losses.contains_key(&place))
-                || step.text.starts_with("fail,");
+                || fails_a_resource(step);
             // A role that fails on the target of its move comes back by a failover.
             let mut impacts = run.impacts(&period, binding);
             // A later move in the same period is a failback, which does not count.
@@ -448,4 +448,9 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+fn fails_a_resource(step: &lab_report::report::Step) -> bool {
+    matches!(step.done.as_deref(), Some(SimpleStep::Do(action, _))
+        if matches!(action.operation(), Some(Operation::FailResource { .. })))
 }

@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use import::{Model, OPERATOR, SETUP_STEP, TestPlan};
 use lab_backend::{Backend, serving};
-use lab_file::edit::quote;
 use lab_file::model::{
-    Claim, Expectation, Lab, LunRef, NodeClaim, ResourceKind, Selector, Start, Step, StepKind,
-    Timing, VirtualDiskState,
+    Action, Claim, Ending, Expectation, Lab, LunRef, NodeClaim, Operation, ResourceKind, Selector,
+    Start, Step, StepKind, Timing, VirtualDiskState,
 };
 use lab_report::report::Verdict;
 use real_cluster::scenario::{Binding, REPAIR_MAX, RoleState};
@@ -26,7 +25,8 @@ pub(crate) fn compose(plan: &Lab, fresh: Option<&Model>) -> Result<(Lab, Vec<Ste
     if let Some(model) = fresh {
         let text = model
             .test_plan(&TestPlan::default())
-            .map_err(|why| why.to_string())?;
+            .map_err(|why| why.to_string())?
+            .text;
         lab = lab_file::check("the cluster", text.as_bytes())
             .lab
             .ok_or("the cluster cannot be simulated")?;
@@ -83,27 +83,16 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
         ..lab.scenario[0].clone()
     };
     if setup.is_empty() {
-        let (names, context) = (
-            &binding.plan.names,
-            lab_file::words::Context::of(&lab.text)?,
-        );
+        let names = &binding.plan.names;
         let moves = binding.first_owners().into_iter().map(|(role, owner)| {
-            format!(
-                "{{ do: move, role: {}, to: {} }}",
-                quote(&names.of_group(role)),
-                names.of_node(owner)
-            )
+            Operation::move_group(names.of_group(role), Some(names.of_node(owner)))
         });
-        let pauses = binding
-            .paused()
-            .iter()
-            .map(|it| format!("{{ do: pause, node: {} }}", names.of_node(it)));
-        for action in moves.chain(pauses) {
-            let action = context.action(&[], &action)?;
-            setup.push(step(
-                SETUP_STEP,
-                StepKind::Do(action, lab_file::model::Ending::Succeeds),
-            ));
+        let pauses = binding.paused().iter().map(|node| Operation::PauseNode {
+            node: names.of_node(node),
+        });
+        for operation in moves.chain(pauses) {
+            let kind = StepKind::Do(Action::Operation(operation), Ending::Succeeds);
+            setup.push(step(SETUP_STEP, kind));
         }
     }
     setup.push(step(BOUNDARY, StepKind::Run(Duration::from_secs(120))));

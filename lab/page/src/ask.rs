@@ -2,7 +2,7 @@
 //! The run is recorded as a list of frames, one for each moment with a change.
 
 use lab_file::Position;
-use lab_file::model::{Answer, Lab, Question, Step, StepKind};
+use lab_file::model::{Action, Answer, Lab, Question, Step, StepKind};
 use lab_player::ahead;
 use lab_report::report::{RunReport, StepType};
 use serde::Serialize;
@@ -24,6 +24,8 @@ pub struct Ask {
     text: String,
     /// The actions that the step is about to run, in the lab file's syntax.
     ahead: Vec<String>,
+    /// Whether one of them heals the faults, so that the answer to a task may do that too.
+    heals: bool,
     /// The form of the answer. `nodes`: any number of nodes; `deed`: commands; `one`: one of
     /// `options`, or free text if there are none.
     kind: &'static str,
@@ -54,6 +56,7 @@ pub(crate) fn all(lab: &Lab, report: &RunReport, frames: &[Frame]) -> Vec<Ask> {
             step: step.name.clone(),
             text: question.text.clone(),
             ahead: ahead(steps),
+            heals: heals(steps),
             kind,
             options,
             answer: row.answer.as_ref()?.answer.clone(),
@@ -97,4 +100,12 @@ pub(crate) fn find<'s>(
         | StepKind::Repeat { steps, .. } => find(steps, is_at),
         _ => None,
     })
+}
+
+/// Returns whether these steps heal the faults.
+pub(crate) fn heals(steps: &[Step]) -> bool {
+    let is_heal = |kind: &StepKind| matches!(kind, StepKind::Do(Action::Heal, _));
+    steps
+        .iter()
+        .any(|step| is_heal(&step.kind) || heals(step.kind.inner()))
 }

@@ -37,7 +37,7 @@ impl Clients {
             let service = match serving::group(world, role) {
                 Ok(node) => Service::By(names.of_node(node)),
                 Err(_) if hides_causes => Service::Outage(String::new()),
-                Err(outage) => Service::Outage(outage.to_string()),
+                Err(outage) => Service::Outage(outage.text),
             };
             if self.0.get(name) != Some(&service) {
                 self.0.insert(name.clone(), service.clone());

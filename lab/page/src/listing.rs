@@ -31,8 +31,8 @@ pub struct Audited {
     lab: String,
     /// The document of `audit --format json`.
     report: Report,
-    /// The verdict as a sentence.
-    summary: String,
+    /// The reason for the verdict, as a clause.
+    reason: String,
     /// The headline of each finding, and the failures that cause it.
     headlines: Vec<(String, String)>,
     /// The heading of the findings that do not decide the verdict.
@@ -72,7 +72,7 @@ impl Audited {
         let headline = |it| (report.headline(it), report.when(it));
         Self {
             lab,
-            summary: report.summary(),
+            reason: report.reason(),
             headlines: report.findings.iter().map(headline).collect(),
             others: audit::OTHER_FINDINGS,
             closing: report.closing_lines(),

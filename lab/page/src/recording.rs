@@ -80,6 +80,8 @@ pub struct Recording {
     pub copy: String,
     /// Steps, failovers and failed checks.
     pub report: RunReport,
+    /// The indices of the report's steps that run a shell command.
+    pub(crate) commands: Vec<usize>,
     /// The names and explanations of the scenario's steps.
     pub chapters: Vec<Chapter>,
     /// Whether the run was longer than a recording can be.
@@ -219,6 +221,9 @@ pub struct TimelineLine {
     /// The number of the fault that begins with this line; negative for a fault that ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fault: Option<i64>,
+    /// What that fault does, if it begins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    harm: Option<String>,
     /// A wait of the cluster that begins with this line.
     #[serde(skip_serializing_if = "Option::is_none")]
     wait: Option<Wait>,
@@ -241,6 +246,13 @@ impl Recording {
             topology: Topology::of(lab, world),
             cut_short,
             summary: highlights::all(&frames, cut_short, world, &report),
+            commands: report
+                .steps
+                .iter()
+                .enumerate()
+                .filter(|(_, row)| row.is_command())
+                .map(|(at, _)| at)
+                .collect(),
             frames,
             polls: Polls::all(world),
             task: None,
@@ -344,7 +356,8 @@ impl Recorder {
         self.look(world);
         Recording {
             asks: ask::all(lab, &report, &self.frames),
-            copy: copy::lab_file(lab, &report, &session.observe(), &world.plan.names),
+            copy: copy::lab_file(lab, &report, &session.observe(), &world.plan.names)
+                .unwrap_or_else(|why| format!("# {why:?}\n")),
             ..Recording::new(lab, world, report, self.frames)
         }
     }
@@ -370,6 +383,12 @@ impl Recorder {
                 }),
             news: News::of(entry),
             fault: fault_of(entry),
+            harm: match &entry.what {
+                What::World(WorldEvent::Fault(_, fault)) => {
+                    Some(words::fault_text(fault, &plan.names))
+                }
+                _ => None,
+            },
             wait: Wait::of(entry, plan),
         };
         new.iter().for_each(|it| self.scenery.apply_entry(it));

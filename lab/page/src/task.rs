@@ -63,9 +63,7 @@ pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Re
         return Err("this lab has no task there".to_owned());
     };
     let actions = actions(lab, commands)?;
-    if actions.contains(&Action::Heal)
-        && !lab_player::ahead(shown).iter().any(|it| it == "do: heal")
-    {
+    if actions.contains(&Action::Heal) && !ask::heals(shown) {
         return Err("faults cannot be healed in this task: run a cluster command".to_owned());
     }
     let goal = StepKind::Expect(vec![Expectation {

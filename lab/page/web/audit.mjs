@@ -97,7 +97,7 @@ export function AuditResult({ audit }) {
   return html`<section id="audit" class=${isPartial ? "inconclusive" : verdict} aria-labelledby="audit-title" tabindex="0">
     <h2 id="audit-title">Audit of ${cluster}: ${isPartial
       ? html`<b class="unsure">survives some failures, not all</b>` : html`<${Verdict} is=${verdict} />`}</h2>
-    <p>${audit.summary.replace(/^\w+: (.)/, (_, first) => first.toUpperCase())}.</p>
+    <p>${audit.reason.replace(/^./, (first) => first.toUpperCase())}.</p>
     ${verdict === "failed" && list(true)}
     ${findings.some((it) => !it.fails) && html`<p><b>${audit.others}</b></p>${list(false)}`}
     ${audit.closing.map((it) => html`<p class="small">${withCode(it)}</p>`)}

@@ -292,7 +292,7 @@ export function machineBox({ now }, { name, kind }, box) {
 export function diskBox({ now }, name, box, copy = 0) {
   const [status, { witness }] = [health.copyStatus(now, name, copy), now.cluster];
   const kind = witness?.name === name ? witness.kind : undefined;
-  const words = kind ? `witness, ${status.word.replace("held by", "on")}` : status.word;
+  const words = kind ? `witness, ${status.holder && status.health !== "bad" ? `on ${status.holder}` : status.word}` : status.word;
   return html`<g key=${`${name} ${copy}`} class="thing ${kind ? "witness" : "disk"}" data-holder=${status.holder} data-health=${status.health}
     ...${selectable(kind && kind !== "disk" ? "witness" : "disk", name)}><title>${name}, ${kind ? WITNESSES[kind] : "disk"}, ${status.word}</title>
     ${smallBox(kind === "share" ? "folder" : kind ?? "disk", name, words, status, box)}</g>`;

@@ -94,7 +94,7 @@ const faultsOf = (frames) => frames.flatMap(({ at, events = [] }) => {
   const faults = events.filter((it) => it.fault);
   if (!faults.length) return [];
   if ((faults[0].fault ?? 0) < 0) return /** @type {Mark} */ ({ at, text: "✓ healed", kind: "heal" });
-  const [first, more] = [brief(faults[0].text).replace(/^fault \d+: /, ""), new Set(faults.map((it) => it.text)).size - 1];
+  const [first, more] = [brief(faults[0].harm ?? faults[0].text), new Set(faults.map((it) => it.text)).size - 1];
   return /** @type {Mark} */ ({ at, text: `✕ ${first}${more ? ` and ${more} more` : ""}`, kind: "fault" });
 });
 

@@ -38,9 +38,10 @@ function ticks(length) {
 /**
  * Faults and actions, but for single commands: they do nothing to the cluster.
  * @param {Step[]} steps
+ * @param {number[]} commands
  */
-const marked = (steps) => steps.filter((it) => it.verdict !== "not-applicable" &&
-  (it.step === "fault" || (it.step === "do" && !it.text.startsWith("exec"))));
+const marked = (steps, commands) => steps.filter((it, at) => it.verdict !== "not-applicable" &&
+  (it.step === "fault" || (it.step === "do" && !commands.includes(at))));
 
 /** @type {(steps: Step[], x: Scale) => View} */
 function marks(steps, x) {
@@ -68,11 +69,11 @@ function point({ at, acknowledged, failed, lost, latency: slowest }, x, y) {
     ${failed > 0 && html`<rect class="error" x=${left - 1.5} y=${ERRORS + ERRORS_HEIGHT - height} width="3" height=${height} />`}</g>`;
 }
 
-/** @param {{ client: Workload, report: Report }} props */
-export function LatencyPlot({ client: { name, outages, writes }, report: { elapsed, steps } }) {
+/** @param {{ client: Workload, report: Report, commands: number[] }} props */
+export function LatencyPlot({ client: { name, outages, writes }, report: { elapsed, steps }, commands }) {
   const timeline = writes?.timeline ?? [];
   if (!timeline.length) return undefined;
-  const [powers, faults] = [decades(timeline), marked(steps)];
+  const [powers, faults] = [decades(timeline), marked(steps, commands)];
   const x = (/** @type {number} */ time) => LEFT + (time / elapsed) * (RIGHT - LEFT);
   const y = (/** @type {number} */ millis) =>
     BOTTOM - ((Math.log10(Math.max(millis, 10 ** powers[0])) - powers[0]) / (powers.length - 1)) * (BOTTOM - TOP);

@@ -79,8 +79,7 @@ function clientsOf(run, frame) {
     const at = lastIndex(periods, (it) => it.frame <= frame);
     const first = periods.findIndex((it) => it.value);
     const { value: by, from: since } = periods[at];
-    // The key of the lab file that sets a time is for the authors of labs.
-    const outage = run.snapshots[frame].served[role.name]?.outage?.replace(/ \(times\.[\w-]+\)/, "");
+    const outage = run.snapshots[frame].served[role.name]?.outage;
     return { role, by, since, isAffected: first >= 0 && first < at, outage };
   });
   const rank = (/** @type {Clients} */ it) => (it.isAffected ? it.since : 0);

@@ -54,7 +54,7 @@ function properties(scene, { kind, name }) {
  */
 export function offered(entry) {
   const [task, entries] = [openTask(), entry.entries?.map(offered)];
-  const isCommand = entry.step && (entry.step !== "{ do: heal }" || task?.ahead.includes("do: heal"));
+  const isCommand = entry.step && (entry.step !== "{ do: heal }" || task?.heals);
   const isAllowed = entries ? entries.some((it) => !it.isDisabled) : canAct && !state.ended && (!task || isCommand);
   return { ...entry, entries, isDisabled: entry.isDisabled || !isAllowed };
 }

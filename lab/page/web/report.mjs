@@ -77,8 +77,8 @@ const lostRows = (report) => lostWrites(report).map(({ client, lost: it }) => [c
   it.count > 1 ? `${it.first}–${it.last}` : it.first, number(it.acknowledged_from), number(it.acknowledged_until),
   lostBy(it)]);
 
-/** @param {Report} report */
-function clients(report) {
+/** @type {(report: Report, commands: number[]) => unknown[]} */
+function clients(report, commands) {
   const all = report.workloads ?? [];
   const outages = all.map((it) => [it.name, `${it.from} → ${it.target} (${it.kind})`, it.outages.length,
     it.answered ? it.longest_outage_s.toFixed(3) : "never answered"]);
@@ -89,7 +89,7 @@ function clients(report) {
   return [
     part("Clients", ["Client", "Target", "#Outages", "#Longest, s"], outages),
     part("Writes", ["Client", "#Acknowledged", "#Lost", "#Indeterminate"], writes),
-    all.map((client) => html`<${LatencyPlot} client=${client} report=${report} />`),
+    all.map((client) => html`<${LatencyPlot} client=${client} report=${report} commands=${commands} />`),
     part("Lost writes", LOST_HEAD, lostRows(report)),
     part("Wrong reads", ["Client", "Rule", "What", "#First, s"], anomalies),
   ];
@@ -100,8 +100,8 @@ function skipped({ skipped_expectations: count, steps }) {
   return count > 0 && `, ${count} of ${steps.filter((it) => it.step === "expect").length} expectations skipped`;
 }
 
-/** @param {{ report: Report, chapters?: Chapter[] }} props */
-export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
+/** @param {{ report: Report, chapters?: Chapter[], commands?: number[] }} props */
+export const RunReport = ({ report, chapters = [], commands = [] }) => useMemo(() => html`
   <section id="report" aria-labelledby="report-title" tabindex="0">
     <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
     ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
@@ -118,7 +118,7 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
       (report.program_failures ?? []).map(programRow))}
     ${part("Steps", ["Verdict", "Step", "#Begun, s", "#Took, s", "Where"], stepRows(report.steps, chapters))}
     ${failovers(report.failovers)}
-    ${clients(report)}
+    ${clients(report, commands)}
     ${part("Exempted overlaps", ["Invariant", "What", "Reason", "#Begun, s", "#Took, s"],
       report.exempted_overlaps.map((it) => [it.invariant, it.what, it.reason, number(it.at), number(it.took)]))}
     ${part("Not checked", ["Invariant", "Why"], report.unchecked_invariants.map((it) => [it.invariant, it.why]))}

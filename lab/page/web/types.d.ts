@@ -148,6 +148,7 @@ export interface LogEvent {
   say?: string;
   why?: string;
   fault?: number;
+  harm?: string;
   wait?: { kind: string; of: string; length: number };
 }
 export interface Frame extends Partial<Snapshot> {
@@ -186,6 +187,7 @@ export interface Question {
   line: number;
   text: string;
   ahead: string[];
+  heals: boolean;
   kind: string;
   options: string[];
   answer: string;
@@ -295,6 +297,7 @@ export interface Recording {
   polls?: ByName<{ looks_alive: number[]; is_alive: number[] }>;
   asks: Question[];
   copy?: string;
+  commands?: number[];
   report?: Report;
   /** The version of the program that has played the run, and its commit. */
   program?: string;
@@ -455,7 +458,7 @@ export type Change = ByName<string | undefined>;
 export interface Finding { fails: boolean; roles: string[]; fix?: { powershell: string }; change?: string; lab: string }
 export interface Audit {
   lab: string;
-  summary: string;
+  reason: string;
   headlines: [string, string][];
   others: string;
   closing: string[];

@@ -57,7 +57,7 @@ function lowerPart(scene, list) {
   if (list === "events") return html`<${Events} />`;
   if (list === "log") return html`<${ClusterLog} nodes=${run.members} />`;
   if (list === "timeline") return html`<${Timeline} run=${run} frame=${state.frame} />`;
-  if (list === "report" && run.report) return html`<${RunReport} report=${run.report} chapters=${run.chapters} />`;
+  if (list === "report" && run.report) return html`<${RunReport} report=${run.report} chapters=${run.chapters} commands=${run.commands} />`;
   return html`<${ObjectList} key=${list} scene=${scene} list=${list} />`;
 }
 

@@ -124,7 +124,7 @@ impl Trial {
     }
 
     fn lab(&self) -> lab_file::model::Lab {
-        let mut text = self.model.test_plan(&self.plan).unwrap();
+        let mut text = self.model.test_plan(&self.plan).unwrap().text;
         if !self.steps.is_empty() {
             text.truncate(text.find("\nscenario:").unwrap());
             text += &format!("\nscenario:\n  - {}\n", self.steps.join("\n  - "));

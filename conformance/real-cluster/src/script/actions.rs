@@ -30,8 +30,10 @@ impl Script {
                 operation,
                 selector,
             } => self.of_selected(operation, selector, seen),
-            Action::CreateGroup(group) => self.group(group),
-            Action::CreateResource { group, resource } => {
+            Action::CreateGroup { group, .. } => self.group(group),
+            Action::CreateResource {
+                group, resource, ..
+            } => {
                 let made = self.resource(group, resource)?.into_iter();
                 Ok(made.chain(groups::dependencies(group, resource)).collect())
             }

@@ -21,7 +21,8 @@ impl Report {
     }
 
     /// Returns the reason for the verdict, as a clause.
-    pub(crate) fn reason(&self) -> String {
+    #[must_use]
+    pub fn reason(&self) -> String {
         let reason = match self.verdict {
             Verdict::Passed => self.why_passed(),
             Verdict::Failed => self.why_failed(),

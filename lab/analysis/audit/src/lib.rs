@@ -24,6 +24,7 @@ mod rehearsal;
 mod remedy;
 mod report;
 mod simulated;
+mod step;
 mod subject;
 mod symmetry;
 mod text;

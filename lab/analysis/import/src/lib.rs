@@ -42,7 +42,7 @@ pub use snapshot::RULE;
 pub use snapshot::replicas::server_of;
 pub use timers::StorageTimers;
 pub use unknown::{Fact, Unknown};
-pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, usual_port};
+pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, WrittenPlan, usual_port};
 
 /// A cluster as it was listed.
 #[derive(Clone, Debug)]

@@ -11,6 +11,7 @@ use why::Report;
 
 use crate::analysis::contact::Contact;
 use crate::arguments::cluster_name::ClusterFlags;
+use crate::arguments::units;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
@@ -38,7 +39,7 @@ pub(crate) struct Why {
     cluster: ClusterFlags,
 
     /// How far back the logs of a cluster are gathered, such as 90m or 2d
-    #[arg(long, value_name = "TIME", default_value = "24h", value_parser = crate::arguments::units::duration)]
+    #[arg(long, value_name = "TIME", default_value = "24h", value_parser = units::duration)]
     last: Duration,
 
     /// Print the read-only PowerShell script that gathers logs and listings on a node

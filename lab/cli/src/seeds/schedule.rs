@@ -76,10 +76,10 @@ impl Schedule {
         self.faults.iter().map(|it| it.0).collect()
     }
 
-    /// Returns the number of the fault to which the step at `place` in a report belongs.
-    pub(crate) fn number_at(place: &str) -> Option<usize> {
-        let number = place.strip_prefix(FILE)?.rsplit(' ').next()?.parse().ok();
-        number.filter(|it| *it > 0)
+    /// Returns the number of the fault to which a step of a report belongs.
+    pub(crate) fn number_at(step: &lab_report::report::Step) -> Option<usize> {
+        let is_drawn = step.file.as_deref() == Some(FILE) && step.line > 0;
+        usize::try_from(step.line).ok().filter(|_| is_drawn)
     }
 }
 

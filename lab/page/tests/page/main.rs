@@ -1,6 +1,7 @@
 //! The integration tests of the page's Rust side.
 
 mod builder;
+mod copies;
 mod course;
 mod grading;
 mod limits;

@@ -1,9 +1,9 @@
 //! The administration API of a lab. Start reading at [`Request`], [`Response`] and [`Snapshot`].
 //!
 //! The command line, lab files, the page, conformance cases and PowerShell all express what an
-//! administrator does as an [`Operation`]. This crate only has the types: `lab-session` translates an
-//! operation for the cluster, which decides, and `lab` serves requests on a socket. The JSON Schema
-//! and the C# types are generated from here by `tests/schema`.
+//! administrator does as an [`Operation`]. This crate only has the types: `lab-session` translates
+//! an operation for the cluster, which decides, and `lab` serves requests on a socket. The JSON
+//! Schema and the C# types are generated from here by `tests/schema`.
 
 /// Adds the derives that all types of the API share.
 macro_rules! api {

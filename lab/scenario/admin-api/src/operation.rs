@@ -275,6 +275,19 @@ impl Kind {
 }
 
 impl Operation {
+    /// Returns the plain move of a group, to a node or else to the best one.
+    #[must_use]
+    pub fn move_group(group: String, to: Option<String>) -> Self {
+        Self::MoveGroup {
+            group,
+            to,
+            queue: false,
+            ignore_lock: false,
+            return_on_error: false,
+            ignore_anti_affinity: false,
+        }
+    }
+
     /// Returns this operation with its nodes, or networks, replaced by `names`. An operation that
     /// takes a single name is repeated for each. A move goes to the first name.
     #[must_use]

@@ -186,6 +186,7 @@ pub fn thaw(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     Ok(())
 }
 
+/// Returns what a node does about a hung cluster service, by its copy of the database.
 pub fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
     let hive = lab.snapshot(node).map(|snapshot| &*snapshot.hive);
     HangPolicy::read(hive.unwrap_or(&Hive::default()), lab.plan.generation)

@@ -22,11 +22,27 @@ use crate::observation::{has_failed, really_on};
 
 /// A description of why clients get no answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OutageReason(String);
+pub struct OutageReason {
+    /// The reason, as a clause.
+    pub text: String,
+    /// The key below `times` in a lab file that says how long it lasts.
+    time_key: Option<&'static str>,
+}
+
+impl From<String> for OutageReason {
+    fn from(text: String) -> Self {
+        Self {
+            text,
+            time_key: None,
+        }
+    }
+}
 
 impl fmt::Display for OutageReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.text)?;
+        self.time_key
+            .map_or(Ok(()), |key| write!(f, " (times.{key})"))
     }
 }
 
@@ -76,7 +92,8 @@ pub fn group_with(
         }
     }
     let name = || world.plan.names.of_group(group);
-    Err(outage.unwrap_or_else(|| OutageReason(format!("{} is not online on any node", name()))))
+    Err(outage
+        .unwrap_or_else(|| OutageReason::from(format!("{} is not online on any node", name()))))
 }
 
 /// Checks that a node serves a role, counting as needed the resources that the node has online; see
@@ -115,7 +132,9 @@ pub fn guest(world: &dyn Backend, machine: ResourceId) -> Result<NodeId, OutageR
         None => {
             let state = guest.map_or(GuestState::Off, |it| it.state());
             let name = world.plan.names.of_resource(machine);
-            Err(OutageReason(format!("the guest of {name} is {state}")))
+            Err(OutageReason::from(format!(
+                "the guest of {name} is {state}"
+            )))
         }
     }
 }
@@ -147,7 +166,9 @@ pub fn resource(
         _ if is_stuck(world, node, resource) => {
             format!("the I/O of {} is stuck on {}", name(), on())
         }
-        _ if let Some(why) = world.outside.products().outage(&service, of_disks) => why,
+        _ if let Some((text, time_key)) = world.outside.products().outage(&service, of_disks) => {
+            return Err(OutageReason { text, time_key });
+        }
         _ if lacks_network(world, node, resource) => {
             format!("the guest of {} has no network on {}", name(), on())
         }
@@ -156,7 +177,7 @@ pub fn resource(
         }
         _ => return Ok(()),
     };
-    Err(OutageReason(why))
+    Err(OutageReason::from(why))
 }
 
 /// Returns why a resource cannot use a disk with its data, if it cannot.
@@ -273,7 +294,7 @@ fn check_members(
     let check = |id| match state(id) {
         _ if is_online(world, node, id) => resource(world, node, id),
         other if has_guest && !matches!(other, Some(Online | Failed)) => Ok(()),
-        _ => Err(OutageReason(format!(
+        _ => Err(OutageReason::from(format!(
             "{} is not online on {}",
             names.of_resource(id),
             names.of_node(node)

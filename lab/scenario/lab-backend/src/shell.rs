@@ -77,6 +77,7 @@ impl Finished {
         }
     }
 
+    /// Returns whether the command has exited with 0.
     pub fn is_success(&self) -> bool {
         self.end == End::Exited(0)
     }

@@ -8,6 +8,7 @@
 //! their meaning and static rules; schema and messages are derived from the keys. `upgrade` makes
 //! old files new (decision 0119), `rounds` has the steps of a drill, and `secrets` what no output
 //! may show.
+//! `write` is the one writer of YAML, and prints steps too.
 
 mod acceptance;
 mod advice;
@@ -36,7 +37,7 @@ mod template;
 mod upgrade;
 mod variables;
 pub mod words;
-mod write;
+pub mod write;
 mod yaml;
 
 use std::io;

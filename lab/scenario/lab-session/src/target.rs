@@ -85,6 +85,7 @@ pub trait Workstation: Shell {
 }
 
 impl dyn ClusterUnderTest + '_ {
+    /// Returns the shell of the lab's machines, or else of the operator's.
     pub fn shell(&mut self) -> Option<&mut dyn Shell> {
         match self.session() {
             Some(_) => self.world_mut()?.shell(),
@@ -119,10 +120,12 @@ impl dyn ClusterUnderTest + '_ {
         }
     }
 
+    /// Returns the backend of an emulated lab.
     pub fn world(&self) -> Option<&dyn Backend> {
         Some(self.session()?.world())
     }
 
+    /// Returns that backend for modification.
     pub fn world_mut(&mut self) -> Option<&mut dyn Backend> {
         Some(self.session_mut()?.world_mut())
     }

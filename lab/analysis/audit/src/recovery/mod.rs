@@ -17,8 +17,9 @@ use crate::Error;
 use crate::baseline::{Baseline, Role};
 use crate::remedy::Remedy;
 use crate::simulated::Simulated;
+use crate::step::Step;
 use crate::subject::{Subject, extended};
-use crate::trial::{Step, perform};
+use crate::trial::perform;
 use steps::{leave, power_off};
 
 pub use action::{Action, DownObject, Replica};

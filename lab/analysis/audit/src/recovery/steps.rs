@@ -1,26 +1,23 @@
 //! The steps of a lab file that damage the copy, and those that stand for commands.
 
-use lab_file::edit::quote;
+use admin_api::{Operation, StartOption};
+use lab_file::model::{self, NodeFault, Selector};
 
 use super::{Action, COMMAND_TAKES, DamagedCopy, DownObject, Replica};
-use crate::remedy::path;
-use crate::trial::{Step, list, witness_fault};
-
-fn act(keys: &str) -> Step {
-    Step::Do(format!("{{ do: {keys} }}"))
-}
+use crate::step::{self, Step, operate, path, witness_fault};
 
 impl DamagedCopy<'_> {
     /// Returns the step that takes a witness, role or resource down.
     pub(super) fn stop(&self, target: &DownObject) -> Option<Step> {
-        let (key, name) = match target {
-            _ if self.is_up(&self.session, target) != Some(true) => return None,
-            DownObject::Cluster | DownObject::Node(_) | DownObject::Replica(_) => return None,
-            DownObject::Witness => return witness_fault(&self.snapshot),
-            DownObject::Role(role) => ("role", quote(self.role(role)?)),
-            DownObject::Resource(name) => ("resource", path(self.resource(name)?)),
-        };
-        Some(act(&format!("offline, {key}: {name}")))
+        match target {
+            _ if self.is_up(&self.session, target) != Some(true) => None,
+            DownObject::Cluster | DownObject::Node(_) | DownObject::Replica(_) => None,
+            DownObject::Witness => witness_fault(&self.snapshot),
+            DownObject::Role(role) => Some(step::offline_role(self.role(role)?)),
+            DownObject::Resource(name) => Some(operate(Operation::OfflineResource {
+                resource: path(self.resource(name)?),
+            })),
+        }
     }
 
     /// Returns the step that pauses the node that a command resumes.
@@ -28,7 +25,9 @@ impl DamagedCopy<'_> {
         let Action::ResumeNode(node) = planned else {
             return None;
         };
-        Some(act(&format!("pause, node: {}", quote(self.node(node)?))))
+        Some(operate(Operation::PauseNode {
+            node: self.node(node)?.clone(),
+        }))
     }
 
     /// Returns the steps that suspend the replicas of a role that are `down`. A lab suspends
@@ -48,12 +47,12 @@ impl DamagedCopy<'_> {
             .filter(is_working);
         // A lab file or an older listing may have the primary on a node that is suspended now.
         let owner = group.owner.as_ref().filter(is_working);
-        let (name, primary) = (quote(&group.group), owner.or(working.clone().next())?);
+        let primary = owner.or(working.clone().next())?;
         let mut steps = vec![
-            act(&format!("offline, role: {name}")),
+            step::offline_role(&group.group),
             Step::Run(COMMAND_TAKES),
-            force_failover(&group.group, primary),
-            act(&format!("online, role: {name}")),
+            step::fail_over(&group.group, primary, true),
+            step::online_role(&group.group),
             Step::Run(COMMAND_TAKES),
         ];
         steps.extend(
@@ -66,28 +65,28 @@ impl DamagedCopy<'_> {
 
     /// Returns the steps of a lab file for a command; `None` if the copy cannot play it.
     pub(super) fn steps(&self, action: &Action) -> Option<Vec<Step>> {
-        let start = |node: &str, option: &str| {
-            let node = quote(self.node(node)?);
-            let power = Step::Fault(format!("{{ node: {node}, do: power-on }}"));
-            Some(vec![power, act(&format!("start, node: {node}{option}"))])
+        let start = |node: &str, option| {
+            let node = step::name(self.node(node)?);
+            let power = step::on_nodes(node.clone(), NodeFault::PowerOn);
+            Some(vec![power, step::start(node, option)])
         };
         Some(vec![match action {
-            Action::StartNode(node) => return start(node, ""),
-            Action::ClearQuarantine(node) => return start(node, ", clear-quarantine: true"),
+            Action::StartNode(node) => return start(node, StartOption::Plain),
+            Action::ClearQuarantine(node) => return start(node, StartOption::ClearQuarantine),
             Action::ForceQuorum(node) => {
-                let mut steps = start(node, ", force-quorum: true")?;
+                let mut steps = start(node, StartOption::ForceQuorum)?;
                 // A machine that is still booting would start its service without the option.
                 let boot = self.session.world().plan.times.boot;
                 steps.insert(1, Step::Run(boot + COMMAND_TAKES));
                 return Some(steps);
             }
-            Action::ResumeNode(node) => act(&format!("resume, node: {}", quote(self.node(node)?))),
-            Action::StartRole(role) => act(&format!("online, role: {}", quote(self.role(role)?))),
+            Action::ResumeNode(node) => step::resume(step::name(self.node(node)?)),
+            Action::StartRole(role) => step::online_role(self.role(role)?),
             Action::StartResource(name) => {
                 let resource = self.resource(name)?;
-                let repair = (self.snapshot.witness() == Some(resource)).then(|| act("heal"));
-                let online = act(&format!("online, resource: {}", path(resource)));
-                return Some(repair.into_iter().chain([online]).collect());
+                let is_witness = self.snapshot.witness() == Some(resource);
+                let repair = is_witness.then(|| model::Action::Heal.into());
+                return Some(repair.into_iter().chain([step::online(resource)]).collect());
             }
             Action::SetOwners(name, nodes) => {
                 let nodes = nodes
@@ -101,13 +100,14 @@ impl DamagedCopy<'_> {
                     .resources
                     .iter()
                     .filter(|it| it.group == *group);
-                let nodes = list(nodes.into_iter());
-                let allow = |it| act(&format!("own, resource: {}, node: {nodes}", path(it)));
+                let allow = |resource| step::allow(resource, Selector::of_names(&nodes));
                 return Some(own.map(allow).collect());
             }
-            Action::ForceFailover(it) => force_failover(self.role(&it.role)?, self.node(&it.node)?),
+            Action::ForceFailover(it) => {
+                step::fail_over(self.role(&it.role)?, self.node(&it.node)?, true)
+            }
             Action::ResumeReplica(it) => resume(self.role(&it.role)?, self.node(&it.node)?),
-            Action::SetWitness(witness) => Step::Do(witness.step()),
+            Action::SetWitness(witness) => witness.step(),
             Action::Other(_) => return None,
         }])
     }
@@ -115,29 +115,21 @@ impl DamagedCopy<'_> {
 
 /// Returns the steps with which a node leaves in order, and the votes are counted anew.
 pub(super) fn leave(node: &str) -> [Step; 2] {
-    [
-        act(&format!("stop, node: {}", quote(node))),
-        Step::Run(COMMAND_TAKES),
-    ]
+    [step::stop(node), Step::Run(COMMAND_TAKES)]
 }
 
 pub(super) fn power_off<'n>(nodes: impl Iterator<Item = &'n String>) -> Option<Step> {
     let mut nodes = nodes.peekable();
     nodes.peek()?;
-    Some(Step::Fault(format!(
-        "{{ node: {}, do: power-off }}",
-        list(nodes)
-    )))
-}
-
-fn force_failover(role: &str, node: &str) -> Step {
-    let (role, node) = (quote(role), quote(node));
-    act(&format!(
-        "failover, role: {role}, to: {node}, allow-data-loss: true"
+    Some(step::on_nodes(
+        Selector::of_names(nodes),
+        NodeFault::PowerOff,
     ))
 }
 
 fn resume(role: &str, node: &str) -> Step {
-    let (role, node) = (quote(role), quote(node));
-    act(&format!("resume-replica, role: {role}, node: {node}"))
+    operate(Operation::ResumeReplica {
+        group: role.to_owned(),
+        node: node.to_owned(),
+    })
 }

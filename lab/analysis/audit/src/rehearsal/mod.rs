@@ -9,13 +9,14 @@ use base::{Notice, ResourceState, WallTime};
 use lab_backend::Backend;
 use lab_report::cluster_log;
 
-use crate::Error;
 use crate::baseline::Baseline;
 use crate::findings::changed;
 use crate::remedy::{Remedy, Search, Timer};
 use crate::simulated::Simulated;
+use crate::step::Step;
 use crate::subject::{Subject, extended};
-use crate::trial::{self, Outcome, Step};
+use crate::trial::{self, Outcome};
+use crate::{Error, step};
 
 pub use incident::{Fault, Incident, ResourceFault};
 
@@ -50,11 +51,11 @@ pub struct Rehearsal {
 }
 
 /// Returns a cluster a minute after these actions.
-fn continued(subject: &Subject, actions: Vec<String>) -> Result<Subject, Error> {
+fn continued(subject: &Subject, actions: Vec<Step>) -> Result<Subject, Error> {
     let wait = Step::Run(Duration::from_secs(60));
-    let steps = Vec::from_iter(actions.into_iter().map(Step::Do).chain([wait]));
+    let steps = Vec::from_iter(actions.into_iter().chain([wait]));
     let mut subject = subject.clone();
-    subject.text = extended(&subject.text, &[Step::overlay(&steps)])?.text;
+    subject.text = extended(&subject.text, &[step::overlay(&steps)])?.text;
     Ok(subject)
 }
 
@@ -65,7 +66,7 @@ impl Rehearsal {
     /// # Errors
     /// The cluster does not form, or lacks the object that the fault affects.
     pub fn all(cluster: &Simulated, incident: &Incident) -> Result<Vec<Self>, Error> {
-        let after = |cluster: &Simulated, actions: Vec<String>| {
+        let after = |cluster: &Simulated, actions: Vec<Step>| {
             let changed = (!actions.is_empty()).then(|| continued(cluster.subject(), actions));
             changed.transpose().map(|it| it.map(Simulated::from))
         };

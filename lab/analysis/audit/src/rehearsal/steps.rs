@@ -3,17 +3,20 @@
 use std::time::Duration;
 
 use admin_api::snapshot::{NodeInfo, ResourceInfo};
-use admin_api::{NodeState, ResourceState, Snapshot};
+use admin_api::{Kind, NodeState, ResourceState, Snapshot, StartOption};
+use base::EntryName;
 use base::restype::Runner;
 use import::kind_of;
-use lab_file::edit::quote;
+use lab_file::model::{
+    self, Action, CallEffect, CallFault, FaultKind, LunFault, NodeFault, ProductFault, Selector,
+    SqlComponent, SqlFault,
+};
 
 use super::{Fault, Incident, ResourceFault};
 use crate::baseline::Baseline;
-use crate::remedy::path;
 use crate::simulated::Simulated;
+use crate::step::{self, Step, witness_fault};
 use crate::subject::Subject;
-use crate::trial::{Step, list, witness_fault};
 use crate::{DownObject, Error};
 
 /// How long a hang takes to show with the default IsAlive interval and DeadlockTimeout.
@@ -46,7 +49,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the steps that start what ran before the fault, and is down in a later listing.
-    pub(super) fn starts(&self) -> Result<Vec<String>, Error> {
+    pub(super) fn starts(&self) -> Result<Vec<Step>, Error> {
         let (fault, later) = (&self.incident.fault, &self.incident.lost_after);
         let is_down = |it: &&ResourceInfo| it.state != ResourceState::Online;
         let mut nodes = self.sides()?.0;
@@ -56,15 +59,14 @@ impl<'a> Scene<'a> {
         }));
         let stopped = nodes.iter().filter(|it| !it.state.is_member());
         let mut steps =
-            Vec::from_iter(stopped.map(|it| format!("{{ do: start, node: {} }}", it.name)));
+            Vec::from_iter(stopped.map(|it| step::start(step::name(&it.name), StartOption::Plain)));
         let had_witness = self.incident.had_witness();
         if let Some(witness) = self
             .snapshot
             .witness()
             .filter(|it| had_witness && is_down(it))
         {
-            steps.push("{ do: heal }".to_owned());
-            steps.push(format!("{{ do: online, resource: {} }}", path(witness)));
+            steps.extend([Action::Heal.into(), step::online(witness)]);
         }
         if let Fault::Resource(Some(real), _) = fault {
             let found = self
@@ -72,43 +74,40 @@ impl<'a> Scene<'a> {
                 .resources(self.snapshot, real)
                 .next()
                 .filter(is_down);
-            steps.extend(found.map(|it| format!("{{ do: online, role: {} }}", quote(&it.group))));
+            steps.extend(found.map(|it| step::online_role(&it.group)));
         }
         Ok(steps)
     }
 
     /// Returns the steps that drain and stop the nodes that were so before the fault.
-    pub(super) fn stops(&self) -> Vec<String> {
-        let steps = |does: &'static str, nodes: &'a [String]| {
-            let nodes = nodes.iter().filter_map(|it| self.node(it));
-            let running = nodes.filter(|it| it.state.is_member());
-            running.map(move |it| format!("{{ do: {does}, node: {} }}", it.name))
+    pub(super) fn stops(&self) -> Vec<Step> {
+        let running = |nodes: &'a [String]| {
+            let nodes = nodes.iter().filter_map(|real| self.node(real));
+            nodes.filter(|node| node.state.is_member())
         };
-        let drains = steps("drain", &self.incident.drained);
-        drains
-            .chain(steps("stop", &self.incident.lost_before))
-            .collect()
+        let drains =
+            running(&self.incident.drained).map(|node| step::drain(step::name(&node.name)));
+        let stops = running(&self.incident.lost_before).map(|node| step::stop(&node.name));
+        drains.chain(stops).collect()
     }
 
     /// Returns the steps of the fault.
     pub(super) fn fault(&self) -> Result<Vec<Step>, Error> {
         let (inside, outside) = self.sides()?;
-        let nodes = list(inside.iter().map(|node| &node.name));
-        let of_nodes = |does: &str| vec![format!("{{ node: {nodes}, do: {does} }}")];
+        let nodes = Selector::of_names(inside.iter().map(|node| &node.name));
+        let of_nodes = |fault| vec![step::on_nodes(nodes.clone(), fault)];
         let faults = match &self.incident.fault {
             fault if fault.is_of_nodes() && inside.is_empty() => {
                 return Err(Error::Lab("the rows name no node that it hit".to_owned()));
             }
-            Fault::PowerOff(_) => of_nodes("power-off"),
-            Fault::Freeze(_) => of_nodes("freeze"),
-            Fault::StopService(_) => of_nodes("stop-service"),
-            Fault::KillService(_) => of_nodes("kill-service"),
+            Fault::PowerOff(_) => of_nodes(NodeFault::PowerOff),
+            Fault::Freeze(_) => of_nodes(NodeFault::Pause),
+            Fault::StopService(_) => of_nodes(NodeFault::StopService),
+            Fault::KillService(_) => of_nodes(NodeFault::KillService),
             Fault::Partition(_) if outside.is_empty() => return Err(lacks("other node")),
             Fault::Partition(_) => {
-                let others = list(outside.iter().map(|node| &node.name));
-                vec![format!(
-                    "{{ partition: {{ between: [{nodes}, {others}] }} }}"
-                )]
+                let others = Selector::of_names(outside.iter().map(|node| &node.name));
+                vec![step::partition(nodes, others)]
             }
             Fault::AdapterDown(_) => {
                 let adapter = |node: &&NodeInfo| {
@@ -117,10 +116,7 @@ impl<'a> Scene<'a> {
                         .interfaces
                         .iter()
                         .find(|it| it.node == node.name)?;
-                    Some(format!(
-                        "{{ nic: {}/{}, do: down }}",
-                        first.node, first.network
-                    ))
+                    Some(step::adapter_down(&first.node, &first.network))
                 };
                 inside.iter().filter_map(adapter).collect()
             }
@@ -134,14 +130,14 @@ impl<'a> Scene<'a> {
                     Some(real) => groups.find(|it| self.subject.stands_for(it, real)),
                     None => self.baseline.roles.values().map(|it| &it.name).next(),
                 };
-                let role = quote(role.ok_or_else(|| lacks("such role"))?);
-                return Ok(vec![Step::Do(format!("{{ do: move, role: {role} }}"))]);
+                let role = role.ok_or_else(|| lacks("such role"))?;
+                return Ok(vec![step::move_role(role, None)]);
             }
         };
         let end = self
             .incident
             .lasts
-            .map(|lasts| [Step::Run(lasts), Step::Do("do: heal".into())]);
+            .map(|lasts| [Step::Run(lasts), Action::Heal.into()]);
         let hangs = matches!(
             self.incident.fault,
             Fault::Resource(_, ResourceFault::Hangs)
@@ -154,16 +150,13 @@ impl<'a> Scene<'a> {
         let before = witness
             .into_iter()
             .flat_map(|it| [it, Step::Run(WITNESS_FAILS)]);
-        Ok(before
-            .chain(faults.into_iter().map(Step::Fault))
-            .chain(after)
-            .collect())
+        Ok(before.chain(faults).chain(after).collect())
     }
 
     /// Returns alternative lists of steps that move the incident's roles to the first node of the
     /// fault. There is one list for each side of the fault that may have had the witness or the
     /// deciding vote.
-    pub(super) fn placements(&self) -> Result<Vec<Vec<String>>, Error> {
+    pub(super) fn placements(&self) -> Result<Vec<Vec<Step>>, Error> {
         let (inside, outside) = self.sides()?;
         let (Some(first), Some(other)) = (inside.first(), outside.first()) else {
             return Ok(vec![Vec::new()]);
@@ -185,16 +178,10 @@ impl<'a> Scene<'a> {
                 .resources
                 .iter()
                 .filter(|it| it.group == role.name);
-            let does = if own.any(|it| kind_of(it).is_replicated()) {
-                "failover"
-            } else {
-                "move"
-            };
-            format!(
-                "{{ do: {does}, role: {}, to: {} }}",
-                quote(&role.name),
-                first.name
-            )
+            match own.any(|it| kind_of(it).is_replicated()) {
+                true => step::fail_over(&role.name, &first.name, false),
+                false => step::move_role(&role.name, Some(&first.name)),
+            }
         }));
         let properties = &self.snapshot.cluster.properties;
         let favour = |(winner, loser): (&&NodeInfo, &&NodeInfo)| {
@@ -203,19 +190,11 @@ impl<'a> Scene<'a> {
                     .first()
                     .filter(|it| it.owner.as_ref() != Some(&winner.name))
                     .filter(|_| winner.state != NodeState::Paused)?;
-                return Some(format!(
-                    "{{ do: move, role: {}, to: {} }}",
-                    quote(&group.name),
-                    winner.name
-                ));
+                return Some(step::move_role(&group.name, Some(&winner.name)));
             }
             let tie_breaker = "LowerQuorumPriorityNodeID";
-            (properties.get(tie_breaker)?.number()? == 0).then(|| {
-                format!(
-                    "{{ do: set, property: {tie_breaker}, value: {} }}",
-                    loser.id
-                )
-            })
+            (properties.get(tie_breaker)?.number()? == 0)
+                .then(|| step::set(Kind::Cluster, None, tie_breaker, loser.id))
         };
         let mut sides = [(other, first), (first, other)].map(favour).to_vec();
         sides.dedup();
@@ -248,7 +227,7 @@ impl<'a> Scene<'a> {
         Ok((inside, outside))
     }
 
-    fn of_resource(&self, real: Option<&str>, fault: ResourceFault) -> Result<String, Error> {
+    fn of_resource(&self, real: Option<&str>, fault: ResourceFault) -> Result<Step, Error> {
         use ResourceFault as F;
         let fits = |resource: &&ResourceInfo| match fault {
             F::DiskOffline | F::ReservationTaken => resource.disk.is_some(),
@@ -265,29 +244,57 @@ impl<'a> Scene<'a> {
             .find(|it| it.state == ResourceState::Online);
         let found =
             found.ok_or_else(|| lacks(&format!("resource {}", real.unwrap_or("of that type"))))?;
-        let (path, disk) = (path(found), found.disk.as_deref().unwrap_or_default());
-        let does = match fault {
-            F::DiskOffline => return Ok(format!("{{ lun: {disk}, do: offline }}")),
+        let disk = found.disk.as_deref().unwrap_or_default();
+        let (group, resource) = (found.group.clone(), found.name.clone());
+        let mut nodes = self.snapshot.nodes.iter().map(|node| &node.name);
+        let sql = match fault {
+            F::DiskOffline => return Ok(step::on_disk(disk, LunFault::Offline)),
             F::ReservationTaken => {
-                let mut nodes = self.snapshot.nodes.iter().map(|node| &node.name);
                 let other = nodes.find(|node| found.owner.as_ref() != Some(node));
-                let other = other.ok_or_else(|| lacks("other node"))?;
-                return Ok(format!(
-                    "{{ lun: {disk}, do: preempt-reservation, by: {other} }}"
-                ));
+                let by = step::name(other.ok_or_else(|| lacks("other node"))?);
+                return Ok(step::on_disk(disk, LunFault::PreemptReservation { by }));
             }
-            F::Fails => "fail".to_owned(),
-            F::StaysBroken => format!(
-                "fail, on: {}",
-                list(self.snapshot.nodes.iter().map(|it| &it.name))
-            ),
-            // The next IsAlive call hangs; the resource works until its host process is ended.
-            F::Hangs => "hang, entry: is-alive, for: 370s".to_owned(),
-            F::SqlStalls => "stall".to_owned(),
-            F::SqlUnresponsive => "unresponsive".to_owned(),
-            F::SqlError => "health-error, component: system".to_owned(),
-            F::SqlDown => "service-down".to_owned(),
+            F::Fails => {
+                let fault = model::ResourceFault::Fail;
+                return Ok(FaultKind::Resource {
+                    group,
+                    resource,
+                    fault,
+                }
+                .into());
+            }
+            F::StaysBroken => {
+                return Ok(step::broken_on(group, resource, Selector::of_names(nodes)));
+            }
+            F::Hangs => return Ok(deadlock(group, resource)),
+            F::SqlStalls => SqlFault::Stalled,
+            F::SqlUnresponsive => SqlFault::Unresponsive,
+            F::SqlError => SqlFault::Error(SqlComponent::System),
+            F::SqlDown => SqlFault::ServiceDown,
         };
-        Ok(format!("{{ resource: {path}, do: {does} }}"))
+        let fault = ProductFault::Sql(sql, None);
+        Ok(FaultKind::Product {
+            group,
+            resource,
+            fault,
+        }
+        .into())
     }
+}
+
+/// The next IsAlive call hangs; the resource works until its host process is ended.
+fn deadlock(group: String, resource: String) -> Step {
+    let fault = CallFault {
+        effect: CallEffect::Hang,
+        entry: Some(EntryName::IsAlive),
+        on: None,
+    };
+    Step::Fault(model::Fault {
+        heal_after: Some(Duration::from_secs(370)),
+        ..model::Fault::of(FaultKind::Calls {
+            group,
+            resource,
+            fault,
+        })
+    })
 }

@@ -1,11 +1,12 @@
 //! Remedies for the whole cluster: its nodes, votes, witness and networks.
 
-use admin_api::{NodeState, ResourceState, Value};
+use admin_api::{Kind, NodeState, ResourceState, StartOption, Value};
 use import::{Location, RULE};
+use lab_file::model::Selector;
 
-use super::{Effect, NewWitness, Remedy, Search, is, path, remedy, string};
+use super::{Effect, NewWitness, Remedy, Search, is, remedy, string};
 use crate::causes::DISK_ONLY;
-use crate::trial::list;
+use crate::step;
 
 impl Search<'_> {
     pub(super) fn start_nodes(&self) -> Option<Remedy> {
@@ -17,14 +18,14 @@ impl Search<'_> {
             .find(|it| it.state == NodeState::Quarantined);
         let option = quarantined.map_or("", |_| " -ClearQuarantine");
         let line = format!("Start-ClusterNode -Name {}{option}", self.strings(&nodes));
-        let step = format!("{{ do: start, node: {} }}", list(nodes.iter()));
+        let step = step::start(Selector::of_names(&nodes), StartOption::Plain);
         let cause = format!("nodes are down already: {}", self.for_people(&nodes));
         Some(remedy(&cause, [line], [step]))
     }
 
     pub(super) fn resume_nodes(&self) -> Option<Remedy> {
         let nodes = self.nodes(|it| it.state == NodeState::Paused)?;
-        let step = format!("{{ do: resume, node: {} }}", list(nodes.iter()));
+        let step = step::resume(Selector::of_names(&nodes));
         let line = format!("Resume-ClusterNode -Name {}", self.strings(&nodes));
         let cause = format!("paused nodes take no roles: {}", self.for_people(&nodes));
         Some(remedy(&cause, [line], [step]))
@@ -45,7 +46,7 @@ impl Search<'_> {
             "Start-ClusterResource {}",
             string(self.subject.resource_name(witness))
         );
-        let step = format!("{{ do: online, resource: {} }}", path(witness));
+        let step = step::online(witness);
         Some(remedy("the witness is offline", [line], [step]))
     }
 
@@ -106,8 +107,7 @@ impl Search<'_> {
     }
 
     fn set_votes(&self, cause: &str, nodes: &[String], votes: u8) -> Remedy {
-        let step =
-            |node| format!("{{ do: set, node: {node}, property: NodeWeight, value: {votes} }}");
+        let step = |node: &String| step::set(Kind::Node, Some(node), "NodeWeight", votes);
         let line = format!(
             "Get-ClusterNode {} | ForEach-Object {{ $_.NodeWeight = {votes} }}",
             self.strings(nodes)
@@ -143,7 +143,7 @@ impl Search<'_> {
             .filter(|it| !it.is_empty())?;
         let steps = names
             .iter()
-            .map(|it| format!("{{ do: set, network: {it}, property: Role, value: 1 }}"));
+            .map(|it| step::set(Kind::Network, Some(it), "Role", 1));
         let line = format!(
             "Get-ClusterNetwork {} | ForEach-Object {{ $_.Role = 1 }}  # not a network of iSCSI",
             self.strings(&names)
@@ -183,7 +183,7 @@ impl Search<'_> {
 
     fn set_on_cluster(&self, (name, bad, good): (&str, u64, u64), cause: &str) -> Option<Remedy> {
         let line = format!("(Get-Cluster).{name} = {good}");
-        let step = format!("{{ do: set, property: {name}, value: {good} }}");
+        let step = step::set(Kind::Cluster, None, name, good);
         is(&self.snapshot.cluster.properties, name, bad).then(|| remedy(cause, [line], [step]))
     }
 }

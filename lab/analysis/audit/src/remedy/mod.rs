@@ -11,14 +11,14 @@ mod witness;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use admin_api::snapshot::{NodeInfo, ResourceInfo};
+use admin_api::snapshot::NodeInfo;
 use admin_api::{Properties, Snapshot, Value};
 use import::some_of;
-use lab_file::edit::quote;
 
 use crate::baseline::Baseline;
+use crate::step;
+use crate::step::Step;
 use crate::subject::Subject;
-use crate::trial::Step;
 
 pub(crate) use replicas::group_path;
 pub(crate) use timers::Timer;
@@ -50,7 +50,7 @@ impl Remedy {
     /// Returns an overlay: a lab file that makes the change when merged into the cluster's lab
     /// file.
     pub(crate) fn overlay(&self) -> String {
-        self.keys.clone() + &Step::overlay(&self.steps)
+        self.keys.clone() + &step::overlay(&self.steps)
     }
 
     /// Returns a remedy that only adds these keys to the lab file.
@@ -90,7 +90,7 @@ pub(crate) struct Command {
 struct Change<'a> {
     role: &'a String,
     lines: Vec<String>,
-    steps: Vec<String>,
+    steps: Vec<Step>,
 }
 
 /// Looks for remedies in a cluster.
@@ -208,9 +208,9 @@ pub fn string(text: &str) -> String {
 pub(crate) fn remedy(
     cause: &str,
     lines: impl IntoIterator<Item = String>,
-    steps: impl IntoIterator<Item = String>,
+    steps: impl IntoIterator<Item = Step>,
 ) -> Remedy {
-    let steps = steps.into_iter().map(Step::Do);
+    let steps = steps.into_iter();
     Remedy {
         cause: cause.to_owned(),
         fix: lines
@@ -245,8 +245,4 @@ fn for_roles<'a>(cause: &str, changes: impl Iterator<Item = Change<'a>>) -> Opti
 
 fn is(properties: &Properties, name: &str, number: u64) -> bool {
     properties.get(name) == Some(&Value::Number(number))
-}
-
-pub(crate) fn path(resource: &ResourceInfo) -> String {
-    quote(&format!("{}/{}", resource.group, resource.name))
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use admin_api::Snapshot;
 use admin_api::snapshot::{ResourceInfo, machine_name};
+use admin_api::{Kind, Snapshot};
 use import::{kind_of, some_of};
-use lab_file::edit::quote;
+use lab_file::model::Selector;
 
-use super::{Change, Remedy, Search, for_roles, is, path, string};
-use crate::trial::list;
+use super::{Change, Remedy, Search, for_roles, is, string};
+use crate::step;
+use crate::step::Step;
 
 /// A role with its resources.
 type Resources<'a> = (&'a String, Vec<&'a ResourceInfo>);
@@ -65,20 +66,14 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the steps that make these nodes possible owners of all resources of a role.
-    pub(super) fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<String> {
+    pub(super) fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<Step> {
         let step = |it: &&ResourceInfo| {
             let missing: Vec<&String> = nodes
                 .iter()
                 .copied()
                 .filter(|node| !it.possible_owners.contains(node))
                 .collect();
-            (!missing.is_empty()).then(|| {
-                format!(
-                    "{{ do: own, resource: {}, node: {} }}",
-                    path(it),
-                    list(missing.into_iter())
-                )
-            })
+            (!missing.is_empty()).then(|| step::allow(it, Selector::of_names(missing)))
         };
         own.iter().filter_map(step).collect()
     }
@@ -209,10 +204,7 @@ impl<'a> Search<'a> {
                     "(Get-ClusterGroup {}).{name} = {good}",
                     self.strings([&it.name])
                 )],
-                steps: vec![format!(
-                    "{{ do: set, group: {}, property: {name}, value: {good} }}",
-                    quote(&it.name)
-                )],
+                steps: vec![step::set(Kind::Group, Some(&it.name), name, good)],
             }),
         )
     }
@@ -238,9 +230,11 @@ impl<'a> Search<'a> {
                     "(Get-ClusterResource {}).RestartAction = 2",
                     string(self.subject.resource_name(main))
                 )],
-                steps: vec![format!(
-                    "{{ do: set, resource: {}, property: RestartAction, value: 2 }}",
-                    path(main)
+                steps: vec![step::set(
+                    Kind::Resource,
+                    Some(&step::path(main)),
+                    "RestartAction",
+                    2,
                 )],
             })
         });

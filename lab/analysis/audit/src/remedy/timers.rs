@@ -1,10 +1,10 @@
 //! Remedies that raise timeouts, so that a pause does not cause a failover.
 
-use admin_api::Value;
 use admin_api::snapshot::ResourceInfo;
-use lab_file::edit::quote;
+use admin_api::{Kind, Value};
 
-use super::{Remedy, Search, path, remedy, string};
+use super::{Remedy, Search, remedy, string};
+use crate::step;
 
 /// The largest heartbeat threshold that Windows accepts.
 const THRESHOLD_MAX: u64 = 120;
@@ -72,7 +72,7 @@ impl Search<'_> {
         let lines = names
             .clone()
             .map(|name| format!("(Get-Cluster).{name} = {new}"));
-        let steps = names.map(|name| format!("{{ do: set, property: {name}, value: {new} }}"));
+        let steps = names.map(|name| step::set(Kind::Cluster, None, name, new));
         let later = new.checked_sub(old)? * self.number("SameSubnetDelay")? / 1_000;
         Some(Longer {
             remedy: remedy("the heartbeats give up early", lines, steps),
@@ -94,11 +94,10 @@ impl Search<'_> {
                 "Get-ClusterResource {real} | Set-ClusterParameter {name} {new}  \
                  # takes effect when it next comes online"
             ));
-            let (path, role) = (path(resource), quote(&resource.group));
             steps.extend([
-                format!("{{ do: set, resource: {path}, property: {name}, value: {new} }}"),
-                format!("{{ do: offline, role: {role} }}"),
-                format!("{{ do: online, role: {role} }}"),
+                step::set(Kind::Resource, Some(&step::path(resource)), name, new),
+                step::offline_role(&resource.group),
+                step::online_role(&resource.group),
             ]);
         }
         let later = (new - old) / share / 1_000;

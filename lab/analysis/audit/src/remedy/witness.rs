@@ -6,6 +6,8 @@ use std::net::Ipv4Addr;
 use lab_file::model::{Lab, NetworkRole};
 
 use super::string;
+use crate::step;
+use crate::step::Step;
 
 /// The name of its endpoint or array in the lab.
 const NAME: &str = "new-witness";
@@ -47,12 +49,19 @@ impl NewWitness {
     }
 
     /// Returns the step that makes it the witness of a lab with [`Self::keys`].
-    pub(crate) fn step(&self) -> String {
+    pub(crate) fn step(&self) -> Step {
         let witness = match self {
-            Self::Share | Self::Cloud => format!("share: {NAME}"),
-            Self::Disk(_) => format!("disk: {NAME}/witness"),
+            Self::Share | Self::Cloud => admin_api::Witness::Share {
+                endpoint: NAME.to_owned(),
+            },
+            Self::Disk(_) => admin_api::Witness::Disk {
+                disk: format!("{NAME}/witness"),
+            },
         };
-        format!("{{ do: quorum, witness: {{ {witness} }} }}")
+        step::operate(admin_api::Operation::SetQuorum {
+            witness,
+            disk_only: false,
+        })
     }
 }
 

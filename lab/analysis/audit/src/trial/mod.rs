@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, Timestamp};
 use lab_backend::{Backend, Stop};
+use lab_file::model::{Claim, ClusterState, Mode, Selector, Timing};
+use lab_file::write::{self, Yaml};
 use lab_report::report::Finding as Overlap;
 use lab_report::summary::longest_wait;
 use lab_session::Rest;
@@ -19,10 +21,10 @@ use top::api::AdminReply;
 use crate::Error;
 use crate::baseline::Baseline;
 use crate::failure::Failure;
+use crate::step::{self, Step};
 use crate::subject::extended;
 use steps::Variant;
 
-pub(crate) use steps::{Step, list, witness_fault};
 pub(crate) use timeline::{Event, Timeline};
 
 /// The resolution with which outages are measured.
@@ -178,38 +180,41 @@ pub(crate) fn lab_of_steps(
     drained: Option<&String>,
 ) -> Result<String, Error> {
     let wait = Step::Run(horizon(baseline) - STABLE);
-    let mut scenario = Step::overlay(steps.iter().chain([&wait]));
-    scenario += "  - expect:\n      - { cluster: quorate, within: 1m }\n";
-    for (state, word) in [
-        (GroupState::Online, "online"),
-        (GroupState::PartialOnline, "partial-online"),
-    ] {
-        let mut roles = baseline
-            .roles
-            .values()
-            .filter(|it| it.state == state)
-            .map(|it| &it.name)
-            .peekable();
-        scenario.extend(roles.peek().is_some().then(|| {
-            format!(
-                "      - {{ group: {}, is: {word}, for: 1m }}\n",
-                list(roles)
-            )
-        }));
+    let minute = Some(Duration::from_secs(60));
+    let within = Timing {
+        within: minute,
+        ..Timing::SETTLED
+    };
+    let throughout = Timing {
+        held_for: minute,
+        mode: Mode::Immediate,
+        ..Timing::SETTLED
+    };
+    let mut claims = vec![(
+        Claim::Cluster {
+            is: ClusterState::Quorate,
+            at: None,
+        },
+        within,
+    )];
+    for state in [GroupState::Online, GroupState::PartialOnline] {
+        let roles = baseline.roles.values().filter(|role| role.state == state);
+        let names = Vec::from_iter(roles.map(|role| &role.name));
+        if !names.is_empty() {
+            claims.push((
+                Claim::of_roles(Selector::of_names(names), Some(state), None),
+                throughout,
+            ));
+        }
     }
     if let Some(drained) = drained.filter(|_| !baseline.roles.is_empty()) {
-        let others = baseline
-            .lab
-            .cluster
-            .members
-            .iter()
-            .filter(|it| *it != drained);
-        scenario += &format!(
-            "      - {{ group: {}, node: {} }}\n",
-            list(baseline.roles.values().map(|it| &it.name)),
-            list(others)
-        );
+        let members = baseline.lab.cluster.members.iter();
+        let others = Selector::of_names(members.filter(|node| *node != drained));
+        let roles = Selector::of_names(baseline.roles.values().map(|role| &role.name));
+        claims.push((Claim::of_roles(roles, None, Some(others)), Timing::SETTLED));
     }
+    let expect = Yaml::List(vec![write::expect(claims)]).items(2);
+    let scenario = step::overlay(steps.iter().chain([&wait])) + &expect;
     let about = lab_file::edit::quote(about);
     Ok(extended(&baseline.lab.text, &[format!("about: {about}\n{scenario}")])?.text)
 }
@@ -218,14 +223,12 @@ pub(crate) fn lab_of_steps(
 pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<String>, String> {
     let mut refusal = None;
     match step {
-        Step::Fault(text) => {
-            let fault = session.parse_fault(text)?;
-            session.fault(&fault).map_err(|it| it.to_string())?;
+        Step::Fault(fault) => {
+            session.fault(fault).map_err(|it| it.to_string())?;
         }
-        Step::Do(text) => {
-            let action = session.parse_action(text)?;
+        Step::Do(action, _) => {
             // After a first failure there may be no member left to take the command.
-            let underway = session.act(&action).ok();
+            let underway = session.act(action).ok();
             for request in underway.iter().flat_map(|it| it.requests()) {
                 session.run_until(STABLE, |it| it.answer(*request).is_some());
                 if let Some(AdminReply::Refused { reason, .. }) = session.answer(*request) {

@@ -2,15 +2,18 @@
 
 use std::time::Duration;
 
-use admin_api::{ResourceState, Snapshot, Value};
+use admin_api::{Kind, ResourceState, Snapshot, Value};
 use import::Location;
-use lab_file::edit::quote;
+use lab_file::model::{
+    ArrayFault, FaultKind, NodeFault, PathEnds, ProductFault, Selector, SqlFault, UpDown,
+};
 
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{
     Adapter, Array, ColdStart, Drain, Network, Node, Resource, Site, Split,
 };
 use crate::failure::{Failure, FailureKind, Part, Timing};
+use crate::step::{self, Step, witness_fault};
 
 /// Delays by which further variants of a failure are shifted, so that it hits other phases of the
 /// cluster's timers: owners check their disk every 3 s and send heartbeats every second.
@@ -19,30 +22,6 @@ const OFFSETS: [Duration; 2] = [Duration::from_millis(1_300), Duration::from_mil
 const INTO_DRAIN: Duration = Duration::from_millis(100);
 /// How long all nodes are without power before a cold start.
 const WITHOUT_POWER: Duration = Duration::from_secs(30);
-
-/// A step, with its YAML.
-#[derive(Clone, Debug)]
-pub(crate) enum Step {
-    Fault(String),
-    Do(String),
-    Run(Duration),
-}
-
-impl Step {
-    /// Returns an overlay of a lab file that adds `steps` to its scenario. More lines may follow.
-    pub(crate) fn overlay<'s>(steps: impl IntoIterator<Item = &'s Self>) -> String {
-        let lines = String::from_iter(steps.into_iter().map(Self::line));
-        format!("+scenario:\n{lines}")
-    }
-
-    fn line(&self) -> String {
-        match self {
-            Self::Fault(fault) => format!("  - fault: {fault}\n"),
-            Self::Do(action) => format!("  - {action}\n"),
-            Self::Run(time) => format!("  - run: {}\n", lab_file::span_text(*time)),
-        }
-    }
-}
 
 /// One way in which a failure may happen.
 #[derive(Clone, Debug, Default)]
@@ -94,68 +73,57 @@ pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -
     all.flat_map(with_drives).map(variant).collect()
 }
 
-/// Returns the step that takes the witness away, if the cluster has one.
-pub(crate) fn witness_fault(snapshot: &Snapshot) -> Option<Step> {
-    Some(Step::Fault(match &snapshot.witness()?.disk {
-        Some(disk) => format!("{{ lun: {disk}, do: offline }}"),
-        None => "{ witness: all, do: unreachable }".to_owned(),
-    }))
-}
-
 impl Scene<'_> {
     fn steps(&self, part: &Part) -> Vec<Step> {
-        let (nodes, object) = (list(part.nodes.iter()), quote(&part.object));
-        let others = || {
-            list(
-                self.snapshot
-                    .members()
-                    .map(|it| &it.name)
-                    .filter(|it| !part.nodes.contains(it)),
-            )
-        };
-        let power = |does: &str| Step::Fault(format!("{{ node: {nodes}, do: power-{does} }}"));
-        let fault = match part.kind {
-            Drain => return vec![Step::Do(format!("{{ do: drain, node: {nodes} }}"))],
-            Node | Site => return [vec![power("off")], self.taken_along(part)].concat(),
-            ColdStart => return vec![power("off"), Step::Run(WITHOUT_POWER), power("on")],
-            Split => {
-                let split = format!("{{ partition: {{ between: [{nodes}, {}] }} }}", others());
-                return [
-                    vec![Step::Fault(split)],
-                    self.cut_off(part, [&nodes, &others()]),
-                ]
-                .concat();
+        let nodes = || Selector::of_names(&part.nodes);
+        let power = |fault| step::on_nodes(nodes(), fault);
+        vec![match part.kind {
+            Drain => step::drain(nodes()),
+            Node | Site => {
+                return [vec![power(NodeFault::PowerOff)], self.taken_along(part)].concat();
             }
-            Network => format!("{{ network: {object}, do: down }}"),
-            Adapter => format!(
-                "{{ nic: {}/{}, do: down }}",
-                part.nodes.concat(),
-                part.object
-            ),
-            Array => format!("{{ array: {object}, do: power-off }}"),
+            ColdStart => {
+                return vec![
+                    power(NodeFault::PowerOff),
+                    Step::Run(WITHOUT_POWER),
+                    power(NodeFault::PowerOn),
+                ];
+            }
+            Split => {
+                let members = self.snapshot.members().map(|node| &node.name);
+                let others = Selector::of_names(members.filter(|node| !part.nodes.contains(node)));
+                let cuts = self.cut_off(part, [&nodes(), &others]);
+                return [vec![step::partition(nodes(), others)], cuts].concat();
+            }
+            Network => FaultKind::Network {
+                networks: step::name(&part.object),
+                to: UpDown::Down,
+            }
+            .into(),
+            Adapter => step::adapter_down(&part.nodes.concat(), &part.object),
+            Array => array_off(&part.object),
             Resource => {
                 let mut roles = self.baseline.roles.values();
-                let main = roles
-                    .find(|it| it.name == part.object)
-                    .and_then(|it| it.main.as_ref());
-                let path = quote(&format!(
-                    "{}/{}",
-                    part.object,
-                    main.map_or("", String::as_str)
-                ));
+                let role = roles.find(|role| role.name == part.object);
+                let resource = role.and_then(|role| role.main.clone()).unwrap_or_default();
+                let group = part.object.clone();
                 // `fail` would bypass the health check of SQL Server.
-                let does = if self.baseline.ignores_failures(&part.object) {
-                    "service-down"
+                if self.baseline.ignores_failures(&group) {
+                    let fault = ProductFault::Sql(SqlFault::ServiceDown, Some(nodes()));
+                    FaultKind::Product {
+                        group,
+                        resource,
+                        fault,
+                    }
+                    .into()
                 } else {
-                    "fail"
-                };
-                format!("{{ resource: {path}, do: {does}, on: {nodes} }}")
+                    step::broken_on(group, resource, nodes())
+                }
             }
             FailureKind::Witness | FailureKind::Pair => {
                 return witness_fault(self.snapshot).into_iter().collect();
             }
-        };
-        vec![Step::Fault(fault)]
+        }]
     }
 
     /// Returns the faults of the witness share and the array, if they are on nodes that are lost.
@@ -165,29 +133,29 @@ impl Scene<'_> {
             .baseline
             .arrays()
             .filter(|_| is_lost(&self.baseline.array));
-        let arrays =
-            arrays.map(|it| Step::Fault(format!("{{ array: {}, do: power-off }}", quote(it))));
+        let arrays = arrays.map(|array| array_off(array));
         let witness = witness_fault(self.snapshot).filter(|_| is_lost(&self.baseline.witness));
         arrays.chain(witness).collect()
     }
 
     /// Returns the faults that cut one side of a split off from a witness share or array on the
     /// other side.
-    fn cut_off(&self, part: &Part, [inside, outside]: [&String; 2]) -> Vec<Step> {
+    fn cut_off(&self, part: &Part, [inside, outside]: [&Selector; 2]) -> Vec<Step> {
         let far_from = |it: &Location| match it {
             Location::Outside => None,
-            _ if it.is_among(&part.nodes, true) => Some(outside),
-            _ => Some(inside),
+            _ if it.is_among(&part.nodes, true) => Some(outside.clone()),
+            _ => Some(inside.clone()),
         };
-        let witness = far_from(&self.baseline.witness)
-            .map(|it| format!("{{ witness: {it}, do: unreachable }}"));
+        let witness = far_from(&self.baseline.witness).map(step::witness_unreachable);
         let paths = self.baseline.arrays().filter_map(|array| {
-            let (array, from) = (quote(array), far_from(&self.baseline.array)?);
-            Some(format!(
-                "{{ path: {{ array: {array}, from: {from} }}, do: drop }}"
-            ))
+            let ends = PathEnds {
+                array: array.to_string(),
+                portal: None,
+                from: Some(far_from(&self.baseline.array)?),
+            };
+            Some(FaultKind::PathDrop(ends).into())
         });
-        paths.chain(witness).map(Step::Fault).collect()
+        paths.chain(witness).collect()
     }
 
     /// Returns alternative setup steps that degrade the virtual disks which are listed so. The
@@ -200,11 +168,15 @@ impl Scene<'_> {
             let mut nodes = self.snapshot.members().map(|it| &it.name);
             let node =
                 nodes.find(|it| failure.parts.iter().any(|p| p.nodes.contains(it)) == is_hit)?;
-            let fault = format!("{{ array: {pool}, do: fail-drives, on: {node} }}");
+            let fault = FaultKind::Drives {
+                array: pool.clone(),
+                nodes: step::name(node),
+                count: 1,
+            };
             let condition = (!is_hit).then_some("the copy that is lost is in another node");
             Some((
                 condition,
-                vec![Step::Fault(fault), Step::Run(Duration::from_secs(10))],
+                vec![fault.into(), Step::Run(Duration::from_secs(10))],
             ))
         };
         [true, false].into_iter().filter_map(in_node).collect()
@@ -251,11 +223,7 @@ impl Scene<'_> {
             .and_then(Part::node)
             .filter(|_| failure.parts.len() > 1 || failure.has(&[Node]))
             .and(side(true));
-        let set = |id| {
-            Step::Do(format!(
-                "{{ do: set, property: LowerQuorumPriorityNodeID, value: {id} }}"
-            ))
-        };
+        let set = |id| step::set(Kind::Cluster, None, "LowerQuorumPriorityNodeID", id);
         side(false)
             .into_iter()
             .chain(last)
@@ -265,9 +233,10 @@ impl Scene<'_> {
     }
 }
 
-pub(crate) fn list<'a>(names: impl Iterator<Item = &'a String>) -> String {
-    format!(
-        "[{}]",
-        names.map(|it| quote(it)).collect::<Vec<_>>().join(", ")
-    )
+fn array_off(array: &str) -> Step {
+    FaultKind::Array {
+        array: array.to_owned(),
+        fault: ArrayFault::PowerOff,
+    }
+    .into()
 }

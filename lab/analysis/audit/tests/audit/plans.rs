@@ -51,7 +51,7 @@ fn plan_with(listing: &str, rounds: u8, change: impl FnOnce(&mut TestPlan)) -> S
         ..TestPlan::default()
     };
     change(&mut plan);
-    model.test_plan(&plan).unwrap()
+    model.test_plan(&plan).unwrap().text
 }
 
 fn plan_of(listing: &str, rounds: u8) -> String {

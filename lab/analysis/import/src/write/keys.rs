@@ -4,9 +4,9 @@
 use admin_api::{Properties, Value};
 use base::Generation;
 use lab_file::properties::{Table, Unit};
+use lab_file::write::{Yaml, list, map, raw, text};
 use top::api::Object;
 
-use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{FOLLOWING, default_of};
 
 /// Converts a property's value for its key; `None` if the key does not accept it.

@@ -4,23 +4,22 @@ mod keys;
 mod roles;
 mod scenario;
 mod test_plan;
-mod yaml;
 
 use std::collections::BTreeMap;
 
 use admin_api::snapshot::{FaultDomainInfo, NodeInfo, ResourceInfo};
 use admin_api::{FaultDomainKind, Value};
 use base::restype::{ResourceKind, Runner};
+use lab_file::write::{Yaml, list, map, raw, text};
 use top::api::Object;
 
 use crate::model::properties::{NETWORK, NODE};
 use crate::model::{Model, Subnet, kind_of};
 use crate::record::Problem;
 use keys::Setter;
-use yaml::{Yaml, list, map, raw, text};
 
 pub use scenario::SETUP_STEP;
-pub use test_plan::{HEALTH_STEP, OPERATOR, PlanClient, TestPlan, usual_port};
+pub use test_plan::{HEALTH_STEP, OPERATOR, PlanClient, TestPlan, WrittenPlan, usual_port};
 
 /// The names of the witness's endpoint and of the router in the lab file.
 const WITNESS: &str = "witness";
@@ -80,7 +79,7 @@ impl Model {
             ),
         );
 
-        lab.block(0, &mut file);
+        file += &lab.block(0);
         let checked = lab_file::check("the lab", file.as_bytes());
         match checked
             .diagnostics
@@ -273,7 +272,7 @@ impl Model {
         };
         let roles = map(self.resources_by_group().into_iter().filter_map(role));
         let mut overlay = String::new();
-        map([("nodes", map(nodes)), ("cluster", map([("roles", roles)]))]).block(0, &mut overlay);
+        overlay += &map([("nodes", map(nodes)), ("cluster", map([("roles", roles)]))]).block(0);
         Some(overlay)
     }
 

@@ -7,10 +7,10 @@ use admin_api::{GroupState, Properties, ResourceState, Value};
 use base::Feature;
 use base::property::{InLab, Property};
 use base::restype::{Hosted, ResourceKind, keyword};
+use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::keys::Setter;
 use super::scenario::act;
-use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::properties::{GROUP, RESOURCE, default_of};
 use crate::model::{Model, kind_of};
 

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use admin_api::snapshot::{GroupInfo, NodeInfo};
 use admin_api::{GroupState, InterfaceState, NetworkState, NodeState, ResourceState, Value};
 use base::Feature;
+use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::WITNESS;
 use super::roles::path_of;
-use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::{Model, kind_of};
 use crate::notes::NoteKind;
 

@@ -1,5 +1,5 @@
-//! Applies machine commands, such as power-off, in a lab that runs in real time. [`lab_backend::machines`]
-//! decides when each command is given.
+//! Applies machine commands, such as power-off, in a lab that runs in real time.
+//! [`lab_backend::machines`] decides when each command is given.
 
 use std::time::Duration;
 

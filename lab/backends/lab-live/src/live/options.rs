@@ -40,7 +40,8 @@ pub struct LiveOptions {
     pub speed: u32,
     /// Whether nodes log every health check.
     pub trace_polls: bool,
-    /// Whether nodes report the frames that they send, for [`lab_backend::LabState::tap`] to record.
+    /// Whether nodes report the frames that they send, for [`lab_backend::LabState::tap`] to
+    /// record.
     pub record_frames: bool,
     /// The root folder of labs.
     pub root: PathBuf,

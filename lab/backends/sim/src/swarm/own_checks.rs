@@ -8,9 +8,10 @@ use std::time::Duration;
 use lab_backend::millis::Millis;
 use lab_file::edit::{Document, lasting_expectations, without_scenario};
 use lab_file::model::Operation;
-use lab_report::report::{FailureKind, RunReport, StepType, Verdict};
+use lab_file::write::Yaml;
+use lab_report::report::{FailureKind, RunReport, StepType, Unchecked, Verdict};
 
-use super::text::{run_step, tried_steps};
+use super::text::tried_steps;
 use super::{Act, Failure, SwarmPlan};
 use crate::world::Options;
 
@@ -53,7 +54,10 @@ impl SwarmPlan {
             ..Options::new(self.seed)
         };
         let report = crate::play(lab, options).map_err(|why| why.to_string())?;
-        let is_unread = |it: &lab_report::report::Unchecked| it.why.starts_with("workload ");
+        let is_unread = |unchecked: &Unchecked| {
+            let mut rules = lab.workloads.iter().flat_map(|workload| &workload.verify);
+            rules.any(|rule| rule.label() == unchecked.invariant)
+        };
         Ok(OwnChecks {
             failure: failure(&report),
             is_unverified: verifies && report.unchecked_invariants.iter().any(is_unread),
@@ -81,11 +85,10 @@ impl SwarmPlan {
                 group: it.name.clone(),
             });
         acts.extend(roles.map(|it| (self.length + RECOVERY, it.into())));
-        let (head, steps) = (without_scenario(&document.text())?, tried_steps(&acts));
-        Ok(format!(
-            "{head}scenario:\n{lasting}{steps}{}",
-            run_step(RECOVERY)
-        ))
+        let head = without_scenario(&document.text())?;
+        let end = acts.last().map_or(self.length, |(at, _)| *at) + RECOVERY;
+        let steps = Yaml::List(tried_steps(&acts, end)).items(2);
+        Ok(format!("{head}scenario:\n{lasting}{steps}"))
     }
 }
 

@@ -3,8 +3,13 @@
 use std::fmt::{self, Write};
 use std::time::Duration;
 
-use lab_file::edit::{Document, quote, without_scenario};
-use lab_file::model::{Lab, Start, StepKind};
+use base::{GroupState, NodeState, ResourceState};
+use lab_file::edit::{Document, without_scenario};
+use lab_file::model::{
+    Claim, ClusterState, Ending, Fault, Lab, NodeClaim, ResourceClaim, Selector, SimpleStep, Start,
+    StepKind, Timing,
+};
+use lab_file::write::{self, Yaml};
 use lab_report::down::Object;
 use lab_report::report::FailureKind;
 
@@ -70,18 +75,20 @@ impl SwarmPlan {
                 return Ok(text + &own.lab_file);
             }
         }
-        text += &self.lab_without_scenario()?;
-        text += "scenario:\n";
-        text += &tried_steps(&record.acts);
-        let now = record.acts.last().map_or(Duration::ZERO, |it| it.0);
-        text += &run_step((record.end + AFTER_FAILURE).saturating_sub(now));
         let is_unrecovered = |it: &Failure| it.kind == FailureKind::Liveness;
-        if let Some(step) = record.left_down.and_then(|it| self.return_step(it)) {
-            text += &step;
-        } else if record.failure.as_ref().is_none_or(is_unrecovered) {
-            text += &self.recovery_steps();
+        let claims = match record.left_down.and_then(|it| self.return_of(it)) {
+            Some(claim) => vec![claim],
+            None if record.failure.as_ref().is_none_or(is_unrecovered) => self.recovery(),
+            None => Vec::new(),
+        };
+        let mut steps = tried_steps(&record.acts, record.end + AFTER_FAILURE);
+        if !claims.is_empty() {
+            steps.push(write::expect(
+                claims.into_iter().map(|claim| (claim, Timing::SETTLED)),
+            ));
         }
-        Ok(text)
+        let (head, steps) = (self.lab_without_scenario()?, Yaml::List(steps).items(2));
+        Ok(format!("{text}{head}scenario:\n{steps}"))
     }
 
     fn heading(&self) -> String {
@@ -136,54 +143,75 @@ impl SwarmPlan {
         Ok(document)
     }
 
-    /// Returns the expectation that an object is back; `None` if the lab file does not name it.
-    fn return_step(&self, object: Object) -> Option<String> {
+    /// Returns the claim that an object is back; `None` if the lab file does not name it.
+    fn return_of(&self, object: Object) -> Option<Claim> {
         let plan = lab_plan::Plan::new(&self.lab).ok()?;
-        let state = match object {
-            Object::Node(_) => "up",
-            Object::Role(it) => plan.model.groups.get(&it).map(|_| "online")?,
-            Object::Resource(it) => plan.model.resources.get(&it).map(|_| "online")?,
-        };
-        let (kind, name) = object.named(&plan.names);
-        Some(format!(
-            "  - expect: {{ {kind}: {}, is: {state} }}\n",
-            quote(&name)
-        ))
-    }
-
-    /// Returns the expectations that check that the cluster has recovered.
-    fn recovery_steps(&self) -> String {
-        let roles = self.lab.cluster.groups.iter();
-        let roles = roles.filter(|it| !it.resources.is_empty());
-        let claims = roles.map(|it| format!("role: {}, is: online", quote(&it.name)));
-        let members = Vec::from_iter(self.lab.cluster.members.iter().map(|it| quote(it)));
-        let nodes = format!("node: [{}], is: up", members.join(", "));
-        let claims = ["cluster: quorate".to_owned(), nodes]
-            .into_iter()
-            .chain(claims);
-        claims.fold("  - expect:\n".to_owned(), |text, claim| {
-            format!("{text}      - {{ {claim} }}\n")
+        let (_, name) = object.named(&plan.names);
+        Some(match object {
+            Object::Node(_) => are_up(Selector::Name(name)),
+            Object::Role(id) => is_online(&plan.model.groups.get(&id)?.name),
+            Object::Resource(id) => {
+                let resource = plan.model.resources.get(&id)?;
+                Claim::Resource {
+                    group: plan.names.of_group(resource.group),
+                    resource: resource.name.clone(),
+                    is: Some(ResourceClaim::State(ResourceState::Online)),
+                    status_contains: None,
+                }
+            }
         })
     }
+
+    /// Returns the claims that the cluster has recovered.
+    fn recovery(&self) -> Vec<Claim> {
+        let cluster = &self.lab.cluster;
+        let quorate = Claim::Cluster {
+            is: ClusterState::Quorate,
+            at: None,
+        };
+        let roles = cluster
+            .groups
+            .iter()
+            .filter(|role| !role.resources.is_empty());
+        let mut claims = vec![quorate, are_up(Selector::of_names(&cluster.members))];
+        claims.extend(roles.map(|role| is_online(&role.name)));
+        claims
+    }
 }
 
-/// Returns the steps that attempt these acts, each at its time.
-pub(super) fn tried_steps(acts: &[(Duration, Act)]) -> String {
-    let (mut text, mut now) = (String::new(), Duration::ZERO);
+fn are_up(nodes: Selector) -> Claim {
+    Claim::Node {
+        nodes,
+        is: NodeClaim::State(NodeState::Up),
+        at: None,
+    }
+}
+
+fn is_online(role: &str) -> Claim {
+    Claim::of_roles(
+        Selector::Name(role.to_owned()),
+        Some(GroupState::Online),
+        None,
+    )
+}
+
+/// Returns the steps that attempt these acts, each at its time, and then wait until `end`.
+pub(super) fn tried_steps(acts: &[(Duration, Act)], end: Duration) -> Vec<Yaml> {
+    let mut steps = Vec::new();
+    let mut now = Duration::ZERO;
     for (at, act) in acts {
-        text += &run_step(at.saturating_sub(now));
-        let _ = writeln!(text, "  - {{ try: true, {} }}", act.text);
+        steps.push(SimpleStep::Run(at.saturating_sub(now)));
+        steps.push(match act.kind.clone() {
+            ActKind::Fault(fault) => SimpleStep::Fault(Fault {
+                may_miss: true,
+                waits: true,
+                ..fault
+            }),
+            ActKind::Action(action) => SimpleStep::Do(action, Ending::Any),
+        });
         now = *at;
     }
-    text
-}
-
-/// Returns the step that lets some time pass, to the microsecond.
-pub(super) fn run_step(time: Duration) -> String {
-    let (millis, micros) = (time.as_millis(), time.subsec_micros() % 1_000);
-    match (millis, micros) {
-        (0, 0) => String::new(),
-        (_, 0) => format!("  - run: {}\n", lab_file::span_text(time)),
-        _ => format!("  - run: {millis}.{micros:03}ms\n"),
-    }
+    steps.push(SimpleStep::Run(end.saturating_sub(now)));
+    steps.retain(|step| *step != SimpleStep::Run(Duration::ZERO));
+    steps.iter().map(SimpleStep::yaml).collect()
 }

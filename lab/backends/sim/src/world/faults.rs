@@ -1,5 +1,5 @@
-//! Applies fault commands to the simulated networks, disks and resources; [`lab_backend::faults`] has the
-//! rules.
+//! Applies fault commands to the simulated networks, disks and resources; [`lab_backend::faults`]
+//! has the rules.
 
 use std::time::Duration;
 

@@ -76,7 +76,7 @@ impl PlanFlags {
                 && (!is_near || answers(it))
         });
         let has = |round| self.with.contains(&round);
-        let text = model.test_plan(&TestPlan {
+        let plan = model.test_plan(&TestPlan {
             drains: roles.is_empty() || has(Round::Drains),
             restarts: has(Round::Restarts),
             power_offs: has(Round::PowerOffs),
@@ -87,10 +87,13 @@ impl PlanFlags {
         })?;
         let doubts = model.notes.all();
         super::tell(doubts.filter(|it| it.kind == NoteKind::Inconclusive));
-        text.lines()
-            .filter_map(|it| it.strip_prefix("# Not tested"))
-            .for_each(|it| output::error(&format!("not tested{it}")));
-        Ok(text)
+        for what in &plan.untested {
+            output::error(&format!(
+                "not tested: {}",
+                what.replace(char::is_control, " ")
+            ));
+        }
+        Ok(plan.text)
     }
 }
 

@@ -63,7 +63,7 @@ fn a_seed_has_the_faults_of_its_run_and_those_that_are_kept_keep_their_times() {
     assert_eq!(faults(&part), [faults(&run)[1]]);
     assert!(part.elapsed < run.elapsed);
     let fault = part.steps.iter().find(|it| it.step == StepType::Fault);
-    assert_eq!(Schedule::number_at(&fault.unwrap().place()), Some(2));
+    assert_eq!(Schedule::number_at(fault.unwrap()), Some(2));
 }
 
 #[test]

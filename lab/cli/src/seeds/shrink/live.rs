@@ -48,10 +48,12 @@ fn suspects(report: &RunReport) -> Vec<usize> {
     let lost = writes
         .flat_map(|it| &it.lost_writes)
         .filter(|it| it.failover.is_some());
-    let causes = lost.filter_map(|it| Some(it.next_fault.as_ref()?.place.clone()));
+    let causes = lost.filter_map(|it| report.steps.get(it.next_fault.as_ref()?.row));
     let failed = report.steps.iter().find(|it| it.verdict == Verdict::Failed);
-    let places = causes.chain(failed.map(|it| it.place()));
-    let mut numbers: Vec<usize> = places.filter_map(|it| Schedule::number_at(&it)).collect();
+    let mut numbers: Vec<usize> = causes
+        .chain(failed)
+        .filter_map(Schedule::number_at)
+        .collect();
     numbers.sort_unstable();
     numbers.dedup();
     numbers

@@ -281,6 +281,7 @@ fn rule_text(rule: &Rule, names: &Names) -> String {
     }
 }
 
+/// Lists machines, arrays and servers by name, or says `all`.
 pub fn stations_text(stations: Stations, names: &Names) -> String {
     if stations == Stations::ALL {
         return "all".to_owned();

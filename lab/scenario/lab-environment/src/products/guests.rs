@@ -131,7 +131,7 @@ impl Product for Guests {
     fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {
         let state = match self.get(of.resource)? {
             guest if guest.state() == GuestState::PausedCritical => "Paused-Critical",
-            guest if guest.is_saving() => "being saved (times.guest-save)",
+            guest if guest.is_saving() => "being saved",
             _ => return None,
         };
         Some(format!("the guest of {} is {state}", of.name()))

@@ -30,7 +30,7 @@ use std::time::Duration;
 
 use base::migration::Migration;
 use base::{DiskId, NodeId, NodeSet, ProductEvent, RequestId, ResourceId, Timestamp, code};
-use lab_file::model::{AssumedTimes, SqlFault};
+use lab_file::model::{AssumedTimes, GuestState, SqlFault};
 use lab_plan::Plan;
 use lab_plan::products::Pool;
 use top::api::AdminCommand;
@@ -189,18 +189,21 @@ impl Products {
 
     /// Returns why a product keeps a resource from serving its clients, if one does. `of_disks`
     /// gives the outage of the resource's disks, which explains more than any product but a guest
-    /// that is paused or being saved.
+    /// that is paused or being saved. With the reason comes the key below `times` that says how
+    /// long it lasts, if one does.
     pub fn outage(
         &self,
         of: &Service<'_>,
         of_disks: impl FnOnce() -> Option<String>,
-    ) -> Option<String> {
+    ) -> Option<(String, Option<&'static str>)> {
         let [guests, others @ ..] = self.all();
         let outage = |it: &dyn Product| it.outage(of, &self.faults);
-        outage(guests)
-            .or_else(of_disks)
-            .or_else(|| others.into_iter().find_map(outage))
-            .or_else(|| self.warm_up(of))
+        if let Some(why) = outage(guests) {
+            let is_paused = self.guest(of.resource)?.state() == GuestState::PausedCritical;
+            return Some((why, (!is_paused).then_some("guest-save")));
+        }
+        let why = of_disks().or_else(|| others.into_iter().find_map(outage));
+        why.map(|why| (why, None)).or_else(|| self.warm_up(of))
     }
 
     /// Returns whether any guest boots, any database recovers, or any product is busy otherwise.
@@ -329,12 +332,15 @@ impl Products {
         turn.effects
     }
 
-    fn warm_up(&self, of: &Service<'_>) -> Option<String> {
+    fn warm_up(&self, of: &Service<'_>) -> Option<(String, Option<&'static str>)> {
         self.warm_ups.has(of.resource).then(|| {
             let name = of.name();
             match self.guest(of.resource) {
-                Some(_) => format!("the guest of {name} is still booting (times.guest-boot)"),
-                None => format!("{name} still recovers (times.database-recovery)"),
+                Some(_) => (
+                    format!("the guest of {name} is still booting"),
+                    Some("guest-boot"),
+                ),
+                None => (format!("{name} still recovers"), Some("database-recovery")),
             }
         })
     }

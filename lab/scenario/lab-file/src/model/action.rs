@@ -5,6 +5,7 @@ use std::time::Duration;
 pub use admin_api::{Kind as ObjectKind, Operation, StartOption, Value as PropertyValue};
 
 use super::{Group, LunRef, ReplicationChange, Resource, Selector, Witness};
+use crate::write::Yaml;
 
 /// An administrative action: the `do` of a step.
 #[derive(Debug, Clone, PartialEq)]
@@ -27,13 +28,20 @@ pub enum Action {
         via: Option<String>,
     },
     /// Creates a group, with its resources if it has any.
-    CreateGroup(Box<Group>),
+    CreateGroup {
+        /// The new group.
+        group: Box<Group>,
+        /// Its `resources` in the words of the file.
+        definition: Yaml,
+    },
     /// Creates a resource.
     CreateResource {
         /// Its group.
         group: String,
         /// The new resource's settings.
         resource: Box<Resource>,
+        /// The same in the words of the file.
+        definition: Yaml,
     },
     /// Changes the replication of a disk.
     Replication {
@@ -76,6 +84,15 @@ pub enum Action {
 }
 
 impl Action {
+    /// Returns an operation on whatever a selector picks when the step runs. `operation` is given
+    /// the placeholder for the names.
+    pub fn selected(selector: Selector, operation: impl FnOnce(String) -> Operation) -> Self {
+        Self::Selected {
+            operation: operation(selector.to_string()),
+            selector,
+        }
+    }
+
     /// Returns whether the cluster carries it out, so that it can be refused, fail or take time.
     pub(crate) fn has_ending(&self) -> bool {
         !matches!(
@@ -128,11 +145,7 @@ impl From<admin_api::Witness> for Witness {
     fn from(witness: admin_api::Witness) -> Self {
         match witness {
             admin_api::Witness::None => Self::None,
-            admin_api::Witness::Disk { disk } => {
-                let (array, lun) = disk.split_once('/').unwrap_or_default();
-                let (array, lun) = (array.to_owned(), lun.to_owned());
-                Self::Disk(LunRef { array, lun })
-            }
+            admin_api::Witness::Disk { disk } => Self::Disk(LunRef::of(&disk)),
             admin_api::Witness::Share { endpoint } => Self::Share(endpoint),
             admin_api::Witness::Cloud { endpoint } => Self::Cloud(endpoint),
         }

@@ -59,6 +59,15 @@ pub struct Timing {
 }
 
 impl Timing {
+    /// That of a claim without any key about time, unless its state is a passing one.
+    pub const SETTLED: Self = Self {
+        within: None,
+        always: false,
+        held_for: None,
+        mode: Mode::Settled,
+        needs_calm: true,
+    };
+
     /// Returns whether the claim must hold from the first moment on: it has `for` or `always`, and
     /// no time to come true.
     #[must_use]
@@ -346,6 +355,21 @@ pub struct GroupClaim {
     pub owners: Option<Bounds>,
     /// The number of its failovers.
     pub failovers: Option<Bounds>,
+}
+
+impl Claim {
+    /// Returns the claim that roles have a state, an owner, or both.
+    #[must_use]
+    pub fn of_roles(groups: Selector, is: Option<GroupState>, owner: Option<Selector>) -> Self {
+        Self::Group(GroupClaim {
+            groups,
+            is,
+            node: owner.map(NodeChange::Is),
+            site: None,
+            owners: None,
+            failovers: None,
+        })
+    }
 }
 
 /// The expected owner of a group.

@@ -27,6 +27,21 @@ pub struct Fault {
     pub outlasts_write: bool,
 }
 
+impl Fault {
+    /// Returns a fault that lasts until it is healed, and has no position in a lab file.
+    #[must_use]
+    pub fn of(kind: FaultKind) -> Self {
+        Self {
+            position: Position::default(),
+            kind,
+            heal_after: None,
+            may_miss: false,
+            waits: true,
+            outlasts_write: false,
+        }
+    }
+}
+
 /// The target and effect of a fault.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FaultKind {

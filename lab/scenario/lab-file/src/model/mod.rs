@@ -73,7 +73,7 @@ pub use resource::{
     Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
     ResourcePolicy, RestartPolicy,
 };
-pub use scenario::{Answer, Means, Question, Start, Step, StepKind};
+pub use scenario::{Answer, Means, Question, SimpleStep, Start, Step, StepKind};
 pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};
 pub use setting_notes::{SettingNote, SettingNotes};

@@ -98,7 +98,9 @@ impl Lab {
         let mut resources: Vec<&Resource> = groups.flat_map(|it| &it.resources).collect();
         for step in crate::resolve::flatten(steps) {
             match &step.kind {
-                StepKind::Do(Action::CreateGroup(group), _) => resources.extend(&group.resources),
+                StepKind::Do(Action::CreateGroup { group, .. }, _) => {
+                    resources.extend(&group.resources)
+                }
                 StepKind::Do(Action::CreateResource { resource, .. }, _) => {
                     resources.push(resource)
                 }

@@ -77,6 +77,29 @@ pub enum StepKind {
     },
 }
 
+/// A step with one effect, as programs build and repeat it.
+#[derive(Debug, Clone, PartialEq)]
+pub enum SimpleStep {
+    /// Injects a fault.
+    Fault(Fault),
+    /// Performs an administrative action.
+    Do(Action, super::Ending),
+    /// Lets time pass.
+    Run(Duration),
+}
+
+impl From<super::FaultKind> for SimpleStep {
+    fn from(kind: super::FaultKind) -> Self {
+        Self::Fault(Fault::of(kind))
+    }
+}
+
+impl From<Action> for SimpleStep {
+    fn from(action: Action) -> Self {
+        Self::Do(action, super::Ending::Succeeds)
+    }
+}
+
 impl Step {
     /// Returns a step for a manual action, which has no position in a lab file.
     #[must_use]

@@ -34,6 +34,16 @@ pub enum Selector {
 }
 
 impl Selector {
+    /// Returns the selector of exactly these names.
+    pub fn of_names<T: ToString>(names: impl IntoIterator<Item = T>) -> Self {
+        Self::List(
+            names
+                .into_iter()
+                .map(|name| Self::Name(name.to_string()))
+                .collect(),
+        )
+    }
+
     /// Returns the selected nodes in file order, or `None` if they depend on the run (`owner-of`,
     /// `any`, `minority`, `majority`, ...).
     #[must_use]

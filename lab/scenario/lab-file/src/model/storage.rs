@@ -156,6 +156,18 @@ pub struct LunRef {
     pub lun: String,
 }
 
+impl LunRef {
+    /// Reads `ARRAY/LUN`, as the administration API names a disk.
+    #[must_use]
+    pub fn of(disk: &str) -> Self {
+        let (array, lun) = disk.split_once('/').unwrap_or(("", disk));
+        Self {
+            array: array.to_owned(),
+            lun: lun.to_owned(),
+        }
+    }
+}
+
 impl fmt::Display for LunRef {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}/{}", self.array, self.lun)

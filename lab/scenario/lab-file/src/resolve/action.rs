@@ -5,7 +5,7 @@ use std::time::Duration;
 use admin_api::{FaultDomainKind, Kind, MigrationType, ObjectRef, Operation, Value};
 use base::Generation;
 
-use super::operations::{on_group, on_nodes, on_resource, path, selected};
+use super::operations::{on_group, on_nodes, on_resource, page, parse_bool, path};
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use super::{ending, operations, products, replication, start, structure};
@@ -17,6 +17,7 @@ use crate::syntax::{
     AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, Objects, OperationSpec,
     ResourceName, ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
 };
+use crate::write::Yaml;
 
 /// Resolves a step's `do` and its keys; reports action keys without a `do`.
 pub(super) fn action(
@@ -205,7 +206,7 @@ forms! {
             let option = start::option(keys, switch.as_ref(), cx.lab, decoder)?;
             let (option, service_switch) = (Some(option), None);
             let start = |it| Operation::StartNodes { nodes: vec![it], option, service_switch };
-            Some(selected(nodes, start))
+            Some(Action::selected(nodes, start))
         };
         /// Stops the cluster service of nodes gracefully. Windows: Stop-ClusterNode.
         "stop" {
@@ -245,7 +246,10 @@ forms! {
             required group: At<ObjectName>,
             /// Its resources, which may also come later.
             optional resources: Objects<ResourceSpec>,
-        } => Some(structure::new_group(&group, resources, cx.lab, decoder));
+        } => {
+            let definition = rest.get("resources").map_or(Yaml::EMPTY, Yaml::of_filled);
+            Some(structure::new_group(&group, resources, definition, cx.lab, decoder))
+        };
         /// Makes a resource, which stays offline. Windows: Add-ClusterResource.
         "create" {
             /// Its name, as `role/resource`.
@@ -254,7 +258,8 @@ forms! {
             required as_ as "as": ResourceSpec,
         } => {
             let (group, _) = self::resource(&resource, cx, decoder)?;
-            structure::new_resource(group, &resource, as_, cx.lab, decoder)
+            let definition = Yaml::of_filled(rest.get("as")?);
+            structure::new_resource(group, &resource, as_, definition, cx.lab, decoder)
         };
         /// Deletes a group that is offline. Windows: Remove-ClusterGroup.
         "delete" {
@@ -395,7 +400,7 @@ forms! {
                 group.map(|it| on_group(&it, cx, decoder, named(Kind::Group))),
                 resource.map(|it| on_resource(&it, cx, decoder, named(Kind::Resource))),
                 node.map(|it| on_nodes(&it, cx, decoder, named(Kind::Node))),
-                networks.map(|it| Some(selected(it, named(Kind::Network)))),
+                networks.map(|it| Some(Action::selected(it, named(Kind::Network)))),
                 of_type.map(|it| Some(Action::Operation(set(Kind::Type, Some(it.value.0))))),
             ];
             let mut owners = owners.into_iter().flatten();
@@ -445,7 +450,8 @@ forms! {
             let resource = path(&resource, cx, decoder)?;
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             let (page, text) = (page(property.as_ref(), decoder)?, value.value.0);
-            Some(selected(nodes, |node| Operation::WriteVolume { resource, node, page, text }))
+            let write = |node| Operation::WriteVolume { resource, node, page, text };
+            Some(Action::selected(nodes, write))
         };
         /// A program on a node reads a cluster shared volume.
         "read-volume" {
@@ -468,29 +474,4 @@ forms! {
 
 fn is_set(at: Option<&At<bool>>) -> bool {
     at.is_some_and(|at| at.value)
-}
-
-/// Parses a boolean: `true`, `on`, `yes` or `1`, or their opposites.
-fn parse_bool(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
-    let truth = match at.value.0.to_ascii_lowercase().as_str() {
-        "true" | "on" | "yes" | "1" => Some(true),
-        "false" | "off" | "no" | "0" => Some(false),
-        _ => None,
-    };
-    if truth.is_none() {
-        let message = format!("`value` must be true or false here, not `{}`", at.value.0);
-        decoder.sink.error(Rule::BadStep, at.span, message);
-    }
-    truth
-}
-
-/// Parses `property` as the page number of a volume; the default is 0.
-fn page(property: Option<&At<AnyScalar>>, decoder: &mut Decoder<'_>) -> Option<u32> {
-    let Some(at) = property else { return Some(0) };
-    let page = at.value.0.parse().ok();
-    if page.is_none() {
-        let message = "`property` must be a page number here";
-        decoder.sink.error(Rule::BadStep, at.span, message);
-    }
-    page
 }

@@ -74,7 +74,7 @@ pub(crate) fn resolve(
         // else, so drop it.
         return None;
     }
-    timing.mode = super::mode::of(spec, &claim, decoder);
+    timing.mode = super::mode::of(spec, &claim, timing, decoder);
     Some(Expectation {
         position: decoder.position(spec.span),
         text: one_line(decoder.source.slice(spec.span)),

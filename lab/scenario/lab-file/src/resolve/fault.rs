@@ -46,11 +46,8 @@ pub(crate) fn resolve(
     }
     Some(Fault {
         position: decoder.position(spec.span),
-        kind,
         heal_after: spec.r#for.as_ref().map(|one| one.value),
-        may_miss: false,
-        waits: true,
-        outlasts_write: false,
+        ..Fault::of(kind)
     })
 }
 

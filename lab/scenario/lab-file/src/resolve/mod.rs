@@ -68,6 +68,7 @@ use addresses::AddressBook;
 use base::Feature;
 use names::Names;
 
+pub(crate) use mode::usual as usual_mode;
 pub use structure::Known;
 
 pub use directory::is_domain_name;

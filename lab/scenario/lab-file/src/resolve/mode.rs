@@ -62,7 +62,12 @@ pub(super) fn timing(spec: &ExpectationSpec, decoder: &mut Decoder<'_>) -> Timin
 }
 
 /// Returns the mode of an expectation.
-pub(super) fn of(spec: &ExpectationSpec, claim: &Claim, decoder: &mut Decoder<'_>) -> Mode {
+pub(super) fn of(
+    spec: &ExpectationSpec,
+    claim: &Claim,
+    timing: Timing,
+    decoder: &mut Decoder<'_>,
+) -> Mode {
     if let (
         Some(once),
         Claim::Workload {
@@ -73,13 +78,21 @@ pub(super) fn of(spec: &ExpectationSpec, claim: &Claim, decoder: &mut Decoder<'_
         let message = "every client is within its limit at some time; remove `once`";
         decoder.sink.error(Rule::BadTiming, once.span, message);
     }
-    let is_throughout = spec.always.is_some() || spec.r#for.is_some();
     match spec.once.as_ref().map(|it| it.value) {
         Some(true) => Mode::Once,
-        _ if is_throughout && spec.within.is_none() => Mode::Immediate,
-        _ if claim.is_event() => Mode::Once,
-        None if is_passing(claim) => Mode::Once,
-        _ => Mode::Settled,
+        Some(false) if usual(claim, timing) == Mode::Once && !claim.is_event() => Mode::Settled,
+        _ => usual(claim, timing),
+    }
+}
+
+/// Returns the mode of an expectation without `once`.
+pub(crate) fn usual(claim: &Claim, timing: Timing) -> Mode {
+    if (timing.always || timing.held_for.is_some()) && timing.within.is_none() {
+        Mode::Immediate
+    } else if claim.is_event() || is_passing(claim) {
+        Mode::Once
+    } else {
+        Mode::Settled
     }
 }
 

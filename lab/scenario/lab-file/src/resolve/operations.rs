@@ -17,16 +17,6 @@ use crate::syntax::{
     SelectorSpec, Text, WitnessSpec,
 };
 
-/// Builds an action on the objects that a selector picks when the step runs. `operation` gets the
-/// selector's text as a placeholder for their names.
-pub(super) fn selected(selector: Selector, operation: impl FnOnce(String) -> Operation) -> Action {
-    let operation = operation(selector.to_string());
-    Action::Selected {
-        operation,
-        selector,
-    }
-}
-
 /// Checks a node selector, then calls [`selected`].
 pub(super) fn on_nodes(
     nodes: &SelectorSpec,
@@ -34,7 +24,10 @@ pub(super) fn on_nodes(
     decoder: &mut Decoder<'_>,
     operation: impl FnOnce(String) -> Operation,
 ) -> Option<Action> {
-    Some(selected(cx.check(nodes, Domain::Nodes, decoder), operation))
+    Some(Action::selected(
+        cx.check(nodes, Domain::Nodes, decoder),
+        operation,
+    ))
 }
 
 /// Builds an action on a group.
@@ -104,7 +97,7 @@ pub(super) fn move_group(
         ignore_anti_affinity,
     };
     Some(match to {
-        Some(to) => selected(to, |it| operation(Some(it))),
+        Some(to) => Action::selected(to, |it| operation(Some(it))),
         None => Action::Operation(operation(None)),
     })
 }
@@ -121,7 +114,7 @@ pub(super) fn resume(
         decoder.sink.error(Rule::BadStep, given.span, message);
         return None;
     }
-    Some(selected(nodes, |node| Operation::ResumeNode {
+    Some(Action::selected(nodes, |node| Operation::ResumeNode {
         node,
         failback,
         by_policy: by_policy.is_some(),
@@ -237,4 +230,29 @@ fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decod
             "in 2003 the only quorum change is to replace a quorum disk with another disk";
         decoder.sink.error(Rule::BadStep, span, message);
     }
+}
+
+/// Parses a boolean: `true`, `on`, `yes` or `1`, or their opposites.
+pub(super) fn parse_bool(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
+    let truth = match at.value.0.to_ascii_lowercase().as_str() {
+        "true" | "on" | "yes" | "1" => Some(true),
+        "false" | "off" | "no" | "0" => Some(false),
+        _ => None,
+    };
+    if truth.is_none() {
+        let message = format!("`value` must be true or false here, not `{}`", at.value.0);
+        decoder.sink.error(Rule::BadStep, at.span, message);
+    }
+    truth
+}
+
+/// Parses `property` as the page number of a volume; the default is 0.
+pub(super) fn page(property: Option<&At<AnyScalar>>, decoder: &mut Decoder<'_>) -> Option<u32> {
+    let Some(at) = property else { return Some(0) };
+    let page = at.value.0.parse().ok();
+    if page.is_none() {
+        let message = "`property` must be a page number here";
+        decoder.sink.error(Rule::BadStep, at.span, message);
+    }
+    page
 }

@@ -15,6 +15,7 @@ use crate::syntax::{
     StepSpec,
 };
 use crate::template::expand_word;
+use crate::write::Yaml;
 
 /// Groups by name, with the names of their resources.
 pub type Known = [(String, Vec<String>)];
@@ -134,6 +135,7 @@ impl Scope {
 pub(super) fn new_group(
     name: &At<ObjectName>,
     resources: Option<Objects<ResourceSpec>>,
+    definition: Yaml,
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Action {
@@ -155,7 +157,10 @@ pub(super) fn new_group(
     for entry in entry.value.resources.iter().flat_map(|it| &it.entries) {
         refuse_memory(entry.value.memory.is_some(), entry.span, decoder);
     }
-    Action::CreateGroup(Box::new(group))
+    Action::CreateGroup {
+        group: Box::new(group),
+        definition,
+    }
 }
 
 /// Resolves the action that creates a resource.
@@ -163,6 +168,7 @@ pub(super) fn new_resource(
     group: String,
     name: &At<ResourceName>,
     value: ResourceSpec,
+    definition: Yaml,
     lab: &Lab,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
@@ -173,7 +179,11 @@ pub(super) fn new_resource(
         value,
     };
     let resource = Box::new(resource::created_by_step(&entry, lab, decoder)?);
-    Some(Action::CreateResource { group, resource })
+    Some(Action::CreateResource {
+        group,
+        resource,
+        definition,
+    })
 }
 
 /// Reports `memory` on a resource that a step creates; node memory is allocated before the lab

@@ -1,6 +1,6 @@
 //! Steps that inject faults: those of the lab file, and random ones.
 
-use lab_file::model::{Fault, RandomFaults, Step};
+use lab_file::model::{Fault, RandomFaults, SimpleStep, Step};
 use lab_report::report::{StepType, Verdict};
 use lab_session::session::{Drawing, Injection, Unfit};
 
@@ -33,6 +33,7 @@ impl Player<'_> {
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
         let injection = self.target.emulated()?.inject(fault)?;
+        self.note_done(row, SimpleStep::Fault(fault.clone()));
         if !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);
         }

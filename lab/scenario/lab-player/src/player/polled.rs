@@ -2,12 +2,11 @@
 
 use base::GroupState;
 use lab_file::model::{Action, Claim, Step, StepKind};
-use lab_report::report::{StepType, Verdict};
+use lab_report::report::Verdict;
 use lab_session::claims::{Mismatch, Truth};
-use lab_session::session::{groups_of, is_disruptive};
+use lab_session::session::groups_of;
 
 use super::Player;
-use super::action::action_text;
 use super::ending::CLOSING_POLL;
 use super::facts::Facts;
 use super::rows::verdict_of;
@@ -69,22 +68,10 @@ impl Player<'_> {
     /// Hands a fault or action to a target without a session. Returns its row, and whether it was
     /// begun; `None` for other steps and targets.
     pub(super) fn hand_over(&mut self, step: &Step) -> Option<(usize, bool)> {
-        let name = step.name.as_ref();
         let row = match &step.kind {
             _ if self.target.session().is_some() => return None,
             StepKind::Do(Action::Exec { .. }, _) => return None,
-            StepKind::Do(action, ending) => {
-                let row = self.begin(
-                    step.position,
-                    name,
-                    StepType::Do,
-                    &action_text(step, action, *ending),
-                );
-                if is_disruptive(action) {
-                    self.note_disruption(row);
-                }
-                row
-            }
+            StepKind::Do(action, ending) => self.begin_action(step, action, *ending),
             StepKind::Fault(fault) => {
                 let row = self.begin_fault(step, fault);
                 if !fault.kind.is_repair() {

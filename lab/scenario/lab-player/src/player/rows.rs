@@ -1,10 +1,13 @@
 //! Begins and decides the rows of the report.
 
+use lab_file::model::{Action, Ending, SimpleStep};
 use lab_file::position::Position;
 use lab_report::report::{Step, StepType, Verdict};
 use lab_session::claims::Mismatch;
+use lab_session::session::is_disruptive;
 
 use super::Player;
+use super::action::action_text;
 
 impl Player<'_> {
     /// Begins a row of the report; it is inconclusive until something decides it.
@@ -58,7 +61,31 @@ impl Player<'_> {
             targets: Vec::new(),
             for_other_backends: false,
             answer: None,
+            done: None,
         }
+    }
+
+    /// Notes the fault or action of a row.
+    pub(super) fn note_done(&mut self, row: usize, done: SimpleStep) {
+        if let Some(row) = self.rows.get_mut(row) {
+            row.done = Some(Box::new(done));
+        }
+    }
+
+    /// Begins the row of a step's action.
+    pub(super) fn begin_action(
+        &mut self,
+        step: &lab_file::model::Step,
+        action: &Action,
+        ending: Ending,
+    ) -> usize {
+        let text = action_text(step, action, ending);
+        let row = self.begin(step.position, step.name.as_ref(), StepType::Do, &text);
+        self.note_done(row, SimpleStep::Do(action.clone(), ending));
+        if is_disruptive(action) {
+            self.note_disruption(row);
+        }
+        row
     }
 
     pub(super) fn has_passed(&self, row: usize) -> bool {

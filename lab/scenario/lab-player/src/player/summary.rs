@@ -184,17 +184,18 @@ impl Played {
 
     /// Returns the faults and disruptive actions that were carried out.
     fn disruptions(&self) -> Vec<Disruption> {
-        let disruption = |(row, at): &(usize, Timestamp)| {
+        let disruption = |(index, at): &(usize, Timestamp)| {
             // A random fault that found nothing to break also has the verdict Passed, but unlike a
             // fault that hit, it has a `detail`.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
-            let row = self.steps.get(*row).filter(is_done)?;
+            let row = self.steps.get(*index).filter(is_done)?;
             let key = format!("{}:", row.step.label());
             // A step written in YAML's flow style has its keyword in its text already.
             let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
             let step = StepRef {
                 at: row.at,
                 place: row.place(),
+                row: *index,
                 text: match has_key {
                     true => row.text.clone(),
                     false => format!("{key} {}", row.text),

@@ -8,7 +8,6 @@ use lab_report::report::{StepType, Verdict};
 use lab_session::session::{Drawing, Unfit, is_disruptive};
 
 use super::Player;
-use super::action::action_text;
 use super::answers::Answers;
 use super::asked::Asked;
 use super::check::Check;
@@ -314,11 +313,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
 
 fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<'_>) -> Task<'s> {
     player.call_watcher();
-    let (name, text) = (step.name.as_ref(), action_text(step, action, ending));
-    let row = player.begin(step.position, name, StepType::Do, &text);
-    if is_disruptive(action) {
-        player.note_disruption(row);
-    }
+    let row = player.begin_action(step, action, ending);
     match action {
         Action::Exec {
             nodes,

@@ -103,6 +103,7 @@ fn without_a_failover_the_fault_after_the_last_read_is_blamed() {
         step: StepRef {
             at: Timestamp(at).into(),
             place: format!("line {at}"),
+            row: 0,
             text: String::new(),
         },
     });

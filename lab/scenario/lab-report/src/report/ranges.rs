@@ -13,15 +13,18 @@ pub(super) const SHOWN_MAX: usize = 20;
 pub struct Ranges(pub(super) Vec<(i64, i64)>);
 
 impl Ranges {
+    /// Returns whether a number is in one of the ranges.
     pub fn contains(&self, number: i64) -> bool {
         let place = self.0.partition_point(|it| it.1 < number);
         self.0.get(place).is_some_and(|it| it.0 <= number)
     }
 
+    /// Returns whether there is no number.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
+    /// Iterates over all numbers in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = i64> {
         self.0.iter().flat_map(|it| it.0..=it.1)
     }

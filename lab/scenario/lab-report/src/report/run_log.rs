@@ -22,6 +22,7 @@ pub struct RunLog {
 }
 
 impl RunLog {
+    /// Copies the log of a lab as it is now.
     pub fn of(world: &dyn Backend) -> Self {
         Self {
             plan: world.plan.clone(),

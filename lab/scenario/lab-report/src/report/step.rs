@@ -2,6 +2,7 @@
 
 use lab_backend::backend::FaultTarget;
 use lab_backend::millis::Millis;
+use lab_file::model::{Action, SimpleStep};
 use serde::Serialize;
 
 use super::Verdict;
@@ -86,9 +87,21 @@ pub struct Step {
     /// The graded answer, if the step is a question.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<crate::report::Answered>,
+    /// The fault or action that it has begun.
+    #[serde(skip)]
+    pub done: Option<Box<SimpleStep>>,
 }
 
 impl Step {
+    /// Returns whether it has run a shell command as an action.
+    #[must_use]
+    pub fn is_command(&self) -> bool {
+        matches!(
+            self.done.as_deref(),
+            Some(SimpleStep::Do(Action::Exec { .. }, _))
+        )
+    }
+
     /// Returns whether it was skipped although the lab file does not restrict it to other backends.
     #[must_use]
     pub fn is_skipped_unexpectedly(&self) -> bool {
@@ -117,6 +130,7 @@ impl Step {
             targets: Vec::new(),
             for_other_backends: false,
             answer: None,
+            done: None,
         }
     }
 

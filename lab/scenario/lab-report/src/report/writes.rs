@@ -145,6 +145,9 @@ pub struct StepRef {
     pub at: Millis,
     /// Its location, such as `line 30`.
     pub place: String,
+    /// Its index among the steps of the report.
+    #[serde(skip)]
+    pub row: usize,
     /// Its text in the lab file.
     pub text: String,
 }

@@ -128,6 +128,7 @@ impl Underway {
         }
     }
 
+    /// Returns an operation that only waits for cluster services.
     pub fn of_services(waits: Vec<ServiceWait>) -> Self {
         Self {
             left: waits.into_iter().map(Part::Service).collect(),
@@ -135,8 +136,8 @@ impl Underway {
         }
     }
 
-    /// Returns the requests that the operation began with; [`lab_backend::LabState::asked`] has their
-    /// replies.
+    /// Returns the requests that the operation began with; [`lab_backend::LabState::asked`] has
+    /// their replies.
     #[must_use]
     pub fn requests(&self) -> &[RequestId] {
         &self.requests

@@ -32,6 +32,7 @@ enum Awaited {
     Reboot(u32),
 }
 
+/// The wait for a node's cluster service to start or end.
 #[derive(Clone, Debug)]
 pub struct ServiceWait {
     node: NodeId,

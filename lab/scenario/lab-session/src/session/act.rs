@@ -51,8 +51,12 @@ impl Session {
                 };
                 self.node_names(nodes)?.into_iter().map(read).collect()
             }
-            Action::CreateGroup(group) => return self.send(vec![self.defined_group(group)?]),
-            Action::CreateResource { group, resource } => {
+            Action::CreateGroup { group, .. } => {
+                return self.send(vec![self.defined_group(group)?]);
+            }
+            Action::CreateResource {
+                group, resource, ..
+            } => {
                 return self.send(vec![self.defined_resource(group, resource)?]);
             }
             Action::WriteRegistry { nodes, key, value } => {

@@ -66,11 +66,19 @@ impl Session {
         Ok(nodes.into_iter().collect())
     }
 
+    /// Finds a node by its name.
+    ///
+    /// # Errors
+    /// There is none.
     pub fn node(&self, name: &str) -> Result<NodeId, Unfit> {
         let node = self.world.plan.names.node(name);
         node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
     }
 
+    /// Finds a group by its name.
+    ///
+    /// # Errors
+    /// There is none.
     pub fn group(&self, name: &str) -> Result<GroupId, Unfit> {
         let group = self.world.plan.names.group(name);
         group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))

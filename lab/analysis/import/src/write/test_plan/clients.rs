@@ -3,9 +3,9 @@
 use admin_api::Value;
 use admin_api::snapshot::GroupInfo;
 use base::restype::{ResourceKind, Runner};
+use lab_file::write::{Yaml, list, map, raw, text};
 
 use crate::model::{Model, kind_of};
-use crate::write::yaml::{Yaml, list, map, raw, text};
 
 /// The machine of a plan that stands for the one that looksalive runs on.
 pub const OPERATOR: &str = "operator";

@@ -11,10 +11,10 @@ mod quarantine;
 mod rounds;
 
 use admin_api::GroupState;
+use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::comment;
 use super::scenario::{in_listed_states, is, within};
-use super::yaml::{Yaml, list, map, raw, text};
 use crate::model::Model;
 use crate::notes::{NoteKind, some_of};
 use crate::record::Problem;
@@ -65,12 +65,21 @@ struct Planner<'a> {
     untested: Vec<String>,
 }
 
+/// A failover test as a lab file.
+#[derive(Clone, Debug)]
+pub struct WrittenPlan {
+    /// The file.
+    pub text: String,
+    /// What it leaves out, and why.
+    pub untested: Vec<String>,
+}
+
 impl Model {
     /// Returns the lab file of a failover test. The comments at its top say what it leaves out.
     ///
     /// # Errors
     /// The listings describe a cluster that is not a valid lab.
-    pub fn test_plan(&self, plan: &TestPlan) -> Result<String, Problem> {
+    pub fn test_plan(&self, plan: &TestPlan) -> Result<WrittenPlan, Problem> {
         let mut model = self.clone();
         let hidden = model.remove_hidden_groups();
         let mut planner = Planner {
@@ -95,13 +104,15 @@ impl Model {
             .map(|it| comment(it.kind.heading(), &it))
             .chain(planner.untested.iter().map(|it| comment("Not tested", it)));
         let head = HEAD.to_owned() + &remarks.collect::<String>();
-        model.file(head, planner.steps, |lab| {
+        let untested = planner.untested;
+        let text = model.file(head, planner.steps, |lab| {
             model.add_clients(&plan.clients, lab);
             // Some releases do that, and a prediction has to be on the safe side.
             for (pool, _) in model.virtual_disks().filter_map(|it| it.split_once('/')) {
                 lab.put(&format!("storage.{pool}.maintenance-on-pause"), raw(true));
             }
-        })
+        })?;
+        Ok(WrittenPlan { text, untested })
     }
 
     /// Returns the replicated disks whose copy is in sync.

@@ -2,12 +2,12 @@
 //! turn. Each turn ends when the node is back and all copies of data are current again.
 
 use admin_api::NodeState;
+use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::placement::Role;
 use super::quarantine::Losses;
 use super::{Planner, RETURN_MAX, expecting, for_each};
 use crate::write::scenario::{act, fault, in_listed_states, is, within};
-use crate::write::yaml::{Yaml, list, map, raw, text};
 
 /// How long the repair of virtual disks may take. It grows with what was written meanwhile.
 const REPAIR_MAX: &str = "4h";

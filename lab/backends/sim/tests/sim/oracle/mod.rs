@@ -11,6 +11,7 @@ mod reference;
 mod tally;
 mod trial;
 mod variants;
+mod written;
 
 use std::io::Write;
 use std::ops::RangeInclusive;

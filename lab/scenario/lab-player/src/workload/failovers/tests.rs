@@ -101,6 +101,7 @@ impl Run {
         let (at, id) = (self.now(), FaultId(self.steps.len() as u64));
         let (place, text) = (String::new(), text(fault));
         let step = StepRef {
+            row: 0,
             at: at.into(),
             place,
             text,

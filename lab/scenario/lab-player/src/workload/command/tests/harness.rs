@@ -149,6 +149,7 @@ impl Test {
         let step = StepRef {
             at: at.into(),
             place: format!("line {}", self.faults.len() + 1),
+            row: self.faults.len(),
             text: "fault".to_owned(),
         };
         let is_fault = true;
