@@ -268,7 +268,7 @@ impl Administered {
 /// Plays a history on the lab of a ticket, and then the ticket's test.
 ///
 /// # Errors
-/// As [`Request::answer`], or the lab has no ticket.
+/// As [`Request::answer`], or the lab has no ticket, or that cannot be graded.
 pub fn grade(lab: &str, seed: u32, history: Vec<Action>) -> Result<admin_api::TicketGrade, String> {
     let request = Request {
         lab: lab.to_owned(),
@@ -284,6 +284,7 @@ pub fn grade(lab: &str, seed: u32, history: Vec<Action>) -> Result<admin_api::Ti
                     grade: Some(grade), ..
                 }),
         }) => Ok(grade),
+        Some(Response::Refused { refusal }) => Err(refusal.reason),
         _ => Err("this lab has no ticket".to_owned()),
     }
 }

@@ -43,7 +43,7 @@ impl Outcome {
 /// Tries commands, separated by `;`, on the task at the position `question` of the lab file.
 ///
 /// # Errors
-/// The commands are invalid; the text is ready to print.
+/// The commands are invalid, or the goal cannot be checked; the text is ready to print.
 pub fn attempt(
     lab: &Lab,
     seed: u64,
@@ -53,7 +53,13 @@ pub fn attempt(
     let lab = with_commands(lab, question, commands)?;
     let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
     let report = lab_player::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
-    Ok(Outcome::of(&report, &session))
+    let outcome = Outcome::of(&report, &session);
+    let goal = report.steps.iter().rfind(|row| row.line == 0);
+    if goal.is_some_and(|row| matches!(row.verdict, Verdict::Passed | Verdict::Failed)) {
+        return Ok(outcome);
+    }
+    let why = outcome.why_not.join("; ");
+    Err(format!("the task's goal could not be checked: {why}"))
 }
 
 /// Returns a copy of the lab whose scenario ends with these commands in place of a question's step.

@@ -8,7 +8,7 @@ use clap::Args;
 use lab_file::Position;
 use lab_file::model::Lab;
 use lab_player::{Asking, Attempt, Pupil};
-use lab_report::report::Answered;
+use lab_report::report::{Answered, Step, StepType, Verdict};
 use page::course;
 use page::task::{self, Outcome};
 use serde::Serialize;
@@ -104,8 +104,8 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
             student.grade_ticket();
         } else {
             let mut session = sim::open(student.lab.clone(), Options::new(student.seed))?;
-            let _verdict_of_the_lab =
-                lab_player::play_lesson(&mut session, student.seed, &mut student);
+            let report = lab_player::play_lesson(&mut session, student.seed, &mut student);
+            student.doubt_after_failure(&report.steps);
         }
         student.unused().for_each(|it| left_out(&it));
         output::error_text(&student.score());
@@ -218,6 +218,26 @@ impl<'a> Student<'a> {
                 "{place} is left out: {lesson} does not ask {question:?}, or it was answered before"
             )
         })
+    }
+
+    /// Leaves the answers to the trainer that were graded after the lab had gone wrong.
+    fn doubt_after_failure(&mut self, steps: &[Step]) {
+        let is_question = |step: &&Step| step.step == StepType::Ask;
+        let is_bad = |step: &&Step| matches!(step.verdict, Verdict::Failed | Verdict::Inconclusive);
+        let Some(bad) = steps.iter().find(|step| is_bad(step) && !is_question(step)) else {
+            return;
+        };
+        let earlier = steps.iter().filter(|step| step.until.0 < bad.until.0);
+        let later = self
+            .rows
+            .iter_mut()
+            .skip(earlier.filter(is_question).count());
+        let detail = bad.detail.as_deref().unwrap_or_default();
+        for row in later.filter(|row| row.given.is_some()) {
+            row.reason = Some(format!("the lab fails in {}: {detail}", bad.place()));
+            row.right = false;
+            row.review = true;
+        }
     }
 
     /// Replays the student's actions, and adds one row with the result of the ticket's test.

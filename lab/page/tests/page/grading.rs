@@ -249,3 +249,41 @@ fn a_disabled_account_is_enabled_in_the_domain_and_not_by_registering_its_name()
     lab.operate(online);
     assert_eq!(lab.grade().failure, None);
 }
+
+const THREE_NODES: &str = "lab: 6
+name: three
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster: { name: C1, address: 10.1.1.100 }
+";
+
+#[test]
+fn a_ticket_whose_own_repair_fails_gives_no_grade() {
+    let ticket = format!(
+        "{THREE_NODES}scenario: [{{ do: pause, node: n1 }}]
+ticket:
+  complaint: n1 takes no roles.
+  cause: It was paused.
+  repair: [{{ expect: {{ node: n2, is: down, within: 1s }} }}]
+  test: [{{ expect: {{ cluster: quorate }} }}]
+"
+    );
+    let why = page::manager::grade(&ticket, 1, Vec::new()).unwrap_err();
+    assert!(why.contains("the ticket's repair fails in line"), "{why}");
+}
+
+#[test]
+fn a_task_whose_goal_cannot_be_checked_is_neither_done_nor_failed() {
+    let text = THREE_NODES.to_owned()
+        + "scenario:
+  - do: pause
+    node: n1
+    ask: { text: Pause n1., task: true, answer: { exec: 'true', node: n1, within: 1m } }
+";
+    let lab = lab_file::check("task", text.as_bytes()).lab.unwrap();
+    let StepKind::Ask { question, .. } = &lab.scenario[0].kind else {
+        panic!("{:?}", lab.scenario[0]);
+    };
+    let why = page::task::attempt(&lab, 1, question.position, "do: pause, node: n1").unwrap_err();
+    assert!(why.contains("could not be checked"), "{why}");
+}

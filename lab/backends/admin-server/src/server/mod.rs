@@ -321,12 +321,12 @@ impl Server {
                 minutes,
                 sections,
             } => logs::cluster(world, node.as_deref(), *minutes, *sections),
-            Request::Ticket { grade } => Response::Ticket {
-                ticket: self
-                    .ticket
-                    .as_ref()
-                    .and_then(|it| it.describe(session, *grade)),
-            },
+            Request::Ticket { grade } => {
+                let ticket = self.ticket.as_ref().map(|it| it.describe(session, *grade));
+                ticket
+                    .transpose()
+                    .map_or_else(Response::refused, |ticket| Response::Ticket { ticket })
+            }
             Request::Show => {
                 let mut status = Box::new(status::of(session));
                 status.faults.retain(|_| self.ticket.is_none());

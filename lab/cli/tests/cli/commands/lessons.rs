@@ -143,6 +143,39 @@ fn answers_to_a_lab_of_the_trainer_need_that_lab() {
     assert!(rights(&grade(handed, &["--lab", "three-node-majority"]))[0]);
 }
 
+/// Grades the same answer to each of two questions of a lab with these steps.
+fn graded_on(steps: &str, given: &str) -> Output {
+    let lab = tempfile::Builder::new().suffix(".yaml").tempfile().unwrap();
+    let head = "lab: 6\nname: own\nnetworks: { lan: { subnet: 10.1.1.0/24 } }\n\
+                nodes: { 'n[1-3]': { networks: [lan] } }\n\
+                cluster: { name: C1, address: 10.1.1.100 }\nscenario:\n  \
+                - { run: 1s, ask: { text: Is n1 down?, answer: { node: n1, is: down } } }\n";
+    std::fs::write(&lab, format!("{head}{steps}")).unwrap();
+    let table = format!("name,lesson,question,given\nA,own,1,no\nA,own,2,{given}\n");
+    grade(table.as_bytes(), &["--lab", lab.path().to_str().unwrap()])
+}
+
+#[test]
+fn an_answer_that_the_lab_cannot_check_goes_to_the_trainer() {
+    for (question, given) in [
+        ("answer: { exec: 'true', node: n1 }", "no"),
+        ("answer: any 1", "n1"),
+    ] {
+        let steps = format!("  - {{ run: 1s, ask: {{ text: What now?, {question} }} }}\n");
+        assert_eq!(marks(&graded_on(&steps, given)), "+?", "{question}");
+    }
+}
+
+#[test]
+fn an_answer_after_a_step_that_has_failed_goes_to_the_trainer() {
+    let steps = "  - run: 1s
+    then: [{ expect: { node: n2, is: down, within: 1s } }]
+    ask: { text: Is n1 up?, answer: { node: n1, is: up } }\n";
+    let output = graded_on(steps, "yes");
+    assert_eq!(marks(&output), "+?");
+    assert!(text(&output.stdout).contains("the lab fails in line 9"));
+}
+
 #[test]
 fn a_table_that_cannot_be_read_is_refused_with_its_line() {
     for (table, why) in [

@@ -2,7 +2,8 @@
 
 use base::Timestamp;
 use lab_file::model::{Answer, Expectation, Question, Step, Timing};
-use lab_report::report::{StepType, Verdict};
+use lab_report::report::{Answered, StepType, Verdict};
+use lab_session::claims::Mismatch;
 
 use super::Player;
 use super::task::Task;
@@ -49,12 +50,15 @@ impl<'s> Asked<'s> {
             .or_else(|| self.answer.as_ref()?.deadline())
     }
 
-    /// Returns whether the question's claim holds; `None` while its command runs.
-    fn holds(&mut self, player: &mut Player<'_>) -> Option<bool> {
-        let claim = match &self.question.answer {
-            Answer::Holds(claim) if player.can_evaluate(claim).is_ok() => claim,
-            _ => return Some(false),
+    /// Returns whether the question's claim holds, or why that is unknown; `None` while its command
+    /// runs.
+    fn holds(&mut self, player: &mut Player<'_>) -> Option<Result<bool, String>> {
+        let Answer::Holds(claim) = &self.question.answer else {
+            return Some(Ok(false));
         };
+        if let Err(why) = player.can_evaluate(claim) {
+            return Some(Err(why.to_string()));
+        }
         let watch = self.answer.get_or_insert_with(|| {
             let now = Expectation {
                 position: self.question.position,
@@ -65,7 +69,10 @@ impl<'s> Asked<'s> {
             };
             Box::new(Watch::new(now, player.now()))
         });
-        watch.poll(&mut player.facts()).map(|it| it.is_ok())
+        Some(match watch.poll(&mut player.facts())? {
+            Err(Mismatch::Unknown(why)) => Err(why),
+            truth => Ok(truth.is_ok()),
+        })
     }
 
     /// Grades the answer once the steps are over; returns whether the answer has been graded. A
@@ -77,9 +84,22 @@ impl<'s> Asked<'s> {
         let Some(holds) = self.holds(player) else {
             return false;
         };
-        let given = std::mem::take(&mut self.given);
-        match player.answered(self.step, self.question, given, holds) {
-            Err(why) => player.decide(self.row, Verdict::Inconclusive, Some(why.to_string())),
+        let answered = holds.and_then(|holds| {
+            let answered = player.answered(self.step, self.question, self.given.clone(), holds);
+            answered.map_err(|why| why.to_string())
+        });
+        match answered {
+            Err(why) => {
+                let (given, _) = std::mem::take(&mut self.given);
+                let unknown = Answered {
+                    answer: "unknown".to_owned(),
+                    right: given.as_ref().map(|_| false),
+                    undecided: given.is_some(),
+                    given,
+                };
+                player.pupil.hear(&unknown, Some(&why));
+                player.decide(self.row, Verdict::Inconclusive, Some(why));
+            }
             Ok(answered) => {
                 player.decide(self.row, Verdict::Passed, None);
                 player.note_check(true);

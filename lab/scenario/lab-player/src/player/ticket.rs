@@ -23,6 +23,8 @@ use crate::workload::Record;
 use grading::Standard;
 use service::Identity;
 
+const NO_COPY: &str = "a ticket needs the simulator";
+
 /// A ticket whose set-up has been played.
 #[derive(Clone)]
 pub struct OpenTicket {
@@ -50,7 +52,7 @@ struct Origin {
     /// The resources that it had before or after the set-up.
     known: Vec<Identity>,
     /// Played when the first grade is asked for.
-    standard: OnceCell<Option<Standard>>,
+    standard: OnceCell<Result<Standard, String>>,
 }
 
 impl std::fmt::Debug for OpenTicket {
@@ -75,15 +77,11 @@ impl OpenTicket {
         let mut known = Vec::from_iter(Identity::all(&session.world().plan));
         let (failed, clients) = play(session, &ticket.setup, seed, true);
         if let Some(row) = failed {
-            return Err(format!(
-                "the ticket's set-up fails in {}: {}",
-                row.place(),
-                row.detail.unwrap_or_default()
-            ));
+            return Err(failure_in("set-up", &row));
         }
         known.extend(Identity::all(&session.world().plan));
         let origin = Origin {
-            broken: session.copy().ok_or("a ticket needs the simulator")?,
+            broken: session.copy().ok_or(NO_COPY)?,
             known,
             standard: OnceCell::new(),
         };
@@ -117,19 +115,20 @@ impl OpenTicket {
     }
 
     /// Describes the ticket, with the result of its test if `is_graded`. The lab stays as it is.
-    pub fn describe(&self, session: &mut Session, is_graded: bool) -> Option<TicketInfo> {
-        let ticket = session.lab().ticket.clone()?;
-        Some(TicketInfo {
-            grade: match is_graded {
-                true => Some(self.grade(session, &ticket)?),
-                false => None,
-            },
+    ///
+    /// # Errors
+    /// The author's repair, or a part of the test, cannot be played, so there is no grade.
+    pub fn describe(&self, session: &mut Session, is_graded: bool) -> Result<TicketInfo, String> {
+        let ticket = session.lab().ticket.clone().ok_or("there is no ticket")?;
+        let grade = is_graded.then(|| self.grade(session, &ticket)).transpose();
+        Ok(TicketInfo {
+            grade: grade.map_err(|why| format!("no grade: {why}; tell the ticket's author"))?,
             complaint: ticket.complaint,
             hints: ticket.hints,
         })
     }
 
-    fn grade(&self, session: &mut Session, ticket: &Ticket) -> Option<TicketGrade> {
+    fn grade(&self, session: &mut Session, ticket: &Ticket) -> Result<TicketGrade, String> {
         let Origin {
             broken,
             known,
@@ -139,13 +138,19 @@ impl OpenTicket {
             standard.get_or_init(|| Standard::of(&**broken, &ticket.repair, known, self.seed));
         let standard = standard.as_ref()?;
         let deletions = standard.deletions(session);
-        let failure = (deletions
-            .first()
-            .map(|it| format!("every service is kept: {it}")))
-        .or_else(|| session.with_copy(|it| self.failed_test(it, standard, &ticket.test))?)
-        .or_else(|| session.with_copy(|it| standard.failure(it))?)
-        .or_else(|| self.missed_deadline(standard, ticket));
-        let mut harm = session.with_copy(|it| self.harm(it))?;
+        let mut failure = match deletions.first() {
+            Some(deletion) => Some(format!("every service is kept: {deletion}")),
+            None => session
+                .with_copy(|copy| self.failed_test(copy, standard, &ticket.test))
+                .ok_or(NO_COPY)?,
+        };
+        if failure.is_none() {
+            let unserved = session.with_copy(|copy| standard.failure(copy));
+            failure = unserved
+                .ok_or(NO_COPY)??
+                .or_else(|| self.missed_deadline(standard, ticket));
+        }
+        let mut harm = session.with_copy(|it| self.harm(it)).ok_or(NO_COPY)?;
         harm.extend(deletions);
         let forced = session.forced_nodes();
         if !forced.is_empty() && !standard.forces_quorum() {
@@ -155,7 +160,7 @@ impl OpenTicket {
                 session.world().plan.names.of_nodes(forced)
             ));
         }
-        Some(TicketGrade {
+        Ok(TicketGrade {
             failure,
             harm,
             cause: ticket.cause.clone(),
@@ -212,6 +217,11 @@ impl OpenTicket {
         });
         outages.chain(losses(self.clients.clone(), copy)).collect()
     }
+}
+
+fn failure_in(part: &str, row: &report::Step) -> String {
+    let detail = row.detail.as_deref().unwrap_or_default();
+    format!("the ticket's {part} fails in {}: {detail}", row.place())
 }
 
 /// Describes the last fault after the first `known` log entries, and a loss of quorum. The student

@@ -16,7 +16,7 @@ use lab_session::session::SessionCopy;
 use lab_session::settling::Rest;
 
 use super::service::{Identity, Provider, Service, roles};
-use super::{copy_of, play};
+use super::{NO_COPY, copy_of, failure_in, play};
 
 /// The longest wait for a service, which outlasts the isolation of a host and the boot of a guest.
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
@@ -29,20 +29,25 @@ pub(super) struct Standard {
     repaired: SessionCopy,
     services: Vec<Service>,
     /// The services that some loss of a node takes down even so.
-    fragile: OnceCell<Vec<String>>,
+    fragile: OnceCell<Result<Vec<String>, String>>,
 }
 
 impl Standard {
     /// Plays the repair on a copy of the broken lab. `known` are all resources that it has had.
+    ///
+    /// # Errors
+    /// The repair does not pass. What it leaves broken would be asked of no student.
     pub(super) fn of(
         broken: &Session,
         repair: &[Step],
         known: &[Identity],
         seed: u64,
-    ) -> Option<Self> {
-        let mut stored = broken.copy()?;
+    ) -> Result<Self, String> {
+        let mut stored = broken.copy().ok_or(NO_COPY)?;
         let repaired: &mut Session = &mut *stored;
-        play(repaired, repair, seed, true);
+        if let (Some(row), _) = play(repaired, repair, seed, true) {
+            return Err(failure_in("repair", &row));
+        }
         settle(repaired);
         repaired.run_until(OUTAGE_MAX, |it| {
             let (world, model) = (it.world(), &it.world().plan.model);
@@ -50,7 +55,7 @@ impl Standard {
             roles(&world.plan).all(|it| !is_wanted(it.0) || serving::group(world, it.0).is_ok())
         });
         repaired.run_until(QUIET, |_| false);
-        Some(Self {
+        Ok(Self {
             services: Service::all(repaired.world(), known),
             fragile: OnceCell::new(),
             repaired: stored,
@@ -101,22 +106,27 @@ impl Standard {
     }
 
     /// Returns why a copy does not serve all clients, now and after the loss of any one node.
-    pub(super) fn failure(&self, copy: &mut Session) -> Option<String> {
+    ///
+    /// # Errors
+    /// The loss of a node cannot be played.
+    pub(super) fn failure(&self, copy: &mut Session) -> Result<Option<String>, String> {
         let providers = self.needed(copy);
         if let Some((name, why)) = outages(copy, &providers).first() {
-            return Some(format!("the clients of {name} are served: {why}"));
+            return Ok(Some(format!("the clients of {name} are served: {why}")));
         }
         if let Some(pinned) = providers.iter().find_map(|it| self.pinning(copy, it)) {
-            return Some(pinned);
+            return Ok(Some(pinned));
         }
         copy.run_until(QUIET, |_| false);
-        let nodes = copy.observer().quorate();
-        nodes.iter().find_map(|node| {
-            let mut down = outages_without(copy, node, &providers).into_iter();
-            let (name, why) = down.find(|it| !self.fragile().contains(&it.0))?;
-            let node = copy.world().plan.names.of_node(node);
-            Some(format!("{name} survives the loss of {node}: {why}"))
-        })
+        for node in copy.observer().quorate().iter() {
+            for (name, why) in outages_without(copy, node, &providers)? {
+                if !self.fragile()?.contains(&name) {
+                    let node = copy.world().plan.names.of_node(node);
+                    return Ok(Some(format!("{name} survives the loss of {node}: {why}")));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the providers of the services that have clients.
@@ -138,15 +148,17 @@ impl Standard {
             .then(|| format!("{name} survives the loss of {node}: it can run on no other node"))
     }
 
-    fn fragile(&self) -> &[String] {
-        self.fragile.get_or_init(|| {
-            let (lab, providers) = (self.repaired(), self.needed(self.repaired()));
-            let nodes = lab.observer().quorate();
-            let down = nodes
-                .iter()
-                .flat_map(|it| outages_without(lab, it, &providers));
-            down.map(|it| it.0).collect()
-        })
+    fn fragile(&self) -> Result<&[String], &str> {
+        let fragile = self.fragile.get_or_init(|| {
+            let providers = self.needed(self.repaired());
+            let mut names = Vec::new();
+            for node in self.repaired().observer().quorate().iter() {
+                let down = outages_without(self.repaired(), node, &providers)?;
+                names.extend(down.into_iter().map(|(name, _)| name));
+            }
+            Ok(names)
+        });
+        fragile.as_deref().map_err(String::as_str)
     }
 }
 
@@ -189,11 +201,16 @@ fn rename(copy: &mut Session, kind: Kind, prefix: &str, old: &str, new: &str) {
 }
 
 /// Returns the services that stay down on a copy of the lab in which a node loses power.
-fn outages_without(lab: &Session, node: NodeId, all: &[Provider<'_>]) -> Vec<(String, String)> {
+fn outages_without(
+    lab: &Session,
+    node: NodeId,
+    all: &[Provider<'_>],
+) -> Result<Vec<(String, String)>, String> {
+    let name = lab.world().plan.names.of_node(node);
     let fault = Fault {
         position: Position::default(),
         kind: FaultKind::Node {
-            nodes: Selector::Name(lab.world().plan.names.of_node(node)),
+            nodes: Selector::Name(name.clone()),
             fault: NodeFault::PowerOff,
         },
         heal_after: None,
@@ -201,8 +218,10 @@ fn outages_without(lab: &Session, node: NodeId, all: &[Provider<'_>]) -> Vec<(St
         waits: true,
         outlasts_write: false,
     };
-    let copy = copy_of(lab).and_then(|mut it| it.inject(&fault).is_ok().then_some(it));
-    copy.map(|mut it| outages(&mut it, all)).unwrap_or_default()
+    let mut copy = copy_of(lab).ok_or(NO_COPY)?;
+    copy.inject(&fault)
+        .map_err(|why| format!("the loss of {name} cannot be played: {why}"))?;
+    Ok(outages(&mut copy, all))
 }
 
 /// Waits for the services, and returns the name of each that stays down, with the reason.
