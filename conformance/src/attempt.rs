@@ -86,6 +86,8 @@ pub fn in_time(takes: Duration, timeout: Duration) -> Result<(), Refusal> {
 struct Attempt {
     row: Row,
     violates_invariant: bool,
+    /// Whether the subject has refused with [`Refusal::Void`], and is fit for another attempt.
+    is_void: bool,
 }
 
 impl Attempt {
@@ -100,16 +102,15 @@ fn row_of(case: &Case, generation: Generation, ended: Result<(), Stop>) -> Row {
     Row::new(case, generation, verdict, why, Duration::ZERO)
 }
 
-/// Runs a case until an attempt is not void, at most `TRIES_MAX` times. An attempt is void if it is
-/// inconclusive for a reason that the factory wants retried. Returns the last attempt, and the
-/// reasons why the earlier ones were void.
+/// Runs a case until an attempt is not void, at most `TRIES_MAX` times. Returns the last
+/// attempt, and the reasons why the earlier ones were void.
 fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attempt, Vec<String>) {
     let mut voided = Vec::new();
     loop {
         let attempt = guarded(case, generation, on);
         match (attempt.row.verdict, &attempt.row.why) {
             (Verdict::Inconclusive, Some(why))
-                if voided.len() + 1 < TRIES_MAX && on.tries_again(why) =>
+                if attempt.is_void && voided.len() + 1 < TRIES_MAX =>
             {
                 voided.push(why.clone());
             }
@@ -138,21 +139,24 @@ fn with_rerun(first: Row, rerun: &Row) -> Row {
 /// Runs a case, and turns a panic (for example from the subject's own assertions) into a failure.
 fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attempt {
     let attempt = AssertUnwindSafe(|| attempt(case, generation, factory));
-    let attempt = catch_unwind(attempt).unwrap_or_else(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-        Err(Stop::Failed(format!(
-            "panicked: {}",
-            text.unwrap_or("without a message")
-        )))
-    });
-    attempt.unwrap_or_else(|stop| Attempt {
+    let (is_void, stop) = match catch_unwind(attempt) {
+        Ok(Ok(attempt)) => return attempt,
+        Ok(Err(refusal)) => (matches!(refusal, Refusal::Void(_)), refusal.into()),
+        Err(panic) => {
+            let text = panic.downcast_ref::<String>().map(String::as_str);
+            let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
+            let text = text.unwrap_or("without a message");
+            (false, Stop::Failed(format!("panicked: {text}")))
+        }
+    };
+    Attempt {
         row: row_of(case, generation, Err(stop)),
         violates_invariant: false,
-    })
+        is_void,
+    }
 }
 
-fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Attempt, Stop> {
+fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Attempt, Refusal> {
     if let Some(timeout) = factory.timeout() {
         check_time(case, generation, timeout)?;
     }
@@ -172,7 +176,9 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
     let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
-    let ended = match (concluded(ended, finished, asserted), subject.damage()) {
+    let damage = subject.damage();
+    let is_void = matches!(finished, Err(Refusal::Void(_))) && damage.is_none();
+    let ended = match (concluded(ended, finished, asserted), damage) {
         (ended, None) => ended,
         (Ok(()) | Err(Stop::NotApplicable(_)), Some(damage)) => Err(Stop::Inconclusive(damage)),
         (Err(Stop::Failed(why)), Some(damage)) => Err(Stop::Failed(format!("{why}; {damage}"))),
@@ -208,6 +214,7 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     Ok(Attempt {
         row,
         violates_invariant: !violations.is_empty(),
+        is_void,
     })
 }
 
@@ -249,10 +256,10 @@ fn violation_text(violation: &Violation) -> String {
 }
 
 /// Checks that a case fits the timeout, by measuring its virtual duration in the simulator.
-fn check_time(case: &Case, generation: Generation, timeout: Duration) -> Result<(), Stop> {
+fn check_time(case: &Case, generation: Generation, timeout: Duration) -> Result<(), Refusal> {
     let mut subject = Simulator.make()?;
     let mut trial = Trial::new(subject.as_mut(), generation);
     // Only the duration matters; the simulator's verdict does not apply to the real subject.
     let _elsewhere = (case.run)(&mut trial);
-    Ok(in_time(subject.elapsed(), timeout)?)
+    in_time(subject.elapsed(), timeout)
 }

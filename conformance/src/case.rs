@@ -74,7 +74,7 @@ impl From<Refusal> for Stop {
     fn from(refusal: Refusal) -> Self {
         match refusal {
             Refusal::NotApplicable(why) => Self::NotApplicable(why),
-            Refusal::Broken(why) => Self::Inconclusive(why),
+            Refusal::Broken(why) | Refusal::Void(why) => Self::Inconclusive(why),
         }
     }
 }

@@ -72,6 +72,8 @@ type Happening = fn(&mut Observation);
 struct Scripted {
     seen: Observation,
     script: Vec<(Duration, Happening)>,
+    /// The result of `finish`, unless that succeeds.
+    doubt: Option<Refusal>,
 }
 
 impl Subject for Scripted {
@@ -89,6 +91,14 @@ impl Subject for Scripted {
 
     fn act(&mut self, action: &str) -> Result<(), Refusal> {
         Err(Refusal::Broken(format!("the cluster refused `{action}`")))
+    }
+
+    fn finish(&mut self) -> Result<(), Refusal> {
+        self.doubt.take().map_or(Ok(()), Err)
+    }
+
+    fn setting(&mut self, _: &crate::Of, name: &str) -> Result<crate::Told, Refusal> {
+        Ok(crate::Told::Value(name.to_owned()))
     }
 
     fn refuse(&mut self, _: &str, _: u32) -> Result<(), Refusal> {
@@ -197,6 +207,18 @@ fn verdict(run: fn(&mut crate::Trial<'_>) -> Result<(), Stop>) -> (Verdict, Stri
     let script: Vec<(u64, Happening)> = vec![(30, fail)];
     let row = run_case(&case(run), Generation::V2022, &Make(script));
     (row.verdict, row.why.unwrap_or_default())
+}
+
+#[test]
+fn a_setting_that_is_no_number_is_not_taken_for_a_missing_one() {
+    let (verdict, why) = verdict(|trial| {
+        assert_eq!(trial.setting(&crate::Of::Cluster, "20")?, Some(20));
+        assert_eq!(trial.setting(&crate::Of::Cluster, "")?, None);
+        trial.setting(&crate::Of::Cluster, "garbled")?;
+        trial.check("it goes on with a default", true)
+    });
+    assert_eq!(verdict, Verdict::Inconclusive);
+    assert!(why.contains("no number"), "{why}");
 }
 
 /// Marks the program as failed.

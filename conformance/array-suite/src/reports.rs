@@ -297,12 +297,12 @@ fn full_status(bench: &mut Bench<'_>) -> Result<(), Stop> {
                 &format!("the TransportID of the {who} is not its name and ISID"),
                 same,
             )?;
-            if let Ok(port) = bench.actor(role).relative_port() {
-                bench.check(
-                    &format!("READ FULL STATUS has a wrong port for the {who}"),
-                    one.port == port,
-                )?;
-            }
+            let port = match bench.actor(role).relative_port() {
+                Err(Stop::NotApplicable(_)) => continue,
+                port => port?,
+            };
+            let what = format!("READ FULL STATUS has a wrong port for the {who}");
+            bench.check(&what, one.port == port)?;
         }
     }
     Ok(())

@@ -23,7 +23,7 @@ use crate::cluster::Cluster;
 use crate::environment::Clock;
 use crate::journal::{self, Journal};
 use crate::rehearsal::Forecast;
-use crate::subject::{OUT_OF_TIME, QUARANTINED, Real};
+use crate::subject::{OUT_OF_TIME, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
 
@@ -145,12 +145,6 @@ impl Factory for Remote {
             shape if shape.is_pacemaker() || shape.is_routed => Vec::new(),
             shape => simulated_times(case, generation, &Shaped(shape)),
         }
-    }
-
-    /// Returns true if the case ended because a node was quarantined: the rollback has cleared the
-    /// quarantine, and the count of that node's losses of membership.
-    fn tries_again(&self, why: &str) -> bool {
-        why.ends_with(QUARANTINED)
     }
 
     fn shared(&self) -> Option<Generation> {

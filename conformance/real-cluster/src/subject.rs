@@ -40,7 +40,6 @@ const SHORT_WAIT: Duration = Duration::from_secs(40);
 /// The time by which a timed fault may overrun.
 const OVERRUN_MAX: Duration = Duration::from_secs(2);
 
-pub(crate) const QUARANTINED: &str = "was quarantined, for which earlier cases count too";
 pub(crate) const OUT_OF_TIME: &str =
     "the time of the profile is over, and an earlier case has not passed; run this case by its id";
 
@@ -79,7 +78,7 @@ pub(crate) struct Real {
     /// A reason why a failure would not be the cluster's fault.
     caveat: Option<String>,
     /// A reason why the case's observations cannot be trusted.
-    doubt: Option<String>,
+    doubt: Option<Refusal>,
 }
 
 impl Real {
@@ -131,7 +130,7 @@ impl Real {
         for batch in self.script.survey.batches(operations) {
             let changed = self
                 .change(&batch, false)
-                .inspect_err(|why| self.distrust(why));
+                .inspect_err(|why| self.distrust(broken(why)));
             let (answer, (from, to)) = changed.map_err(broken)?;
             // Preparing a fault does not count towards its time.
             if !matches!(batch.first(), Some(RemoteOperation::Expire { .. })) {
@@ -180,10 +179,10 @@ impl Real {
         Ok((answer, (began, ended.since(self.began) * survey.file.speed)))
     }
 
-    fn distrust(&mut self, why: &str) {
+    fn distrust(&mut self, why: Refusal) {
         if self.doubt.is_none() {
-            transcript::write("", "error", why);
-            self.doubt = Some(why.to_owned());
+            transcript::write("", "error", &why.to_string());
+            self.doubt = Some(why);
         }
     }
 
@@ -200,7 +199,7 @@ impl Real {
                     self.caveat = Some(format!("a fault lasted {over:.1} s too long"));
                 }
                 Ok(_) => {}
-                Err(why) => self.distrust(&why),
+                Err(why) => self.distrust(broken(why)),
             }
         }
     }
@@ -276,18 +275,19 @@ impl Real {
         let now = self.now();
         match self.recordings.read(cluster, &self.script, &mut looks, now) {
             Ok(calls) => self.observer.seen.calls.extend(calls),
-            Err(why) => self.distrust(&why),
+            Err(why) => self.distrust(broken(why)),
         }
         self.observer.take(&looks, cluster.speaker.as_deref());
         self.check_invariants();
         // A quarantine casts doubt on the case, because the cluster also counts a node's losses in
-        // earlier cases.
+        // earlier cases. The rollback clears that count, so another attempt can succeed.
         let quarantined = looks.values().flatten().flat_map(Look::quarantined).next();
         if let Some(node) = quarantined {
-            self.distrust(&format!("{node} {QUARANTINED}"));
+            let why = format!("{node} was quarantined, for which earlier cases count too");
+            self.distrust(Refusal::Void(why));
         }
         if let Err(why) = self.faults.watch(cluster, &looks) {
-            self.distrust(&why.to_string());
+            self.distrust(broken(why));
         }
         self.looks = looks;
     }
@@ -300,7 +300,7 @@ impl Real {
     /// Returns whether the outcome of the case is known, whatever it still waits for.
     fn is_decided(&mut self, ends_at_violation: bool) -> bool {
         if self.deadline.is_some_and(|it| self.clock.now() > it) {
-            self.distrust(OUT_OF_TIME);
+            self.distrust(broken(OUT_OF_TIME));
         }
         self.doubt.is_some() || (ends_at_violation && !self.checks.violations().is_empty())
     }
@@ -343,8 +343,8 @@ impl Subject for Real {
         let stood = self.faults.before_rollback(&mut guarded.cluster);
         guarded.take_back().map_err(broken)?;
         let booted = self.faults.after_rollback(&mut guarded.cluster);
-        let doubt = self.doubt.take().map_or(Ok(()), Err);
-        doubt.map_err(broken)?;
+        // The doubt stays: if it ends a case in `adopt`, the runner learns its kind only from here.
+        self.doubt.clone().map_or(Ok(()), Err)?;
         stood.and(booted).map_err(broken)
     }
 

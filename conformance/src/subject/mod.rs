@@ -296,12 +296,15 @@ pub enum Refusal {
     NotApplicable(String),
     /// It should have been able to, and something went wrong; the case proves nothing.
     Broken(String),
+    /// Earlier cases have spoilt this attempt, so the case is run again. The report lists the
+    /// attempt as void.
+    Void(String),
 }
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotApplicable(why) | Self::Broken(why) => f.write_str(why),
+            Self::NotApplicable(why) | Self::Broken(why) | Self::Void(why) => f.write_str(why),
         }
     }
 }
@@ -330,12 +333,6 @@ pub trait Factory: Send + Sync {
     /// Returns the times that the simulator predicts for a case on this subject.
     fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
         crate::simulated_times(case, generation, &Simulator)
-    }
-
-    /// Returns whether a case that was inconclusive for this reason is retried, because the attempt
-    /// proves nothing about the cluster. The report lists such attempts as void.
-    fn tries_again(&self, _why: &str) -> bool {
-        false
     }
 
     /// Returns the release of the one cluster that all cases run on in sequence, or `None` if each

@@ -120,14 +120,10 @@ impl Factory for Doubting {
         "doubting"
     }
 
-    fn tries_again(&self, why: &str) -> bool {
-        why == "quarantined"
-    }
-
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
         match self.0.swap(true, Ordering::Relaxed) {
             true => Make(Vec::new()).make(),
-            false => Err(Refusal::Broken("quarantined".into())),
+            false => Err(Refusal::Void("quarantined".into())),
         }
     }
 }
@@ -139,4 +135,32 @@ fn an_attempt_that_the_subject_declares_void_is_repeated_and_reported() {
     let text = Report::new("doubting", vec![row]).to_string();
     let note = "repeated after a void attempt: tests/made-up\n    quarantined\n";
     assert!(text.starts_with(note), "{text}");
+}
+
+/// A factory whose subjects all finish with a refusal.
+struct Spoilt(Refusal);
+
+impl Factory for Spoilt {
+    fn name(&self) -> &'static str {
+        "spoilt"
+    }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        Ok(Box::new(super::Scripted {
+            doubt: Some(self.0.clone()),
+            ..Default::default()
+        }))
+    }
+}
+
+#[test]
+fn the_kind_of_a_refusal_decides_about_further_attempts_and_not_its_text() {
+    let why = || "quarantined".to_owned();
+    for (refusal, voided) in [(Refusal::Void(why()), 3), (Refusal::Broken(why()), 0)] {
+        let row = run_case(&stays_online(), Generation::V2022, &Spoilt(refusal));
+        assert_eq!(
+            (row.verdict, row.voided.len()),
+            (Verdict::Inconclusive, voided)
+        );
+    }
 }

@@ -116,10 +116,16 @@ impl Trial<'_> {
     /// no such property.
     ///
     /// # Errors
-    /// When the subject cannot read properties; inconclusive when it does not answer.
+    /// When the subject cannot read properties; inconclusive when it answers with no number.
     pub fn setting(&mut self, of: &Of, name: &str) -> Result<Option<u32>, Stop> {
         match self.subject.setting(of, name)? {
-            Told::Value(text) => Ok(text.parse().ok()),
+            // PowerShell prints nothing for a property that an object lacks.
+            Told::Value(text) if text.trim().is_empty() => Ok(None),
+            Told::Value(text) => {
+                text.trim().parse().map(Some).map_err(|_| {
+                    Stop::Inconclusive(format!("{name} is `{text}`, which is no number"))
+                })
+            }
             Told::Silence => Err(Stop::Inconclusive(format!("{name} could not be read"))),
             Told::Refused(..) | Told::Done => Ok(None),
         }

@@ -265,8 +265,13 @@ impl Guard {
         }
         let what = "the hosts' own keys were not put back";
         steps.push((what.to_owned(), borrowed.put_back(lun)));
-        let errors = steps.into_iter().filter_map(|it| Some((it.0, it.1.err()?)));
-        (errors.collect(), lun.hosts[0].keys("").unwrap_or_default())
+        let mut keys = Vec::new();
+        let read = lun.hosts[0].keys("").map(|found| keys = found);
+        steps.push(("its keys could not be read afterwards".to_owned(), read));
+        let errors = steps
+            .into_iter()
+            .filter_map(|(what, result)| Some((what, result.err()?)));
+        (errors.collect(), keys)
     }
 }
 

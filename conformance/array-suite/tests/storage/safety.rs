@@ -164,6 +164,29 @@ fn a_key_that_appears_during_the_run_is_left_alone() {
     assert!(array.state().1.ends_with(&KEY.to_be_bytes()));
 }
 
+#[test]
+fn a_lun_whose_keys_cannot_be_read_in_the_end_is_not_reported_as_restored() {
+    let run = |failing: usize| {
+        let (array, (options, _folder)) = (Array::new("one"), options());
+        let reads = Arc::new(AtomicUsize::new(0));
+        let hosts = array.hosts(2).into_iter().map(|host| {
+            let reads = Arc::clone(&reads);
+            host.with(move |paths: &[Nexus], cdb: &[u8], data: &[u8]| {
+                match matches!(cdb, [0x5e, 0, ..]) && reads.fetch_add(1, SeqCst) + 1 == failing {
+                    true => Ok(crate::array::check(5, 0x2400)),
+                    false => pass(paths, cdb, data),
+                }
+            })
+        });
+        (validate(hosts.collect(), &options), reads.load(SeqCst))
+    };
+    let (healthy, last) = run(0);
+    assert_eq!(healthy.verdict, Fitness::Fit);
+    let (report, _) = run(last);
+    assert_ne!(report.verdict, Fitness::Fit);
+    assert!(report.to_string().contains("could not be read"), "{report}");
+}
+
 /// Calls `act` before the command with this number, not counting the reads of the sample.
 fn at_command(array: &Array, number: usize, act: impl Fn() + Send + Sync + 'static) -> Subject {
     let (count, act) = (Arc::new(AtomicUsize::new(0)), Arc::new(act));

@@ -199,7 +199,8 @@ fn known(it: &mut Monitor<'_>, object: u32) -> Result<Vec<Property>, Stop> {
 
 fn current(it: &mut Monitor<'_>, object: u32) -> Result<Vec<Property>, Stop> {
     let listed = it.call(control(object | GET, &[], DATA_MAX))?;
-    Ok(output::properties(&listed.output).unwrap_or_default())
+    let malformed = "the output of GET_PRIVATE_PROPERTIES is not a property list";
+    output::properties(&listed.output).ok_or_else(|| Stop::Inconclusive(malformed.to_owned()))
 }
 
 fn unknown(it: &mut Monitor<'_>) -> Outcome {
