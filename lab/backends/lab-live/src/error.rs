@@ -58,6 +58,13 @@ pub enum LabError {
     /// This computer lacks something that the lab needs; the text includes advice.
     #[error("{0}")]
     Missing(String),
+    /// The container engine has refused a bind that is to show later mounts.
+    #[error(
+        "this container engine does not see the mounts of this computer, as Docker Desktop does \
+         not, so it cannot give containers `mount` or `own-disk`; install an engine in this system \
+         (`sudo apt-get install docker.io`), or use `--backend local`"
+    )]
+    NoPropagation,
     /// No container engine answers.
     #[error(
         "no container engine answers, neither Docker nor Podman ({0}); \

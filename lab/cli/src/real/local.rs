@@ -169,9 +169,10 @@ impl Factory for Subjects {
             };
             let live = Live::build(plan, text, options);
             let live = live.map_err(|why| match why {
-                LabError::NotHere { .. } | LabError::NoAdapters(_) | LabError::Missing(_) => {
-                    Refusal::NotApplicable(why.to_string())
-                }
+                LabError::NotHere { .. }
+                | LabError::NoAdapters(_)
+                | LabError::Missing(_)
+                | LabError::NoPropagation => Refusal::NotApplicable(why.to_string()),
                 _ => Refusal::Broken(why.to_string()),
             })?;
             Ok(Session::on(lab, live, SEED))

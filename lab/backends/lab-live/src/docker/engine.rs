@@ -265,7 +265,11 @@ impl Engine {
             Ok(Err(error)) => reason(error),
             Err(_) => format!("it did not answer within {} s", timeout.as_secs()),
         };
-        Err(self.error(what, why))
+        // Docker has no code of its own for this refusal.
+        match why.contains("not a shared or slave mount") {
+            true => Err(LabError::NoPropagation),
+            false => Err(self.error(what, why)),
+        }
     }
 
     /// Creates the error for a failed call.

@@ -12,9 +12,6 @@ use crate::{LabError, LabFolder};
 /// The names of machines, each with the configuration of its container.
 pub(super) type Bodies = Vec<(String, ContainerCreateBody)>;
 
-/// Part of the error with which Docker refuses a bind that is to show later mounts.
-const NO_PROPAGATION: &str = "not a shared or slave mount";
-
 impl Docker {
     /// Starts all containers. On an engine that has mounts of its own, as Docker Desktop has, binds
     /// then do not show later mounts.
@@ -26,16 +23,11 @@ impl Docker {
         ledger: &mut Ledger,
     ) -> Result<(), LabError> {
         match self.start_once(lab, bodies.clone(), origins, ledger) {
-            Err(LabError::Engine { why, .. }) if why.contains(NO_PROPAGATION) => {}
+            Err(LabError::NoPropagation) => {}
             started => return started,
         }
         if self.docker_options.needs_propagation || origins.values().any(|it| it.is_created) {
-            return Err(LabError::Missing(
-                "this container engine does not see the mounts of this computer, as Docker Desktop \
-                 does not, so it cannot give containers `mount` or `own-disk`; install an engine \
-                 in this system (`sudo apt-get install docker.io`), or use `--backend local`"
-                    .to_owned(),
-            ));
+            return Err(LabError::NoPropagation);
         }
         sweep::remove_containers(lab.uid())?;
         let configs = bodies.iter_mut().filter_map(|it| it.1.host_config.as_mut());
