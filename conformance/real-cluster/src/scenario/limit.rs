@@ -1,14 +1,14 @@
 //! Fails a run in which a role or client is down for longer than the user has agreed to.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::restype::Runner;
 use base::{GroupId, NodeSet, Timestamp};
 use lab_session::claims::Mismatch;
 
+use super::clients::Client;
 use super::{Job, RealTarget, RoleState};
-use crate::look::Held;
 
 /// How long a database that is online may take to recover before it answers its clients.
 const RECOVERY_MAX: Duration = Duration::from_secs(300);
@@ -63,10 +63,15 @@ impl RealTarget<'_> {
             self.outages.roles.remove(&now.role);
             self.outages.unseen.remove(&now.role);
         } else if was.is_up && self.binding.was_serving(now.role) {
-            let hit = |it: &(NodeSet, Timestamp)| {
-                was.at < it.1 && was.owner.is_some_and(|node| it.0.contains(node))
+            let since = match self.outages.lost {
+                // The outage began with the fault, however late the polls show it.
+                Some((nodes, lost_at))
+                    if was.at < lost_at && was.owner.is_some_and(|owner| nodes.contains(owner)) =>
+                {
+                    lost_at
+                }
+                _ => now.at,
             };
-            let since = self.outages.lost.filter(hit).map_or(now.at, |it| it.1);
             self.outages.roles.insert(now.role, since);
             if since > self.seen.at + GAP_MIN {
                 self.outages.unseen.insert(now.role, self.seen.at);
@@ -77,21 +82,14 @@ impl RealTarget<'_> {
     /// Restarts the outage of each guest that is pending on a member. Polls cannot tell a guest
     /// that starts from one that migrates live, as when its node restarts.
     fn discount_pending_guests(&mut self) {
-        let (binding, last) = (self.binding, &self.seen.last);
-        for (role, since) in self
-            .outages
-            .roles
-            .iter_mut()
-            .filter(|it| binding.is_guest(*it.0))
-        {
-            let is_on_member = |it: &Held| {
-                binding
-                    .node(&it.by)
-                    .is_some_and(|it| binding.view(last).contains(it))
-            };
-            if binding
-                .group(last, *role)
-                .is_some_and(|it| it.state.is_pending() && is_on_member(it))
+        let binding = self.binding;
+        let look = &self.seen.last;
+        for (role, since) in &mut self.outages.roles {
+            if binding.is_guest(*role)
+                && let Some(group) = binding.group(look, *role)
+                && group.state.is_pending()
+                && let Some(owner) = binding.node(&group.by)
+                && binding.view(look).contains(owner)
             {
                 *since = self.now;
             }
@@ -100,9 +98,11 @@ impl RealTarget<'_> {
 
     /// Ends the run if a role is down that may have been so for longer than the limit.
     fn check_unseen_outages(&mut self) {
-        let (limit, mut all) = (self.terms.outage_max, self.outages.unseen.iter());
-        if let Some((role, _)) = all.find(|it| self.seen.at > *it.1 + limit) {
-            let (name, limit) = (self.binding.role_name(*role), lab_file::span_text(limit));
+        let limit = self.terms.outage_max;
+        let mut unseen = self.outages.unseen.iter();
+        if let Some((role, _)) = unseen.find(|(_, seen_at)| self.seen.at > **seen_at + limit) {
+            let name = self.binding.role_name(*role);
+            let limit = lab_file::span_text(limit);
             let why = format!("{name} is down, and has not been seen online for {limit}");
             self.raise(Mismatch::Unknown(why), true);
         }
@@ -115,68 +115,75 @@ impl RealTarget<'_> {
         }
         self.discount_pending_guests();
         self.check_unseen_outages();
-        let (limit, now, outages) = (self.terms.outage_max, self.now, &self.outages);
-        // A client that is silent while the polls are says nothing about its server.
-        let is_cut_off = self.sight().is_err() || (!self.has_contact() && !self.planned.has_fault);
-        let silent = self.clients.silent().next().map(|it| it.0.clone());
-        let is_timed = self.terms.times_clients && self.undoing.is_none();
-        if let Some(name) = silent.filter(|_| is_cut_off && is_timed) {
+        if let Some(name) = self.untimed_client() {
             let why = format!(
                 "workload {name} cannot be timed, because this machine has lost \
                  contact with the cluster"
             );
-            return self.raise(Mismatch::Unknown(why), true);
+            self.raise(Mismatch::Unknown(why), true);
+        } else if let Some(role) = self.overdue_role() {
+            self.exceed(&format!("{} was down", self.binding.role_name(role)));
+        } else if let Some((name, client)) = self.overdue_client() {
+            let what = format!("workload {name} had no answer");
+            for role in client.roles.clone() {
+                self.note_failure_at_owner(role);
+            }
+            self.exceed(&what);
         }
-        let mut own = outages
+    }
+
+    /// Returns a client that is silent while the polls are, which says nothing about its server.
+    fn untimed_client(&self) -> Option<&String> {
+        let (name, _) = self.clients.silent().next()?;
+        let is_cut_off = self.sight().is_err() || (!self.has_contact() && !self.planned.has_fault);
+        let is_timed = self.terms.times_clients && self.undoing.is_none();
+        (is_cut_off && is_timed).then_some(name)
+    }
+
+    fn overdue_role(&self) -> Option<GroupId> {
+        // The role may have come back since the last report, so that counts, and not the present.
+        self.outages
             .roles
             .iter()
-            .filter(|it| !self.planned.foreign.contains(it.0));
-        let role = own
-            .find(|it| self.seen.at > *it.1 + limit)
-            .map(|(role, _)| {
-                (
-                    format!("{} was down", self.binding.role_name(*role)),
-                    BTreeSet::new(),
-                )
-            });
-        let client = self
-            .clients
-            .silent()
-            .find(|it| {
-                it.1.silent_since
-                    .is_some_and(|it| now > it.max(self.seen.blind_at) + limit)
-            })
-            .map(|(name, it)| (format!("workload {name} had no answer"), it.roles.clone()));
-        let Some((what, roles)) = role.or(client) else {
-            return;
-        };
-        roles
-            .into_iter()
-            .for_each(|it| self.note_failure_at_owner(it));
+            .filter(|(role, _)| !self.planned.foreign.contains(role))
+            .find(|(_, since)| self.seen.at > **since + self.terms.outage_max)
+            .map(|(role, _)| *role)
+    }
+
+    fn overdue_client(&self) -> Option<(&String, &Client)> {
+        self.clients.silent().find(|(_, client)| {
+            // Silence while this machine was cut off is not the cluster's fault.
+            let since = client
+                .silent_since
+                .map(|since| since.max(self.seen.blind_at));
+            since.is_some_and(|since| self.now > since + self.terms.outage_max)
+        })
+    }
+
+    fn exceed(&mut self, what: &str) {
         self.outages.is_exceeded = true;
-        let limit = lab_file::span_text(limit);
-        self.raise(
-            Mismatch::False(format!(
-                "{what} for more than {limit}, the longest outage that was agreed to"
-            )),
-            true,
-        );
+        let limit = lab_file::span_text(self.terms.outage_max);
+        let why = format!("{what} for more than {limit}, the longest outage that was agreed to");
+        self.raise(Mismatch::False(why), true);
     }
 
     /// Returns whether a client waits for a database that is online, and may still be recovering.
     /// Moving that back would begin its recovery anew. A role that is down does not wait for it.
     pub(super) fn is_recovering(&self) -> bool {
-        let is_recovering = |role| {
-            let mut resources = self.binding.plan.model.of_group(role);
-            // The last report may be of a node that has been lost since.
-            let is_recent = |it: &RoleState| {
-                it.is_up
-                    && self.now < it.at + RECOVERY_MAX
-                    && it.owner.is_some_and(|it| self.answers(it))
-            };
-            resources.any(|it| matches!(it.1.kind().runner(), Runner::SqlServer { .. }))
-                && self.seen.roles.get(&role).is_some_and(is_recent)
-        };
-        self.outages.roles.is_empty() && self.clients.unanswered().any(is_recovering)
+        self.outages.roles.is_empty()
+            && self
+                .clients
+                .unanswered()
+                .any(|role| self.has_new_database(role))
+    }
+
+    fn has_new_database(&self, role: GroupId) -> bool {
+        let mut resources = self.binding.plan.model.of_group(role);
+        resources.any(|(_, resource)| matches!(resource.kind().runner(), Runner::SqlServer { .. }))
+            && self.seen.roles.get(&role).is_some_and(|state| {
+                // The last report may be of a node that has been lost since.
+                let is_current = state.owner.is_some_and(|owner| self.answers(owner));
+                state.is_up && is_current && self.now < state.at + RECOVERY_MAX
+            })
     }
 }

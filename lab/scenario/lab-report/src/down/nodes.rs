@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, NodeSet, StartMode};
+use base::{NetworkId, NodeId, NodeSet, StartMode, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::observation::Observer;
 use lab_environment::RunState;
@@ -18,32 +18,38 @@ pub(super) fn down(world: &dyn Backend, observer: &Observer<'_>, history: &Histo
     if absent.is_empty() {
         return Vec::new();
     }
-    let running = || world.live().iter().filter_map(|it| world.snapshot(it));
-    let newest = running().max_by_key(|it| (members.contains(it.node), it.tag));
+    let running = || world.live().iter().filter_map(|node| world.snapshot(node));
+    // A member's database is the cluster's, even if a node outside has a higher tag.
+    let newest = running().max_by_key(|snapshot| (members.contains(snapshot.node), snapshot.tag));
     let nodes = Nodes {
         world,
         observer,
         history,
         settings: running()
-            .map(|it| (it.node, Settings::read(&it.hive)))
+            .map(|snapshot| (snapshot.node, Settings::read(&snapshot.hive)))
             .collect(),
-        newest: newest.map(|it| it.node),
+        newest: newest.map(|snapshot| snapshot.node),
     };
-    let is_able = |it: &NodeId| nodes.own_rule(*it).is_none();
-    let able: NodeSet = running().map(|it| it.node).filter(is_able).collect();
-    let common = members
-        .is_empty()
-        .then(|| nodes.why_unformed(able))
-        .flatten();
-    let down = |node| Down {
-        object: Object::Node(node),
-        retried_at: None,
-        rule: match able.contains(node) {
-            true => common,
-            false => nodes.own_rule(node),
-        },
+    let able: NodeSet = running()
+        .map(|snapshot| snapshot.node)
+        .filter(|node| nodes.own_rule(*node).is_none())
+        .collect();
+    // While there is a cluster, nothing excuses an able node from joining it.
+    let common_rule = match members.is_empty() {
+        true => nodes.why_unformed(able),
+        false => None,
     };
-    absent.iter().map(down).collect()
+    absent
+        .iter()
+        .map(|node| Down {
+            object: Object::Node(node),
+            retried_at: None,
+            rule: match able.contains(node) {
+                true => common_rule,
+                false => nodes.own_rule(node),
+            },
+        })
+        .collect()
 }
 
 struct Nodes<'a> {
@@ -60,80 +66,99 @@ impl Nodes<'_> {
     /// Returns the rule that would keep a node out even of a cluster with quorum.
     fn own_rule(&self, node: NodeId) -> Option<Rule> {
         let machine = self.world.machine(node)?;
-        let lacks = |at: NodeId| {
-            let settings = self.settings.get(&at);
-            settings.is_some_and(|it| !it.nodes.contains_key(&node))
-        };
-        if machine.evicted || lacks(node) || self.newest.is_some_and(lacks) {
+        let members = self.observer.quorate();
+        // A node that was down during its eviction still finds itself in its own database.
+        let is_unlisted =
+            self.lacks(node, node) || self.newest.is_some_and(|newest| self.lacks(newest, node));
+        if machine.evicted || is_unlisted {
             Some(Rule::Evicted)
         } else if machine.run_state() == RunState::Stopped && self.history.stopped.contains(node) {
             Some(Rule::Stopped)
-        } else if !self.observer.quorate().is_empty() && self.observer.node(node).is_kept_out() {
-            let ends = self.history.quarantines.iter().filter(|it| it.0.0 == node);
-            let until = ends.map(|it| *it.1).max()?;
-            (self.world.now() < until).then_some(Rule::Quarantine(until))
+        } else if !members.is_empty() && self.observer.node(node).is_kept_out() {
+            let end = self.quarantine_end(node)?;
+            (self.world.now() < end).then_some(Rule::Quarantine(end))
         } else if !machine.version.fits(self.world.functional_level()) {
             Some(Rule::OtherRelease)
         } else {
-            let mut peers = self.observer.quorate().iter().chain(self.newest);
-            let is_apart = peers.any(|it| it != node && self.has_route(node, it) == Some(false));
+            let mut peers = members.iter().chain(self.newest);
+            let is_apart =
+                peers.any(|peer| peer != node && self.has_route(node, peer) == Some(false));
             is_apart.then_some(Rule::NoNetwork)
         }
     }
 
+    /// Returns whether `holder` runs with a database that does not list `node`.
+    fn lacks(&self, holder: NodeId, node: NodeId) -> bool {
+        let settings = self.settings.get(&holder);
+        settings.is_some_and(|settings| !settings.nodes.contains_key(&node))
+    }
+
+    fn quarantine_end(&self, node: NodeId) -> Option<Timestamp> {
+        // Each member has its own timer, and any of them may keep the node out.
+        self.history
+            .quarantines
+            .iter()
+            .filter(|((quarantined, _member), _end)| *quarantined == node)
+            .map(|(_, end)| *end)
+            .max()
+    }
+
     /// Returns whether two running nodes, each by its own database, try a route to each other.
     fn has_route(&self, one: NodeId, other: NodeId) -> Option<bool> {
-        let networks = |from, to| {
-            let settings = self.settings.get(&from)?;
-            let peer = &settings.nodes.get(&to)?.interfaces;
-            let own = settings.nodes.get(&from)?.interfaces.keys();
-            let used = own.filter(|it| {
-                let role = settings.networks.get(it).map(|it| it.role);
-                role != Some(NetworkRole::None) && settings.peers_over(from, **it).contains(to)
-            });
-            // `None` stands for any route through a router.
-            Some(Vec::from_iter(
-                used.map(|it| peer.contains_key(it).then_some(*it)),
-            ))
-        };
-        let back = networks(other, one)?;
-        Some(networks(one, other)?.iter().any(|it| back.contains(it)))
+        let forth = self.routes(one, other)?;
+        let back = self.routes(other, one)?;
+        Some(forth.iter().any(|route| back.contains(route)))
+    }
+
+    /// Returns the networks over which `from` tries to reach `to`. `None` among them stands for any
+    /// route through a router.
+    fn routes(&self, from: NodeId, to: NodeId) -> Option<Vec<Option<NetworkId>>> {
+        let settings = self.settings.get(&from)?;
+        let own = &settings.nodes.get(&from)?.interfaces;
+        let theirs = &settings.nodes.get(&to)?.interfaces;
+        let used = own.keys().filter(|id| {
+            let role = settings.networks.get(id).map(|network| network.role);
+            role != Some(NetworkRole::None) && settings.peers_over(from, **id).contains(to)
+        });
+        Some(
+            used.map(|id| theirs.contains_key(id).then_some(*id))
+                .collect(),
+        )
     }
 
     /// Returns the rule by which the nodes that are `able` to be members form no cluster.
     fn why_unformed(&self, able: NodeSet) -> Option<Rule> {
         let only_join = self
             .world
-            .those(|it| it.started_with == StartMode::PreventQuorum);
-        let mut partners = able
-            .iter()
-            .flat_map(|it| self.observer.node(it).view.iter());
+            .those(|machine| machine.started_with == StartMode::PreventQuorum);
         if !self.can_form(able) {
             Some(Rule::NoQuorum)
         } else if !self.can_form(able.difference(only_join)) {
             Some(Rule::PreventQuorum)
         } else {
-            partners
-                .any(|it| self.own_rule(it) == Some(Rule::Evicted))
+            able.iter()
+                .flat_map(|node| self.observer.node(node).view.iter())
+                .any(|partner| self.own_rule(partner) == Some(Rule::Evicted))
                 .then_some(Rule::MissedEviction)
         }
     }
 
-    /// Returns whether nodes have enough votes by the newest of their databases. The witness may
-    /// refuse them if another node has a newer one, and is not enough during a change of witness.
+    /// Returns whether nodes have enough votes by the newest of their databases.
     fn can_form(&self, nodes: NodeSet) -> bool {
-        let snapshots = nodes.iter().filter_map(|it| self.world.snapshot(it));
-        snapshots.max_by_key(|it| it.tag).is_some_and(|newest| {
-            let mut tags = self.history.tags.iter();
-            let lacks_witness = tags.any(|(node, tag)| !nodes.contains(*node) && *tag > newest.tag)
-                || (nodes != self.world.plan.all()
-                    && self
-                        .history
-                        .short_with_witness
-                        .values()
-                        .any(|it| *it == nodes));
-            let votes = self.settings.get(&newest.node).map(Configuration::of);
-            votes.is_some_and(|it| it.has_quorum(nodes, !lacks_witness))
-        })
+        let snapshots = nodes.iter().filter_map(|node| self.world.snapshot(node));
+        let Some(newest) = snapshots.max_by_key(|snapshot| snapshot.tag) else {
+            return false;
+        };
+        // The witness may refuse them if another node has a newer database.
+        let is_outdated = self
+            .history
+            .tags
+            .iter()
+            .any(|(node, tag)| !nodes.contains(*node) && *tag > newest.tag);
+        // During a change of witness its vote is not enough, which only the log shows.
+        let mut short_views = self.history.short_with_witness.values();
+        let fell_short = nodes != self.world.plan.all() && short_views.any(|view| *view == nodes);
+        let votes = self.settings.get(&newest.node).map(Configuration::of);
+        votes.is_some_and(|votes| votes.has_quorum(nodes, !is_outdated && !fell_short))
     }
 }
