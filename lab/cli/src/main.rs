@@ -56,7 +56,7 @@ use missing::{running, suite};
 )]
 #[command(after_help = exit::HELP)]
 struct Arguments {
-    /// Log to standard error: -v events, -vv requests, -vvv disk I/O; or set RUST_LOG
+    /// Log to standard error: -v decisions, -vv details, -vvv disk I/O; or set RUST_LOG
     #[arg(short, long, global = true, action = ArgAction::Count, display_order = 900)]
     verbose: u8,
     #[command(subcommand)]

@@ -117,10 +117,12 @@ impl Diagnosis {
             !self.open[*at].is_empty() && remedies.iter().all(|it| may_help(&self.open[*at], it))
         };
         let jobs: Vec<usize> = (0..failures.len()).filter(is_job).collect();
-        let Some(changed) = (!jobs.is_empty())
-            .then(|| changed(subject, baseline, remedies))
-            .flatten()
-        else {
+        if jobs.is_empty() {
+            return Ok(());
+        }
+        let causes = Vec::from_iter(remedies.iter().map(|remedy| &remedy.cause));
+        let _span = tracing::info_span!("fix", ?causes).entered();
+        let Some(changed) = changed(subject, baseline, remedies) else {
             return Ok(());
         };
         let changed = match jobs.iter().any(|at| failures[*at].drained().is_some()) {
@@ -130,18 +132,19 @@ impl Diagnosis {
         let outcomes = in_parallel(&jobs, ("trying fixes", progress), |at| {
             trial::worst(&changed, &failures[*at].within(&changed.zones))
         })?;
-        jobs.into_iter()
-            .zip(outcomes)
-            .for_each(|(at, outcome)| self.credit(at, remedies, &outcome));
+        for (at, outcome) in jobs.into_iter().zip(outcomes) {
+            let helps = self.credit(at, remedies, &outcome);
+            tracing::info!(helps, "fix tried against: {}", failures[at].words(None));
+        }
         Ok(())
     }
 
-    /// Attributes to `remedies` the harm that no longer occurs with them.
-    fn credit(&mut self, at: usize, remedies: &[&Remedy], outcome: &Outcome) {
+    /// Attributes to `remedies` the harm that no longer occurs with them; false if none.
+    fn credit(&mut self, at: usize, remedies: &[&Remedy], outcome: &Outcome) -> bool {
         let (open, left) = (&mut self.open[at], Open::of(outcome));
         let roles: Vec<GroupId> = open.roles.difference(&left.roles).copied().collect();
         if left.stops || outcome.violation.is_some() || (roles.is_empty() && !open.stops) {
-            return;
+            return false;
         }
         let causes: Vec<&str> = remedies.iter().map(|it| it.cause.as_str()).collect();
         // Commands are offered only if each of the combined remedies has commands.
@@ -159,6 +162,7 @@ impl Diagnosis {
         });
         open.stops = false;
         open.roles.retain(|it| left.roles.contains(it));
+        true
     }
 
     fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
@@ -227,8 +231,12 @@ pub(crate) fn changed(
     remedies: &[&Remedy],
 ) -> Option<Baseline> {
     let mut changed = Baseline::form(subject, remedies)
-        .ok()
-        .filter(|it| it.stands_for(baseline))?;
+        .inspect_err(|why| tracing::info!("the fix is dropped: {why}"))
+        .ok()?;
+    if !changed.stands_for(baseline) {
+        tracing::info!(troubles = ?changed.troubles, "the fix is dropped: something does not run");
+        return None;
+    }
     changed.array = baseline.array.clone();
     changed.witness = match remedies.iter().any(|it| it.effect == Effect::NewWitness) {
         true => Location::Outside,

@@ -139,6 +139,7 @@ impl Audit {
         let unknowns =
             unknowns::assess((subject, &audit.baseline), options, &audit.report, progress)?;
         audit.report.conclude(unknowns, options.strict);
+        tracing::info!(?audit.report.differences, "verdict: {:?}", audit.report.verdict);
         Ok(audit)
     }
 

@@ -83,7 +83,9 @@ pub(crate) fn assess(
         |unknowns: &[Unknown]| does_harm((subject, baseline, report), unknowns, options, progress);
     let mut decisive = Vec::new();
     for unknown in &played {
-        decisive.extend(harms(&[*unknown])?.then_some(*unknown));
+        let decides = harms(&[*unknown])?;
+        tracing::info!(decides, "not listed: {}", unknown.fact.question());
+        decisive.extend(decides.then_some(*unknown));
     }
     if decisive.is_empty() && played.len() > 1 && harms(&played)? {
         decisive = played;

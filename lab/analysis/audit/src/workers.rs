@@ -20,7 +20,9 @@ pub fn in_parallel<T: Sync, R: Send, Error: Send>(
         progress(what, ended.fetch_add(1, Ordering::Relaxed) + 1, jobs.len());
         Some((at, result))
     };
-    let work = || std::iter::from_fn(next).collect::<Vec<_>>();
+    // A new thread is in no span by itself.
+    let span = tracing::info_span!("jobs", what);
+    let work = || span.in_scope(|| std::iter::from_fn(next).collect::<Vec<_>>());
     // On WebAssembly this call fails, so no threads are started.
     let helpers = std::thread::available_parallelism()
         .map_or(0, |it| it.get().min(jobs.len()).saturating_sub(1));

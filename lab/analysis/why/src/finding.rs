@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use audit::Fault;
-use logs::{Fact, Kind, Name, Source, Time};
+use logs::{Fact, Kind, Logs, Name, Source, Time};
 
 use crate::objects::objects;
 use crate::{Cause, Certainty, Class};
@@ -27,6 +27,11 @@ pub(crate) fn limit<T, R: Ord>(bursts: &mut Vec<T>, rank: impl Fn(&T) -> R) -> u
     bursts
         .drain(..bursts.len().saturating_sub(BURSTS_MAX))
         .count()
+}
+
+/// Returns the file and line of a row, for the log.
+pub(crate) fn place(logs: &Logs, fact: &Fact) -> String {
+    format!("{}:{}", logs.files[fact.file].name, fact.line)
 }
 
 /// The maximum number of names in one sentence.
@@ -101,6 +106,13 @@ impl<'a> Finding<'a> {
             checks: Vec::new(),
             faults: Vec::new(),
         }
+    }
+
+    /// Names the finding for the log.
+    pub(crate) fn words(&self, logs: &Logs) -> String {
+        let first = self.facts.first().map(|fact| place(logs, fact));
+        let first = first.unwrap_or_default();
+        format!("{:?}/{:?} at {first}", self.class, self.cause)
     }
 
     /// Returns a finding whose cause the rows do not show.

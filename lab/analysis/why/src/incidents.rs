@@ -51,8 +51,11 @@ fn chains<'a>(logs: &'a Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> 
             .take(OPEN_MAX)
             .filter(|it| is_cause(&chains[**it]));
         if let Some(index) = open.min_by_key(|it| rank(&chains[**it].root)) {
+            let root = &chains[*index].root;
+            tracing::info!("{} follows from {}", finding.words(logs), root.words(logs));
             chains[*index].add(finding);
         } else {
+            tracing::info!(?finding.certainty, "{} follows from nothing", finding.words(logs));
             causes.extend((finding.class != Class::Error).then_some(chains.len()));
             chains.push(Chain {
                 last: finding.last(),

@@ -8,6 +8,7 @@ use audit::Simulated;
 use logs::{Background, File, Logs, Time};
 use serde::Serialize;
 
+use crate::finding::place;
 use crate::replay::{Replay, Setting};
 use crate::{Down, Recovery, coverage, errors, incidents, nodes, present, resources};
 
@@ -260,6 +261,7 @@ impl Report {
     /// what is still down, with the help of the listing of `cluster`, and the way back.
     #[must_use]
     pub fn of(logs: &Logs, cluster: Option<&Simulated>) -> Self {
+        log_input(logs);
         let (mut findings, skipped_nodes) = nodes::findings(logs);
         let (of_resources, skipped) = resources::findings(logs);
         findings.extend(of_resources);
@@ -289,5 +291,15 @@ impl Report {
             is_utc: logs.is_utc,
             notes,
         }
+    }
+}
+
+/// Logs what was read. The text of rows is left out, because programs log secrets too.
+fn log_input(logs: &Logs) {
+    for file in &logs.files {
+        tracing::info!(file.name, file.node, file.rows, file.not_understood, "read");
+    }
+    for fact in &logs.facts {
+        tracing::debug!(fact.event, ?fact.source, "{} matches {:?}", place(logs, fact), fact.kind);
     }
 }

@@ -24,10 +24,23 @@ pub(crate) fn start(verbosity: u8) {
         _ => "trace".to_owned(),
     };
     let filter = FILTER.get_or_init(|| filter);
-    // A closed standard error must not end the program.
     let layer = tracing_subscriber::fmt::layer().log_internal_errors(false);
     let subscriber = tracing_subscriber::registry().with(targets(filter));
-    subscriber.with(layer.with_writer(std::io::stderr)).init();
+    subscriber.with(layer.with_writer(|| Masked)).init();
+}
+
+/// Standard error, without the secrets that the command knows of. It is given whole lines.
+struct Masked;
+
+impl std::io::Write for Masked {
+    fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
+        super::output::error_text(&String::from_utf8_lossy(line));
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Reads directives such as `info,runtime=debug`. Invalid ones are ignored, because `RUST_LOG` may
@@ -65,7 +78,7 @@ mod tests {
         assert!(
             filter.would_enable("lab", &Level::WARN) && !filter.would_enable("lab", &Level::INFO)
         );
-        // The manual gives `lab` for the lab daemon.
+        // A directive also covers the crates whose names begin with it.
         assert!(targets("lab=debug").would_enable("lab_live::daemon", &Level::DEBUG));
         assert!(targets("info").would_enable("lab", &Level::INFO));
     }

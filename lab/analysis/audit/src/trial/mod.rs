@@ -13,8 +13,10 @@ use lab_backend::{Backend, Stop};
 use lab_report::report::Finding as Overlap;
 use lab_report::summary::longest_wait;
 use lab_session::Rest;
+use lab_session::session::Unfit::{NoPower, NobodyToAsk, UpAlready};
 use sim::Session;
 use top::api::AdminReply;
+use tracing::{debug, info, info_span};
 
 use crate::Error;
 use crate::baseline::Baseline;
@@ -88,6 +90,14 @@ impl Outcome {
         self.damage() != Self::default().damage()
     }
 
+    /// Describes the outcome for the log.
+    fn words(&self, baseline: &Baseline) -> String {
+        let name = |role: GroupId| &baseline.roles[&role].name;
+        let down = Vec::from_iter(self.down().map(name));
+        let undrained = Vec::from_iter(self.undrained.iter().copied().map(name));
+        format!("stops={} down={down:?} undrained={undrained:?}", self.stops)
+    }
+
     fn damage(&self) -> (bool, usize, bool, usize) {
         (
             self.stops,
@@ -104,6 +114,7 @@ fn longest(overlaps: Vec<Overlap>) -> Option<Overlap> {
 
 /// Plays all variants of a failure, and returns the worst outcome.
 pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
+    let _span = info_span!("failure", of = %failure.words(None)).entered();
     let baseline = baseline.before(failure);
     let (mut worst, mut best) = (None::<Outcome>, None);
     let rank = |it: &Outcome| {
@@ -119,6 +130,11 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
             condition: variant.condition,
             ..Trial::new(baseline).play(failure.drained(), &variant.steps)?
         };
+        debug!(
+            variant.condition,
+            "variant {at}: {}",
+            outcome.words(baseline)
+        );
         overlaps.extend(outcome.overlap.clone());
         best = best.into_iter().chain([outcome.damage()]).min();
         worst = worst
@@ -132,6 +148,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
         .or(other)
         .filter(|_| best < Some(worst.damage()));
     worst.overlap = longest(overlaps);
+    info!(worst.refusal, worst.violation, "{}", worst.words(baseline));
     Ok(worst)
 }
 
@@ -224,9 +241,13 @@ pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<Strin
         }
         Step::Do(text) => {
             let action = session.parse_action(text)?;
-            // After a first failure there may be no member left to take the command.
-            let underway = session.act(&action).ok();
-            for request in underway.iter().flat_map(|it| it.requests()) {
+            let underway = match session.act(&action) {
+                Ok(underway) => underway,
+                // Earlier steps may have left nobody to take the command, or nothing to do.
+                Err(NobodyToAsk | NoPower(_) | UpAlready(_)) => return Ok(None),
+                Err(why) => return Err(format!("a command cannot be played: {why}")),
+            };
+            for request in underway.requests() {
                 session.run_until(STABLE, |it| it.answer(*request).is_some());
                 if let Some(AdminReply::Refused { reason, .. }) = session.answer(*request) {
                     refusal = Some(reason.clone());

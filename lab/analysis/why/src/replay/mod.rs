@@ -180,6 +180,7 @@ impl Incident {
                 drained: others.drained.clone(),
                 lost_after: others.after.clone(),
             };
+            let _span = tracing::info_span!("replay", of = %incident).entered();
             let played = match cluster {
                 Some(cluster) => play(cluster, &incident, observed, is_transient),
                 None => Assumed::of(logs, real, &incident).and_then(|assumed| {
@@ -257,6 +258,7 @@ fn play(
         (missing.count(), differences.len())
     });
     let ((milestones, differences), rehearsal) = best.ok_or("the lab has no variant of it")?;
+    tracing::info!(?differences, "compared with the rows");
     Ok(Replay {
         fault: String::new(),
         milestones,

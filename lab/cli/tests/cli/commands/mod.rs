@@ -4,6 +4,7 @@ mod dlls;
 mod explain;
 mod gc;
 mod lessons;
+mod logging;
 mod names;
 mod outputs;
 mod replay;

@@ -125,6 +125,7 @@ fn play_all(
     (progress, watch, pupil): Audience<'_>,
 ) -> RunReport {
     let lab = session.lab().clone();
+    let _span = tracing::info_span!("run", lab = %lab.name, seed).entered();
     let mut target = Emulated(session);
     let mut player = Player::new(&mut target, (progress, watch, pupil));
     player.seed = seed;
@@ -136,7 +137,13 @@ fn play_all(
 /// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
 /// the steps as a report has them.
 pub fn prepare(session: &mut Session) -> Vec<Step> {
-    play_on(&mut Emulated(session), &mut |_| {}).steps
+    let lab = session.lab().clone();
+    let mut target = Emulated(session);
+    let audience: Audience<'_> = (&mut |_| {}, &mut |_| true, &mut Nobody);
+    let mut player = Player::new(&mut target, audience);
+    player.is_preparing = true;
+    player.play(&lab, &Acts::default());
+    Played::of(player).steps
 }
 
 /// Plays the scenario of a lab on any target. Its workloads run if that has a workstation.
@@ -199,6 +206,8 @@ struct Player<'p> {
     drill: drill_parts::Parts,
     /// The user continues manually, so the scenario is over.
     taken_over: bool,
+    /// The steps only set a lab up. They are not logged, or they would bury what follows.
+    is_preparing: bool,
     progress: &'p mut dyn FnMut(&Step),
     watch: &'p mut Watcher<'p>,
     pupil: &'p mut dyn Pupil,
@@ -227,6 +236,7 @@ impl<'p> Player<'p> {
             crash_state: None,
             drill: drill_parts::Parts::default(),
             taken_over: false,
+            is_preparing: false,
             progress,
             watch,
             pupil,

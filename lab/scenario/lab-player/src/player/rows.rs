@@ -1,6 +1,9 @@
 //! Begins and decides the rows of the report.
 
+use base::Timestamp;
+use lab_file::model::Lab;
 use lab_file::position::Position;
+use lab_file::secrets::{cut_at_arguments, redacted};
 use lab_report::report::{Step, StepType, Verdict};
 use lab_session::claims::Mismatch;
 
@@ -18,6 +21,7 @@ impl Player<'_> {
         let row = self.row(position, name, step, text);
         (self.progress)(&row);
         let note = format!("{}: {text}", step.label());
+        self.log(position.line, "begins", Some(&note));
         if let Some(world) = self.target.world_mut() {
             world.note_step(&note);
         }
@@ -69,6 +73,9 @@ impl Player<'_> {
 
     pub(super) fn decide(&mut self, row: usize, verdict: Verdict, mut detail: Option<String>) {
         let now = self.now().into();
+        if let Some(row) = self.rows.get(row) {
+            self.log(row.line, verdict.label(), detail.as_deref());
+        }
         if verdict == Verdict::Failed {
             self.first_failure.get_or_insert(row);
             if self.rows.get(row).is_some_and(|it| it.round.is_some()) {
@@ -87,6 +94,14 @@ impl Player<'_> {
         }
     }
 
+    fn log(&self, line: u32, what: &str, detail: Option<&str>) {
+        if !self.is_preparing {
+            let at = self.now().since(Timestamp::ZERO);
+            let detail = || detail.map(|text| loggable(self.target.lab(), text));
+            tracing::info!(?at, detail = detail(), "step in line {line}: {what}");
+        }
+    }
+
     /// Returns whether the next step is skipped because an earlier step has not passed, and notes
     /// that on the earlier step's row.
     pub(super) fn stop_after_failure(&mut self) -> bool {
@@ -102,6 +117,13 @@ impl Player<'_> {
         row.warning = Some(format!("it {result}, so the steps after it were not run"));
         true
     }
+}
+
+/// Returns a text without what users must not pass on with a log: the lab's secrets, the arguments
+/// of commands, and their output, which follows the first line.
+pub(super) fn loggable(lab: &Lab, text: &str) -> String {
+    let hidden = redacted(&lab.text).masks.hide(text);
+    cut_at_arguments(hidden.lines().next().unwrap_or_default())
 }
 
 /// Returns the verdict of an expectation that ends with a mismatch.

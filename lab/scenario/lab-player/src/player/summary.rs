@@ -15,6 +15,7 @@ use lab_report::report::{
 use lab_session::Session;
 
 use super::downtime::RoleOutage;
+use super::rows::loggable;
 use super::{Player, failover, limits};
 use crate::workload::{Disruption, Record};
 
@@ -123,6 +124,9 @@ impl Played {
         if report.failure.is_some() {
             (report.verdict, report.why) = (Verdict::Failed, None);
         }
+        let broken = report.violations.first().map(|broken| &broken.what);
+        let why = || broken.or(report.why.as_ref()).map(|why| loggable(lab, why));
+        tracing::info!(why = why(), "verdict: {}", report.verdict.label());
         report.steps = self.steps;
         report
     }

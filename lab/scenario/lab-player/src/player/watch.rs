@@ -18,6 +18,7 @@ use super::exec::{Probe, Schedule};
 use super::facts::Facts;
 use super::leftover::may_be_leftover;
 use super::polled;
+use super::rows::loggable;
 use crate::workload::Record;
 use states::{Deadline, Evidence, History, NextCheck, State};
 
@@ -44,6 +45,8 @@ pub(super) struct Watch {
     /// For a claim about many groups: the group that failed the last check, at which the next check
     /// begins.
     blocker: GroupId,
+    /// The latest reason for waiting that was logged.
+    logged: String,
 }
 
 impl Watch {
@@ -82,6 +85,7 @@ impl Watch {
             caveat: None,
             probe,
             blocker: GroupId(0),
+            logged: String::new(),
         }
     }
 
@@ -250,10 +254,32 @@ impl Watch {
         if found.is_ok() {
             // Success counts even after the deadline: had the claim been false at the deadline, the
             // poll at that time would have failed it.
-            return self.note_holding(facts).then_some(found);
+            if self.note_holding(facts) {
+                return Some(found);
+            }
+            let why = match self.evidence {
+                Evidence::Provisional(Some(_)) => "it holds, but the cluster is still reacting",
+                _ => "it holds, and has to go on holding",
+            };
+            self.log_wait(facts, &why);
+            return None;
         }
         let why = found.err()?;
+        if now < self.first_by() {
+            self.log_wait(facts, &why);
+        }
         self.note_mismatch(why, facts).map(Err)
+    }
+
+    /// Logs why the expectation is open, unless an earlier check has logged the same.
+    fn log_wait(&mut self, facts: &Facts<'_>, why: &dyn std::fmt::Display) {
+        if tracing::enabled!(tracing::Level::DEBUG) && self.logged != why.to_string() {
+            self.logged = why.to_string();
+            let at = facts.target.now().since(Timestamp::ZERO);
+            let why = loggable(facts.target.lab(), &self.logged);
+            let line = self.expectation.position.line;
+            tracing::debug!(?at, why, "step in line {line}: waits");
+        }
     }
 
     /// Records that the claim does not hold now; returns the reason if that ends the expectation.
