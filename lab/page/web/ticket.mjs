@@ -2,7 +2,8 @@
 
 /** @import { Grade, Manager, Ticket } from "./api.js" */
 import { useState } from "preact/hooks";
-import { ask } from "./administered.mjs";
+import { ask, errorOf } from "./administered.mjs";
+import { openDialog } from "./dialogs.mjs";
 import { glyph, statusText } from "./icons.mjs";
 import { notebook, recordTicket } from "./notebook.mjs";
 import { data, state } from "./store.mjs";
@@ -17,7 +18,9 @@ export function TicketBox({ manager: { title, history }, ticket, name }) {
   // What is shown after a ticket was solved has not helped to solve it.
   const record = (/** @type {object} */ changes) => !data.live && !isSolved && recordTicket(name, changes);
   const check = async (/** @type {boolean} */ reveals) => {
-    const grade = state.busy ? undefined : (await ask({ do: "ticket", grade: true }))?.ticket?.grade;
+    const reply = state.busy ? undefined : await ask({ do: "ticket", grade: true });
+    const grade = reply?.ticket?.grade;
+    if (reply?.refusal) openDialog("The ticket cannot be checked", html`<pre>${errorOf(reply)}</pre>`);
     if (!grade) return;
     setResult({ grade, history, reveals });
     if (!grade.failure) record({ solution: history });

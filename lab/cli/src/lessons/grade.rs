@@ -8,7 +8,7 @@ use clap::Args;
 use lab_file::Position;
 use lab_file::model::Lab;
 use lab_player::{Asking, Attempt, Pupil};
-use lab_report::report::{Answered, Step, StepType, Verdict};
+use lab_report::report::{Answered, Step, StepType};
 use page::course;
 use page::task::{self, Outcome};
 use serde::Serialize;
@@ -223,7 +223,7 @@ impl<'a> Student<'a> {
     /// Leaves the answers to the trainer that were graded after the lab had gone wrong.
     fn doubt_after_failure(&mut self, steps: &[Step]) {
         let is_question = |step: &&Step| step.step == StepType::Ask;
-        let is_bad = |step: &&Step| matches!(step.verdict, Verdict::Failed | Verdict::Inconclusive);
+        let is_bad = |step: &&Step| step.verdict.is_problem();
         let Some(bad) = steps.iter().find(|step| is_bad(step) && !is_question(step)) else {
             return;
         };

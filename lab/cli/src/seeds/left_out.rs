@@ -27,10 +27,8 @@ impl LeftOut {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
         let programs = session.world().plan.program_names();
         let workloads = lab.workloads.iter();
-        let lasting = lab_file::edit::lasting_expectations(&lab.text).unwrap_or_default();
-        let is_checked = |it: &Workload| {
-            !it.verify.is_empty() || lasting.contains(&format!("workload: {}\n", it.name))
-        };
+        let lasting = lab_file::edit::lasting_workloads(&lab.text).unwrap_or_default();
+        let is_checked = |it: &Workload| !it.verify.is_empty() || lasting.contains(&it.name);
         let workloads =
             workloads.filter(|it| it.commands.is_some() || (is_swarm && !is_checked(it)));
         let workloads: Vec<&str> = workloads.map(|it| it.name.as_str()).collect();

@@ -8,7 +8,7 @@ pub(crate) mod text;
 
 use std::borrow::Cow;
 
-pub use scenario::{lasting_expectations, with_first_step, without_scenario};
+pub use scenario::{lasting_expectations, lasting_workloads, with_first_step, without_scenario};
 
 use crate::diagnostic::Sink;
 use crate::source::{Source, Span};

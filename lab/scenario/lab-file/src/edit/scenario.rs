@@ -1,7 +1,7 @@
 //! Removes or shortens the scenario in a lab's text, whatever the layout of its YAML.
 
 use super::Document;
-use crate::source::Source;
+use crate::source::{Source, Span};
 use crate::write;
 use crate::yaml::{self, Node, Value};
 
@@ -30,20 +30,37 @@ pub fn without_scenario(lab: &str) -> Result<String, String> {
 /// # Errors
 /// It is not valid YAML.
 pub fn lasting_expectations(lab: &str) -> Result<String, String> {
-    let (_, mut root) = crate::parse_whole(lab)?;
-    let mut lasting = Vec::new();
-    if let Some(steps) = root.child("scenario") {
-        collect_lasting(steps, &mut false, &mut lasting);
-    }
+    let lasting = lasting(lab)?;
     if lasting.is_empty() {
         return Ok(String::new());
     }
-    root.value = Value::List(lasting);
-    let lines: String = write::yaml(&root)
+    let list = Node {
+        value: Value::List(lasting),
+        span: Span::default(),
+    };
+    let lines: String = write::yaml(&list)
         .lines()
         .flat_map(|it| ["      ", it, "\n"])
         .collect();
     Ok(format!("  - expect:\n{lines}"))
+}
+
+/// Returns the workloads that [`lasting_expectations`] are about.
+///
+/// # Errors
+/// It is not valid YAML.
+pub fn lasting_workloads(lab: &str) -> Result<Vec<String>, String> {
+    let name = |claim: &Node| Some(claim.child("workload")?.text()?.to_owned());
+    Ok(lasting(lab)?.iter().filter_map(name).collect())
+}
+
+fn lasting(lab: &str) -> Result<Vec<Node>, String> {
+    let (_, root) = crate::parse_whole(lab)?;
+    let mut lasting = Vec::new();
+    if let Some(steps) = root.child("scenario") {
+        collect_lasting(steps, &mut false, &mut lasting);
+    }
+    Ok(lasting)
 }
 
 fn collect_lasting(steps: &Node, has_disturbed: &mut bool, lasting: &mut Vec<Node>) {

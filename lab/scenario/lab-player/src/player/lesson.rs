@@ -99,9 +99,11 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
 
 /// Returns the actions of a step, which are the model answer to its task.
 fn commands(step: &Step) -> String {
-    let mut commands = ahead(std::slice::from_ref(step));
-    commands.retain(|it| it.starts_with("do: "));
-    commands.join("; ")
+    if let StepKind::Do(..) = step.kind {
+        return ahead(std::slice::from_ref(step)).concat();
+    }
+    let inner = step.kind.inner().iter().map(commands);
+    Vec::from_iter(inner.filter(|commands| !commands.is_empty())).join("; ")
 }
 
 /// Returns a line for each node, with its groups, and one for the votes.
