@@ -96,11 +96,6 @@ impl Lun {
     }
 }
 
-/// The number by which a cluster's nodes know a shared disk. The I/O layer maps it to a target and
-/// a [`Lun`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct UnitId(pub u32);
-
 /// An iSCSI TransportID: an initiator port, or with `isid` absent every port of that name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TransportId {

@@ -17,9 +17,7 @@ mod sense;
 pub use bytes::{Malformed, be16, be32, be64};
 pub use cdb::Cdb;
 pub use command::{Capacity, Command};
-pub use identity::{
-    InitiatorPort, Isid, Lun, NexusId, TargetPort, TransportId, TransportIdError, UnitId,
-};
+pub use identity::{InitiatorPort, Isid, Lun, NexusId, TargetPort, TransportId, TransportIdError};
 pub use outcome::{Outcome, Status};
 pub use pr::{ReservationKey, ReservationType};
 pub use sense::{Additional, Sense, SenseKey, asc};

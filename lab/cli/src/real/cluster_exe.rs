@@ -308,14 +308,7 @@ fn operations(
 ) -> Vec<Operation> {
     let (group, resource) = (object.path.clone(), object.path.clone());
     let is_elsewhere = to.as_ref().is_some_and(|it| it != object.owner);
-    let moving = Operation::MoveGroup {
-        group: group.clone(),
-        to,
-        queue: false,
-        ignore_lock: false,
-        return_on_error: false,
-        ignore_anti_affinity: false,
-    };
+    let moving = Operation::move_group(group.clone(), to);
     let set = |(name, text): &(String, String)| {
         let target = ObjectRef {
             kind,

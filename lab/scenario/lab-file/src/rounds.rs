@@ -366,14 +366,7 @@ impl<'a> Rounds<'a> {
     }
 
     fn relocate(&self) -> Option<Step> {
-        let operation = Operation::MoveGroup {
-            group: self.role?.name.clone(),
-            to: None,
-            queue: false,
-            ignore_lock: false,
-            return_on_error: false,
-            ignore_anti_affinity: false,
-        };
+        let operation = Operation::move_group(self.role?.name.clone(), None);
         let kind = StepKind::Do(Action::Operation(operation), Ending::Succeeds);
         Some(self.step(format!("{{ do: move, role: {} }}", self.name()), kind))
     }

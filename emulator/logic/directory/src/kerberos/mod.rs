@@ -29,8 +29,6 @@ use base::WallTime;
 use error::Failure;
 use messages::Request;
 
-/// Longest request that is read, on a stream or as a datagram.
-pub const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// The longest reply in a datagram; for longer ones the client must retry over TCP.
 pub const MAX_DATAGRAM_BYTES: usize = 1_465;
 

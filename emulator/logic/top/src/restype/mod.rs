@@ -11,7 +11,7 @@ pub use base::restype::{Check, Hosted, ResourceKind, Runner};
 pub use check::{Checks, binds_netbios};
 pub use checkpoint::{Checkpoint, CheckpointKey, CheckpointKind};
 pub use kind::{ResourceParameters, ResourceSpec, SharePlace};
-pub use name::{NEVER_TRIED, NameAccount, NameEvent, NameReport, NameSettings, RESOURCE_DELETE};
+pub use name::{NameAccount, NameEvent, NameReport, NameSettings, RESOURCE_DELETE};
 
 /// Returns the parameters that Online passes to the host: the stored ones, completed from the
 /// online `providers` (nearest first). A network name gets the addresses that it may publish; a

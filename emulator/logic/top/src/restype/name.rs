@@ -10,9 +10,6 @@ use wire::Codec;
 /// and DNS, and answers with the bytes of a [`NameReport`].
 pub const RESOURCE_DELETE: u32 = 0x0150_0006;
 
-/// StatusDNS, StatusNetBIOS and StatusKerberos before anything was tried.
-pub const NEVER_TRIED: u32 = u32::MAX;
-
 /// The registration settings of a network name: its documented private properties (reference
 /// section 2.1).
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use crate::Live;
 impl SessionHooks for Live {
     fn serve(session: &mut Session) -> Option<Timestamp> {
         let mut server = live(session)?.step_requests().take()?;
-        while let Some(call) = live(session).and_then(Live::next_call) {
+        while let Some(call) = live(session).and_then(Self::next_call) {
             match call.request {
                 Request::Snapshot | Request::Cluster { .. } | Request::ClusterLog { .. } => {
                     server.accept(session, call)

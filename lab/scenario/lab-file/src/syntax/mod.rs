@@ -63,7 +63,7 @@ pub(crate) use number::{Count, ErrorNumber, Natural, VariableType, whole as whol
 pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
 pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
-pub(crate) use quantity::{ByteSize, Period, Seconds, Wait};
+pub(crate) use quantity::{ByteSize, Fraction, Period, Seconds, Wait};
 pub use quantity::{parse_duration, span_text};
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
 pub(crate) use replication::{ReplicationMode, ReplicationSpec, Takeover};

@@ -208,15 +208,11 @@ fn outages_without(
 ) -> Result<Vec<(String, String)>, String> {
     let name = lab.world().plan.names.of_node(node);
     let fault = Fault {
-        position: Position::default(),
-        kind: FaultKind::Node {
+        may_miss: true,
+        ..Fault::of(FaultKind::Node {
             nodes: Selector::Name(name.clone()),
             fault: NodeFault::PowerOff,
-        },
-        heal_after: None,
-        may_miss: true,
-        waits: true,
-        outlasts_write: false,
+        })
     };
     let mut copy = copy_of(lab).ok_or(NO_COPY)?;
     copy.inject(&fault)
