@@ -85,7 +85,11 @@ impl Listed {
 /// # Errors
 /// A file cannot be read, is ambiguous or contradicts another, or a necessary listing is missing.
 pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
-    combine(inputs.iter().map(Parsed::of))
+    let mut code_page = encoding::CodePage::default();
+    inputs
+        .iter()
+        .for_each(|input| code_page.learn(&input.bytes));
+    combine(inputs.iter().map(|input| Parsed::of(input, &code_page)))
 }
 
 /// Does what [`read()`] does, with files that have been parsed.

@@ -203,3 +203,10 @@ fn damaged_listings_give_a_lab_or_a_message_about_the_input() {
         }
     }
 }
+
+#[test]
+fn utf16_without_a_mark_is_refused_with_that_cause() {
+    let unmarked = TABLES.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let problem = lab_of(&[unmarked]).unwrap_err();
+    assert!(problem.hint.contains("UTF-16 without its byte order mark"));
+}

@@ -141,6 +141,8 @@ pub struct Logs {
     /// The contents of files that are not logs, such as listings, each with its index in `files`.
     /// At most 32 MiB in total.
     pub others: Vec<(usize, Vec<u8>)>,
+    /// The code page of the files that are not Unicode.
+    pub code_page: encoding::CodePage,
     /// Whether the files were gathered from the cluster together, so that a listing among them is
     /// no older than the logs.
     pub is_gathered: bool,

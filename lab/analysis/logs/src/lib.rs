@@ -12,7 +12,6 @@ mod align;
 mod archive;
 mod background;
 mod catalogue;
-mod code_page;
 mod databases;
 #[cfg(feature = "binary")]
 mod evtx;

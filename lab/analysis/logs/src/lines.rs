@@ -5,9 +5,7 @@ use std::ops::Range;
 use std::sync::mpsc::sync_channel;
 use std::thread;
 
-use encoding::Transcoder;
-
-use crate::code_page::CodePage;
+use encoding::{CodePage, Transcoder};
 
 /// Bytes that are read at once.
 const CHUNK: usize = 64 << 10;
@@ -17,16 +15,17 @@ const QUEUED_MAX: usize = 64;
 /// XML as a single line.
 const LINE_MAX: usize = 64 << 10;
 
-/// Calls `each` with the number and the text of every line. LF, CRLF and CR end a line. Returns the
-/// name of the code page, if the text is not Unicode.
+/// Calls `each` with the number and the text of every line. LF, CRLF and CR end a line. Returns
+/// whether a line was not Unicode, and so was read in `code_page`.
 ///
 /// # Errors
 /// Reading fails.
 pub fn for_each(
     input: &mut dyn Read,
+    code_page: &mut CodePage,
     each: &mut dyn FnMut(u32, &str),
-) -> io::Result<Option<&'static str>> {
-    let mut lines = Splitter::default();
+) -> io::Result<bool> {
+    let mut lines = Splitter::new(code_page);
     decode(input, |text| lines.push(&text, each))?;
     Ok(lines.finish(each))
 }
@@ -34,22 +33,23 @@ pub fn for_each(
 /// Like [`for_each`], but calls `each` on a second thread, while this one reads and decodes.
 pub(crate) fn for_each_in_parallel(
     input: &mut dyn Read,
+    code_page: &mut CodePage,
     each: &mut (dyn FnMut(u32, &str) + Send),
-) -> io::Result<Option<&'static str>> {
+) -> io::Result<bool> {
     let (sender, receiver) = sync_channel::<Vec<u8>>(QUEUED_MAX);
-    let mut code_page = None;
+    let mut is_ansi = false;
     thread::scope(|scope| {
         thread::Builder::new().spawn_scoped(scope, || {
-            let mut lines = Splitter::default();
+            let mut lines = Splitter::new(code_page);
             receiver
                 .into_iter()
                 .for_each(|text| lines.push(&text, each));
-            code_page = lines.finish(each);
+            is_ansi = lines.finish(each);
         })?;
         // Sending fails only after a panic, which the scope passes on.
         decode(input, move |text| drop(sender.send(text)))
     })?;
-    Ok(code_page)
+    Ok(is_ansi)
 }
 
 /// Calls `each` with every chunk of the input, converted from UTF-16 if it is that.
@@ -66,23 +66,27 @@ fn decode(input: &mut dyn Read, mut each: impl FnMut(Vec<u8>)) -> io::Result<()>
     Ok(())
 }
 
-#[derive(Default)]
-struct Splitter {
+struct Splitter<'c> {
     /// The beginning of a line whose end has not come yet.
     rest: Vec<u8>,
     /// The number of lines that have ended.
     count: u32,
     follows_cr: bool,
-    code_page: CodePage,
-    /// The length of the start of `rest` from which `code_page` has learned.
-    learned: usize,
+    code_page: &'c mut CodePage,
+    is_ansi: bool,
 }
 
-fn is_line_end(byte: &u8) -> bool {
-    matches!(byte, b'\n' | b'\r')
-}
+impl<'c> Splitter<'c> {
+    fn new(code_page: &'c mut CodePage) -> Self {
+        Self {
+            rest: Vec::new(),
+            count: 0,
+            follows_cr: false,
+            code_page,
+            is_ansi: false,
+        }
+    }
 
-impl Splitter {
     fn push(&mut self, chunk: &[u8], each: &mut dyn FnMut(u32, &str)) {
         let (mut text, mut start) = (std::mem::take(&mut self.rest), 0);
         text.extend_from_slice(chunk);
@@ -100,14 +104,14 @@ impl Splitter {
             (start, self.follows_cr) = (end, false);
         }
         text.drain(..start);
-        (self.rest, self.learned) = (text, 0);
+        self.rest = text;
     }
 
-    /// Passes the last line on; returns the name of the code page.
-    fn finish(mut self, each: &mut dyn FnMut(u32, &str)) -> Option<&'static str> {
+    /// Passes the last line on; returns whether any line was not Unicode.
+    fn finish(mut self, each: &mut dyn FnMut(u32, &str)) -> bool {
         let text = std::mem::take(&mut self.rest);
         self.pass(&text, 0..text.len(), each);
-        self.code_page.name()
+        self.is_ansi
     }
 
     fn pass(&mut self, text: &[u8], line: Range<usize>, each: &mut dyn FnMut(u32, &str)) {
@@ -115,16 +119,9 @@ impl Splitter {
         if let Ok(line) = str::from_utf8(&text[line.clone()]) {
             return each(number, line);
         }
-        // One line says too little about its code page, so all whole lines at hand are sampled.
-        if line.end > self.learned {
-            self.learned = text
-                .iter()
-                .rposition(is_line_end)
-                .unwrap_or(0)
-                .max(line.end);
-            let sample = &text[line.start..self.learned];
-            self.code_page.learn(sample.split(is_line_end));
-        }
-        each(number, &self.code_page.decode(&text[line]));
+        // One line says too little about its code page, so all lines at hand are sampled.
+        self.code_page.learn(&text[line.start..]);
+        self.is_ansi = true;
+        each(number, &self.code_page.decode_line(&text[line]));
     }
 }

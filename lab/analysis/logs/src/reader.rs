@@ -2,6 +2,8 @@
 
 use std::io::{self, Read, Seek};
 
+use encoding::CodePage;
+
 use crate::store::{FACTS_MAX, Store};
 use crate::text::TextReader;
 use crate::{File, Logs, Options, align, databases, lines, names, starts};
@@ -12,6 +14,8 @@ const ZIP: &[u8] = b"PK\x03\x04";
 const EVTX: &[u8] = b"ElfFile\0";
 /// The maximum total size of [`Logs::others`], in bytes.
 const OTHERS_BYTES_MAX: usize = 32 << 20;
+/// The maximum total size of the texts that wait for their code page, in bytes.
+const WAITING_BYTES_MAX: usize = OTHERS_BYTES_MAX;
 /// The size from which a text is read on two threads.
 const PARALLEL_BYTES_MIN: usize = 1 << 20;
 /// The number of bytes at the start of a file that [`is_log`] looks at.
@@ -23,6 +27,10 @@ pub struct Reader {
     pub(crate) store: Store,
     others: Vec<(usize, Vec<u8>)>,
     is_gathered: bool,
+    code_page: CodePage,
+    /// The names and contents of texts that are read once all have added to the sample of
+    /// `code_page`. A single file may have too few letters outside ASCII.
+    waiting: Vec<(String, Vec<u8>)>,
 }
 
 impl Reader {
@@ -73,29 +81,57 @@ impl Reader {
 
     /// Reads text or an `.evtx` file.
     pub(crate) fn read_entry(&mut self, name: &str, mut input: &mut dyn Read) -> io::Result<()> {
-        self.store.open(name);
         let start = start_of(&mut input)?;
         let (is_evtx, is_zip) = (start.starts_with(EVTX), start.starts_with(ZIP));
+        let is_xel = name.to_ascii_lowercase().ends_with(".xel");
         let mut input = start.as_slice().chain(input);
-        if name.to_ascii_lowercase().ends_with(".xel") {
+        if !is_xel && !is_zip && !is_evtx {
+            return self.read_or_defer(name, &mut input);
+        }
+        self.store.open(name);
+        if is_xel {
             self.skip(name, XEL);
         } else if is_zip {
             self.skip(name, "it is a zip inside a zip; unpack it");
-        } else if is_evtx {
-            self.read_evtx(name, &mut input)?;
         } else {
-            self.read_text(&mut input)?;
+            self.read_evtx(name, &mut input)?;
         }
         Ok(())
     }
 
-    fn read_text(&mut self, input: &mut dyn Read) -> io::Result<()> {
-        let room = OTHERS_BYTES_MAX - self.others.iter().map(|(_, it)| it.len()).sum::<usize>();
+    /// Reads a text now, unless it needs the code page or follows one that does.
+    fn read_or_defer(&mut self, name: &str, input: &mut dyn Read) -> io::Result<()> {
         let mut start = Vec::new();
-        input.take(room as u64 + 1).read_to_end(&mut start)?;
+        input
+            .take(WAITING_BYTES_MAX as u64 + 1)
+            .read_to_end(&mut start)?;
+        self.code_page.learn(&start);
+        let waiting: usize = self.waiting.iter().map(|(_, bytes)| bytes.len()).sum();
+        let has_room = waiting + start.len() <= WAITING_BYTES_MAX;
+        if has_room
+            && !self.code_page.is_detected()
+            && (waiting > 0 || !encoding::is_unicode(&start))
+        {
+            self.waiting.push((name.to_owned(), start));
+            return Ok(());
+        }
+        self.read_waiting();
+        self.read_text(name, start, input)
+    }
+
+    fn read_waiting(&mut self) {
+        for (name, bytes) in std::mem::take(&mut self.waiting) {
+            if let Err(why) = self.read_text(&name, bytes, &mut io::empty()) {
+                self.skip(&name, &why.to_string());
+            }
+        }
+    }
+
+    fn read_text(&mut self, name: &str, start: Vec<u8>, input: &mut dyn Read) -> io::Result<()> {
+        self.store.open(name);
+        let room = OTHERS_BYTES_MAX - self.others.iter().map(|(_, it)| it.len()).sum::<usize>();
         if start.is_empty() {
-            let name = self.store.input().file.name.clone();
-            self.skip(&name, "it is empty");
+            self.skip(name, "it is empty");
         }
         let mut text = TextReader::new(&mut self.store);
         let mut whole = start.as_slice().chain(input);
@@ -106,14 +142,15 @@ impl Reader {
             text.read(number, line);
         };
         // A browser has no threads.
-        let is_large = start.len() > room.min(PARALLEL_BYTES_MIN);
-        let code_page = if is_large && !cfg!(target_family = "wasm") {
-            lines::for_each_in_parallel(&mut whole, &mut each)?
+        let is_large = start.len() > PARALLEL_BYTES_MIN;
+        let is_ansi = if is_large && !cfg!(target_family = "wasm") {
+            lines::for_each_in_parallel(&mut whole, &mut self.code_page, &mut each)?
         } else {
-            lines::for_each(&mut whole, &mut each)?
+            lines::for_each(&mut whole, &mut self.code_page, &mut each)?
         };
         text.flush();
         let file = &mut self.store.input().file;
+        let is_only_text = file.rows == file.other_text;
         if is_cut && std::mem::take(&mut file.is_whole) {
             let note = format!(
                 "{} ends inside a row, so it may be cut off, and counts as an extract. Copy it \
@@ -122,8 +159,12 @@ impl Reader {
             );
             self.store.notes.push(note);
         }
+        if is_only_text && encoding::has_zero_bytes(&start) {
+            self.skip(name, &format!("it is no text; {}", encoding::ZERO_BYTES));
+            return Ok(());
+        }
+        let code_page = is_ansi.then(|| self.code_page.name());
         if let Some(code_page) = code_page.filter(|it| *it != "windows-1252") {
-            let name = self.store.input().file.name.clone();
             self.store.notes.push(format!(
                 "{name} is not Unicode, and was read as {code_page}. If names look wrong, save it \
                  as UTF-8."
@@ -155,7 +196,8 @@ impl Reader {
 
     /// Aligns the times and resolves the names of all facts, and returns the result.
     #[must_use]
-    pub fn finish(self, options: Options) -> Logs {
+    pub fn finish(mut self, options: Options) -> Logs {
+        self.read_waiting();
         let mut store = self.store;
         let (mut facts, is_utc) = align::align(&mut store, options);
         let nodes = names::resolve(&mut facts, &mut store);
@@ -185,6 +227,7 @@ impl Reader {
             witness: None,
             types: store.names.types,
             others: self.others,
+            code_page: self.code_page,
             is_gathered: self.is_gathered,
         }
     }
@@ -212,6 +255,7 @@ impl Reader {
 pub fn is_log(bytes: &[u8]) -> bool {
     let (mut reader, mut start) = (Reader::default(), &bytes[..bytes.len().min(START)]);
     let is_read = bytes.starts_with(EVTX) || reader.read_entry("", &mut start).is_ok();
+    reader.read_waiting();
     is_read
         && reader
             .store

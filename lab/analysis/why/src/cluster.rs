@@ -18,7 +18,7 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
     for (index, bytes) in std::mem::take(&mut logs.others) {
         let name = logs.files[index].name.clone();
         let input = Input { name, bytes };
-        match import::is_listing(&input).then(|| Parsed::of(&input)) {
+        match import::is_listing(&input).then(|| Parsed::of(&input, &logs.code_page)) {
             None => labs.push((index, input)),
             Some(parsed) if parsed.is_unrelated() => unrelated.push(index),
             Some(parsed) => listings.push((index, parsed)),

@@ -47,7 +47,9 @@ pub(crate) fn environment(
                 BYTES_MAX >> 10
             ));
         }
-        for (number, line) in (1..).zip(encoding::decode(&bytes).0.lines().map(str::trim)) {
+        let text =
+            encoding::decode(&bytes).map_err(|why| format!("`env-files`: {shown}: {why}"))?;
+        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
                 let invalid = || {
                     format!(

@@ -7,6 +7,7 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use encoding::CodePage;
 use lab_file::{Checked, Fix, Unfixable};
 
 use crate::arguments::built_in;
@@ -108,7 +109,8 @@ fn other_user(part: &Path, lab: &Path, checked: &Checked) -> Option<PathBuf> {
     };
     // By its text, because a part of a lab cannot be loaded alone.
     others.find(|other| {
-        let includes = |it: &[u8]| encoding::decode(it).0.lines().any(|it| names(it, name));
+        let text = |bytes: &[u8]| CodePage::default().decode(bytes).into_owned();
+        let includes = |it: &[u8]| text(it).lines().any(|it| names(it, name));
         fs::read(other).is_ok_and(|it| includes(&it))
             && !lab_file::check_path(other).is_ok_and(|it| is_alike(&it))
     })

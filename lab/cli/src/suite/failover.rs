@@ -165,7 +165,9 @@ fn read_times(path: &Path) -> anyhow::Result<Times> {
     } else {
         path.to_owned()
     };
-    let read = || Times::read(&encoding::decode(&fs::read(&path)?).0).map_err(Error::msg);
+    let read = || {
+        Times::read(&encoding::decode(&fs::read(&path)?).map_err(Error::msg)?).map_err(Error::msg)
+    };
     read().with_context(|| format!("cannot compare with {}", path.display()))
 }
 

@@ -74,7 +74,10 @@ fn control_character(offset: usize, character: char) -> Diagnostic {
         span,
         format!("the file contains the control character U+{code:04X}"),
     )
-    .hint("a lab file is plain text in UTF-8; is it a lab file at all?")
+    .hint(match character {
+        '\0' => encoding::ZERO_BYTES,
+        _ => "a lab file is plain text in UTF-8; is it a lab file at all?",
+    })
 }
 
 fn too_large() -> Diagnostic {

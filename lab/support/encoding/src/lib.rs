@@ -1,14 +1,83 @@
-//! Decodes text as Windows programs save it: UTF-8, UTF-16 with or without a byte order mark, or
-//! Windows-1252 ("ANSI").
+//! Decodes text as Windows programs save it: UTF-8, UTF-16 with a byte order mark, or the code page
+//! of the system's language ("ANSI"). `chardetng` detects the code page, and `encoding_rs` decodes.
 //!
 //! Byte order marks stay in the text as U+FEFF, because concatenated files have several.
 
 use std::borrow::Cow;
+use std::sync::OnceLock;
 
-use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16LE};
 
-/// The number of bytes in which UTF-16 without a byte order mark is looked for.
-const SAMPLE_BYTES: usize = 4_096;
+/// The maximum number of bytes from which a code page is detected. The detector is slow.
+const SAMPLE_MAX: usize = 64 << 10;
+
+/// The cause and the remedy for a text with zero bytes.
+pub const ZERO_BYTES: &str =
+    "UTF-16 without its byte order mark has zero bytes, and is not read; save the file as UTF-8";
+
+/// The one code page of the files of a call. It is detected when it is first needed, from all that
+/// was learned until then, so that the same bytes are the same name in every file.
+#[derive(Clone, Debug, Default)]
+pub struct CodePage {
+    sample: Vec<u8>,
+    detected: OnceLock<&'static Encoding>,
+}
+
+impl CodePage {
+    /// Adds those lines of a file to the sample that are not Unicode.
+    pub fn learn(&mut self, bytes: &[u8]) {
+        if self.is_detected() || is_unicode(bytes) {
+            return;
+        }
+        // A line that only ends inside a character was cut off.
+        let is_ansi =
+            |line: &&[u8]| str::from_utf8(line).is_err_and(|why| why.error_len().is_some());
+        let lines = lines(bytes).filter(is_ansi);
+        let sample = lines.flat_map(|line| line.iter().chain(b"\n"));
+        self.sample
+            .extend(sample.take(SAMPLE_MAX - self.sample.len()));
+    }
+
+    /// Returns whether it is final.
+    #[must_use]
+    pub fn is_detected(&self) -> bool {
+        self.detected.get().is_some()
+    }
+
+    /// Returns its name, such as `Shift_JIS`.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
+        self.encoding().name()
+    }
+
+    /// Decodes a file. Broken UTF-16 becomes U+FFFD.
+    #[must_use]
+    pub fn decode<'b>(&self, bytes: &'b [u8]) -> Cow<'b, str> {
+        if let Some(utf16) = utf16_of(bytes) {
+            // An odd last byte is a line feed that another program has appended.
+            let whole_units = bytes.as_chunks::<2>().0.as_flattened();
+            return utf16.decode_without_bom_handling(whole_units).0;
+        }
+        let by_line = |_| Cow::Owned(lines(bytes).map(|line| self.decode_line(line)).collect());
+        str::from_utf8(bytes).map_or_else(by_line, Cow::from)
+    }
+
+    /// Decodes a line of UTF-8, or else of this code page. Concatenated files mix the two.
+    #[must_use]
+    pub fn decode_line<'b>(&self, line: &'b [u8]) -> Cow<'b, str> {
+        let as_ansi = |_| self.encoding().decode_without_bom_handling(line).0;
+        str::from_utf8(line).map_or_else(as_ansi, Cow::from)
+    }
+
+    fn encoding(&self) -> &'static Encoding {
+        self.detected.get_or_init(|| {
+            let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+            detector.feed(&self.sample, false);
+            detector.guess(None, Utf8Detection::Deny)
+        })
+    }
+}
 
 /// The first bytes of a file that are not Unicode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,24 +90,30 @@ pub enum Malformed {
     Truncated,
 }
 
-/// Decodes a file, and returns whether it was read as Windows-1252. Broken UTF-16 becomes U+FFFD.
+/// Returns whether a file can be read without a code page.
 #[must_use]
-pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, bool) {
-    match utf16_of(bytes) {
-        Some(utf16) => (
-            utf16.decode_without_bom_handling(whole_units(bytes)).0,
-            false,
-        ),
-        None => utf8_or_ansi(bytes),
-    }
+pub fn is_unicode(bytes: &[u8]) -> bool {
+    utf16_of(bytes).is_some() || str::from_utf8(bytes).is_ok()
 }
 
-/// Decodes UTF-8, or else Windows-1252, and returns whether it was the latter.
-fn utf8_or_ansi(bytes: &[u8]) -> (Cow<'_, str>, bool) {
-    match str::from_utf8(bytes) {
-        Ok(text) => (text.into(), false),
-        Err(_) => (WINDOWS_1252.decode_without_bom_handling(bytes).0, true),
+/// Returns whether a file has [`ZERO_BYTES`] in its text. Those at its end are only padding.
+#[must_use]
+pub fn has_zero_bytes(bytes: &[u8]) -> bool {
+    let end = bytes.iter().rposition(|byte| *byte != 0);
+    utf16_of(bytes).is_none() && end.is_some_and(|end| bytes[..end].contains(&0))
+}
+
+/// Decodes a file that is read alone.
+///
+/// # Errors
+/// [`ZERO_BYTES`].
+pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, &'static str> {
+    if has_zero_bytes(bytes) {
+        return Err(ZERO_BYTES);
     }
+    let mut code_page = CodePage::default();
+    code_page.learn(bytes);
+    Ok(code_page.decode(bytes))
 }
 
 /// Decodes a file of UTF-8 or UTF-16 up to its first error.
@@ -99,23 +174,13 @@ impl Transcoder {
     }
 }
 
-/// Drops an odd last byte, such as a line feed that another program has appended.
-fn whole_units(bytes: &[u8]) -> &[u8] {
-    bytes.as_chunks::<2>().0.as_flattened()
+fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+    bytes.split_inclusive(|byte| matches!(byte, b'\n' | b'\r'))
 }
 
-/// Detects UTF-16 by its byte order mark, or else by the zero bytes of ASCII characters.
 fn utf16_of(start: &[u8]) -> Option<&'static Encoding> {
-    let sample = &start[..start.len().min(SAMPLE_BYTES)];
-    let count = |pair: fn(&&[u8; 2]) -> bool| sample.as_chunks().0.iter().filter(pair).count();
-    let many = (sample.len() / 8).max(2);
-    match sample {
-        [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Some(UTF_16LE),
-        [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Some(UTF_16BE),
-        _ if count(|it| matches!(it, [1..=0xff, 0])) > many => Some(UTF_16LE),
-        _ if count(|it| matches!(it, [0, 1..=0xff])) > many => Some(UTF_16BE),
-        _ => None,
-    }
+    let (marked, _) = Encoding::for_bom(start)?;
+    (marked != UTF_8).then_some(marked)
 }
 
 #[cfg(test)]
@@ -124,14 +189,14 @@ mod tests {
 
     #[test]
     fn unicode_is_read_whole_and_in_chunks() {
-        for text in ["\u{feff}名前", "Name: Zoë 😀", "名前 : Cluster Group"] {
+        for text in ["\u{feff}名前", "\u{feff}Name: Zoë 😀"] {
             let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect();
             for bytes in [
                 Vec::from(text),
                 utf16(u16::to_le_bytes),
                 utf16(u16::to_be_bytes),
             ] {
-                assert_eq!(decode(&bytes), (text.into(), false));
+                assert_eq!(decode(&bytes), Ok(text.into()));
                 assert_eq!(decode_unicode(&bytes), (text.into(), None));
                 let (mut stream, mut output) = (Transcoder::new(&bytes), Vec::new());
                 bytes
@@ -143,28 +208,27 @@ mod tests {
     }
 
     #[test]
-    fn ansi_is_windows_1252() {
-        assert_eq!(
-            decode(b"\x8akoda \x80 \x96 \xe9\x85"),
-            ("Škoda € – é…".into(), true)
-        );
+    fn ansi_is_read_in_its_code_page() {
+        let western = decode(b"\x8akoda \x80 \x96 r\xe9serv\xe9\x85");
+        assert_eq!(western, Ok("Škoda € – réservé…".into()));
     }
 
     #[test]
-    fn padding_with_zeros_is_not_utf16() {
+    fn zero_bytes_are_refused_unless_they_are_padding() {
         let padded = format!("a line{}", "\0".repeat(500));
-        assert_eq!(decode(padded.as_bytes()).0, padded);
+        assert_eq!(decode(padded.as_bytes()).unwrap(), padded);
+        assert_eq!(decode(b"a\0b\0"), Err(ZERO_BYTES));
     }
 
     #[test]
     fn strict_decoding_names_the_first_error() {
         for (bytes, error) in [
-            (&b"ab\xe9c"[..], Malformed::Byte(0xe9)),
-            (b"a\0b\0\x3d\xd8c\0", Malformed::Surrogate(0xd83d)),
-            (b"\0a\0b\xdc\x01", Malformed::Surrogate(0xdc01)),
-            (b"a\0b\0c", Malformed::Truncated),
+            (&b"\xef\xbb\xbfab\xe9c"[..], Malformed::Byte(0xe9)),
+            (b"\xff\xfea\0b\0\x3d\xd8c\0", Malformed::Surrogate(0xd83d)),
+            (b"\xfe\xff\0a\0b\xdc\x01", Malformed::Surrogate(0xdc01)),
+            (b"\xff\xfea\0b\0c", Malformed::Truncated),
         ] {
-            assert_eq!(decode_unicode(bytes), ("ab".into(), Some(error)));
+            assert_eq!(decode_unicode(bytes), ("\u{feff}ab".into(), Some(error)));
         }
     }
 }

@@ -11,6 +11,7 @@ mod text;
 mod wrapping;
 
 use admin_api::Snapshot;
+use encoding::CodePage;
 
 use crate::kind::Kind;
 use crate::notes::Notes;
@@ -40,7 +41,7 @@ pub fn is_listing(input: &Input) -> bool {
             key => matches!(key, "lab" | "include" | "\"include\""),
         }
     };
-    let text = decode(&input.bytes).0;
+    let text = decode(&input.bytes, &CodePage::default());
     is_snapshot(&text) || !text.lines().any(is_lab_key)
 }
 
@@ -67,9 +68,9 @@ pub(crate) enum Content {
 impl Parsed {
     /// Parses a file of any supported format. An error is kept until the files are combined.
     #[must_use]
-    pub fn of(input: &Input) -> Self {
+    pub fn of(input: &Input, code_page: &CodePage) -> Self {
         let mut notes = Notes::default();
-        let content = Content::of(input, &mut notes);
+        let content = Content::of(input, code_page, &mut notes);
         Self { content, notes }
     }
 
@@ -83,9 +84,17 @@ impl Parsed {
 }
 
 impl Content {
-    fn of(input: &Input, notes: &mut Notes) -> Result<Self, Problem> {
-        let (text, is_ansi) = decode(&input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)]);
+    fn of(input: &Input, code_page: &CodePage, notes: &mut Notes) -> Result<Self, Problem> {
+        let text = decode(
+            &input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)],
+            code_page,
+        );
         if let Some(problem) = foreign(input, &text, notes) {
+            return Ok(Self::Foreign(problem));
+        }
+        if encoding::has_zero_bytes(&input.bytes) {
+            notes.doubt(encoding::ZERO_BYTES, &input.name);
+            let problem = Problem::new(&input.name, "this is no text", encoding::ZERO_BYTES);
             return Ok(Self::Foreign(problem));
         }
         if input.bytes.len() > INPUT_BYTES_MAX {
@@ -104,8 +113,9 @@ impl Content {
             let snapshot = serde_json::from_str(&text).map_err(|why| json::broken(&first, &why))?;
             return Ok(Self::Snapshot(snapshot, input.name.clone()));
         }
-        if is_ansi {
-            notes.assume("not Unicode, so read as Windows-1252", &input.name);
+        if !encoding::is_unicode(&input.bytes) {
+            let name = code_page.name().replace("windows", "Windows");
+            notes.assume(&format!("not Unicode, so read as {name}"), &input.name);
         }
         listings(&text, &first, notes).map(Self::Listings)
     }
@@ -157,13 +167,11 @@ fn listings(text: &str, first: &Place, notes: &mut Notes) -> Result<Vec<Listing>
     }
 }
 
-/// Decodes a file. Returns its text with `\n` as line end, and whether it was read as ANSI.
-fn decode(bytes: &[u8]) -> (String, bool) {
-    let (text, is_ansi) = encoding::decode(bytes);
+/// Decodes a file, with `\n` as line end.
+fn decode(bytes: &[u8], code_page: &CodePage) -> String {
     // Concatenated files have a byte order mark each.
-    let text = text
-        .replace('\u{feff}', "")
-        .replace("\r\r\n", "\n")
-        .replace("\r\n", "\n");
-    (text.replace('\r', "\n"), is_ansi)
+    let text = code_page.decode(bytes).replace('\u{feff}', "");
+    text.replace("\r\r\n", "\n")
+        .replace("\r\n", "\n")
+        .replace('\r', "\n")
 }

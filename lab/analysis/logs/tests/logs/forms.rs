@@ -65,7 +65,6 @@ fn every_form_of_an_event_is_the_same_fact_in_every_encoding() {
             marked.clone().into_bytes(),
             utf16(&marked, u16::to_le_bytes),
             utf16(&marked, u16::to_be_bytes),
-            utf16(&text, u16::to_le_bytes),
         ];
         for bytes in saved {
             let logs = read(&bytes);
@@ -78,6 +77,13 @@ fn every_form_of_an_event_is_the_same_fact_in_every_encoding() {
             assert_eq!(logs.facts[0].event, Some(1135));
         }
     }
+}
+
+#[test]
+fn utf16_without_a_mark_is_named_as_the_cause() {
+    let logs = read(utf16(&text_of(FORMS[0]), u16::to_le_bytes));
+    assert!(logs.is_empty() && logs.others.is_empty());
+    assert!(logs.notes[0].contains("UTF-16 without its byte order mark"));
 }
 
 #[test]

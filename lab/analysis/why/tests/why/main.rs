@@ -25,6 +25,7 @@ mod recovery;
 mod replays;
 mod returns;
 mod rows;
+mod saved;
 mod several;
 mod unknown;
 

@@ -110,6 +110,7 @@ pub(super) fn add_logs(
         Some(file) => ZipWriter::new_append(file)?,
         None => ZipWriter::new(all.insert(tempfile::tempfile()?)),
     };
+    let mut code_page = encoding::CodePage::default();
     for index in 0..logs.len() {
         let mut entry = logs.by_index(index)?;
         let name = [node, &entry.name()?]
@@ -122,7 +123,7 @@ pub(super) fn add_logs(
         };
         zip.start_file(name, options().large_file(entry.size() >= 1 << 31))?;
         let (mut text, mut last, mut written) = (BufWriter::new(&mut zip), 1, Ok(()));
-        logs::for_each_line(&mut entry, &mut |number, line| {
+        logs::for_each_line(&mut entry, &mut code_page, &mut |number, line| {
             let end = if std::mem::replace(&mut last, number) == number {
                 ""
             } else {

@@ -90,5 +90,7 @@ fn read_earlier(path: &Path) -> anyhow::Result<Earlier> {
 }
 
 fn read_text(path: &Path) -> anyhow::Result<String> {
-    Ok(encoding::decode(&fs::read(path)?).0.into_owned())
+    Ok(encoding::decode(&fs::read(path)?)
+        .map_err(Error::msg)?
+        .into_owned())
 }

@@ -153,7 +153,7 @@ pub(super) fn is_ours(path: &Path, kind: Kind, new: Option<Checksum>) -> io::Res
         let line = line(path, kind, Checksum::of(&mut file, length)?);
         return Ok(listed.contains(&line.as_str()));
     }
-    let head = encoding::decode(&head).0;
+    let head = encoding::CodePage::default().decode(&head);
     let mut marks = MARKS.iter().filter(|it| it.0 == kind).map(|it| it.1);
     Ok(marks.any(|[start, within, end]| {
         head.starts_with(start) && head.contains(within) && tail.ends_with(end)

@@ -129,10 +129,12 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
 }
 
 #[test]
-fn utf16_without_a_mark_is_known_by_its_first_characters() {
+fn utf16_without_a_mark_is_refused_with_that_cause() {
     for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
         let marked = utf16(GOOD, bytes);
-        assert!(check("x", &marked[2..]).lab.is_some());
+        let checked = check("x", &marked[2..]);
+        let hint = checked.diagnostics[0].hint.as_deref().unwrap();
+        assert!(checked.lab.is_none() && hint.contains("UTF-16 without its byte order mark"));
     }
 }
 

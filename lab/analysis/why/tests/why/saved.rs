@@ -1,0 +1,48 @@
+//! Files as Windows and spreadsheets save them. Reading changes no name.
+
+use why::Report;
+
+use super::logs_of_files;
+
+/// Returns the rows of cluster.log in which a resource fails for good.
+fn failure(resource: &str) -> String {
+    let changes = [
+        "Online-->ProcessingFailure",
+        "ProcessingFailure-->[WaitingToTerminate to Failed]",
+        "[Terminating to Failed]-->Failed",
+    ];
+    let row = |(second, change)| {
+        format!(
+            "00000a1c.00000b2c::2024/03/05-10:00:0{second}.000 INFO  [RCM] \
+             TransitionToState({resource}) {change}.\n"
+        )
+    };
+    (0..).zip(changes).map(row).collect()
+}
+
+#[test]
+fn logs_and_listings_get_one_code_page_in_any_order() {
+    let texts = [
+        "Name,OwnerNode,State\nCluster Group,n1,Online\nУчёт,n1,Failed\n",
+        "Name,State\nn1,Up\nn2,Up\n",
+        &failure("Бухгалтерия"),
+        "Name,State,Role\nlan,Up,ClusterAndClient\n",
+        "Name,State,OwnerGroup,ResourceType\nCloud Witness,Online,Cluster Group,Cloud Witness\n\
+         Бухгалтерия,Failed,Учёт,Generic Service\n",
+    ];
+    let saved = |(number, text): (u32, &str)| {
+        let (bytes, ..) = encoding_rs::WINDOWS_1251.encode(text);
+        (format!("file{number}"), bytes.into_owned())
+    };
+    let mut files = Vec::from_iter((0..).zip(texts).map(saved));
+    for _ in 0..files.len() {
+        files.rotate_left(1);
+        let mut logs = logs_of_files(&files);
+        let cluster = why::listed_cluster(&mut logs);
+        let printed = format!("{:400}", Report::of(&logs, cluster.as_ref()));
+        assert!(
+            printed.contains("Start-ClusterGroup -Name 'Учёт'"),
+            "{printed}"
+        );
+    }
+}
