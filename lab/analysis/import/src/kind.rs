@@ -206,6 +206,12 @@ pub(crate) fn is_state(word: &str) -> bool {
     all.iter().any(|labels| label_for(labels, word).is_some())
 }
 
+/// Returns whether these are the columns of a listing that is read.
+pub(crate) fn are_known_columns(names: &[String]) -> bool {
+    let has = |wanted: &&str| names.iter().any(|name| name.eq_ignore_ascii_case(wanted));
+    ["Name", "State"].iter().all(has) || MARKS.iter().any(|(marks, _)| marks.iter().all(has))
+}
+
 /// The property that holds the remark in brackets after a state.
 pub(crate) const REMARK: &str = "StateRemark";
 

@@ -210,3 +210,48 @@ fn utf16_without_a_mark_is_refused_with_that_cause() {
     let problem = lab_of(&[unmarked]).unwrap_err();
     assert!(problem.hint.contains("UTF-16 without its byte order mark"));
 }
+
+const SHEETS: [&str; 4] = [
+    "Name,State\noak,Up\nelm,Down\n",
+    "Name,State,Role\nlan,Up,ClusterAndClient\n",
+    "Name,Owner Node,State\nCluster Group,oak,Online\n\nMain Ledger,oak,Online\n",
+    "Name,State,Owner Group,Resource Type\n\
+     File Share Witness,Online,Cluster Group,File Share Witness\n\
+     books,Online,Main Ledger,Generic Application\n",
+];
+
+#[test]
+fn a_title_a_separator_and_spaces_in_headings_change_neither_lab_nor_notes() {
+    let notes = |sheets: &[String]| {
+        let input = |sheet: &String| Input {
+            name: "in".to_owned(),
+            bytes: sheet.clone().into(),
+        };
+        let listed = import::read(&Vec::from_iter(sheets.iter().map(input))).unwrap();
+        listed.notes.all().count()
+    };
+    let titles = [
+        "",
+        "Cluster inventory\n",
+        "Inventory,,\n,,\n",
+        "Inventory, March\n\nby Ann\n",
+    ];
+    for title in titles {
+        for separator in [",", ";", "\t", "|"] {
+            let sheets = SHEETS.map(|sheet| format!("{title}{}", sheet.replace(',', separator)));
+            assert_same(&sheets.each_ref().map(String::as_str));
+            assert_eq!(
+                notes(&sheets),
+                notes(&SHEETS.map(String::from)),
+                "{sheets:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn tables_below_one_title_are_all_read() {
+    let sheets = SHEETS.map(|sheet| sheet.replace("\n\n", "\n")).join("\n");
+    assert_same(&[&format!("Inventory\n{sheets}")]);
+    assert_same(&[&format!("Inventory\n{}", sheets.replace(',', "\t"))]);
+}

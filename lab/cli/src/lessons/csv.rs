@@ -1,9 +1,7 @@
 //! Reads and writes CSV as spreadsheets do.
 
-use csv::{QuoteStyle, ReaderBuilder, Terminator, Trim, WriterBuilder};
-
-/// A row with the line on which it begins.
-pub(super) type Row = (usize, Vec<String>);
+use csv::{QuoteStyle, Terminator, WriterBuilder};
+use tables::Row;
 
 /// Returns the rows that are not empty.
 ///
@@ -13,13 +11,8 @@ pub(super) fn read(text: &str, delimiter: u8) -> Result<Vec<Row>, usize> {
     // The CSV reader silently accepts an unclosed quotation mark. To detect one, append a sentinel
     // row, which the open quotation would swallow.
     let text = normalised(text, delimiter.into()) + "\nend";
-    let mut reader = ReaderBuilder::new();
-    let reader = reader.delimiter(delimiter).has_headers(false);
-    let reader = reader.flexible(true).trim(Trim::All);
-    let records = reader.from_reader(text.as_bytes()).into_records().flatten();
-    let mut rows: Vec<Row> = records.map(|record| row(&text, &record)).collect();
+    let mut rows = Vec::from_iter(tables::rows(&text, delimiter));
     let (last, _) = rows.pop().unwrap_or_default();
-    rows.retain(|(_, cells)| cells.iter().any(|it| !it.is_empty()));
     match last == text.lines().count() {
         true => Ok(rows),
         false => Err(last),
@@ -33,21 +26,6 @@ fn normalised(text: &str, delimiter: char) -> String {
     let parts = text.split("\"\"");
     let parts = parts.map(|it| it.replace(&format!("{delimiter} \""), &format!("{delimiter}\"")));
     parts.collect::<Vec<_>>().join("\"\"")
-}
-
-/// Returns a record with its line number. The CSV reader reports a position before any empty lines
-/// that it has skipped, so their count is added.
-fn row(text: &str, record: &csv::StringRecord) -> Row {
-    let number = |it: u64| usize::try_from(it).unwrap_or(usize::MAX);
-    let (line, byte) = record
-        .position()
-        .map_or((1, 0), |it| (it.line(), it.byte()));
-    let rest = text.get(number(byte)..).unwrap_or_default();
-    let skipped = rest.len() - rest.trim_start_matches('\n').len();
-    (
-        number(line) + skipped,
-        record.iter().map(str::to_owned).collect(),
-    )
 }
 
 /// Formats a row as a line of CSV.

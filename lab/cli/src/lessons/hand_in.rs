@@ -6,14 +6,13 @@ use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
+use tables::{Header, Row};
 
 use super::csv;
 
 /// Version 2 adds `history`, and version 3 `hints` and `revealed`. Only tickets have them.
 const VERSION: u32 = 3;
 const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
-/// The last line on which the header is looked for.
-const HEADER_LINE_MAX: usize = 50;
 /// The most lines with an unclosed quote that are skipped; each costs a parse of the whole table.
 const OPEN_QUOTES_MAX: usize = 20;
 
@@ -87,12 +86,12 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
 /// Reads a table of answers. Rows above the header, such as a title or `sep=;`, are skipped.
 fn table(text: &str) -> anyhow::Result<Class> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let (first, delimiter, head) = header(&text)?;
+    let header = header(&text)?;
     let mut lines: Vec<&str> = text.lines().collect();
-    lines[..first].fill("");
+    lines[..header.line].fill("");
     let mut class = Class::default();
-    for (line, cells) in rows(lines, delimiter, &mut class.problems)? {
-        match of_row(line, &head, &cells) {
+    for (line, cells) in rows(lines, header.separator, &mut class.problems)? {
+        match of_row(line, &header, &cells) {
             Ok(hand_in) => class.hand_ins.push(hand_in),
             Err(why) => class.problems.push(why.to_string()),
         }
@@ -100,23 +99,20 @@ fn table(text: &str) -> anyhow::Result<Class> {
     Ok(class)
 }
 
-/// Finds the header, and returns its line, its delimiter and its cells in lower case.
-fn header(text: &str) -> anyhow::Result<(usize, u8, Vec<String>)> {
-    let lines = (1..=HEADER_LINE_MAX).zip(text.lines());
-    let rows = lines.flat_map(|(number, line)| {
-        [b',', b';', b'\t']
-            .into_iter()
-            .filter_map(move |delimiter| {
-                let (_, cells) = csv::read(&line.to_lowercase(), delimiter).ok()?.pop()?;
-                Some((number, delimiter, cells))
-            })
-    });
-    let lacks = |cells: &[String], column: &str| cells.iter().all(|it| it != column);
-    let best = rows.min_by_key(|row| COLUMNS.iter().filter(|it| lacks(&row.2, it)).count());
+/// Finds the line that has most of the columns.
+fn header(text: &str) -> anyhow::Result<Header<'_>> {
+    let missing = |header: &Header<'_>| {
+        Vec::from_iter(
+            COLUMNS
+                .into_iter()
+                .filter(|name| header.column(name).is_none()),
+        )
+    };
+    let best = Header::candidates(text).min_by_key(|header| missing(header).len());
     let best = best.context("it is empty")?;
-    if let Some(missing) = COLUMNS.iter().find(|it| lacks(&best.2, it)) {
-        let (line, all) = (best.0, COLUMNS.join(","));
-        bail!("line {line}: no column is called `{missing}`; begin with {all}");
+    if let Some(name) = missing(&best).first() {
+        let (line, all) = (best.line, COLUMNS.join(","));
+        bail!("line {line}: no column is called `{name}`; begin with {all}");
     }
     Ok(best)
 }
@@ -126,7 +122,7 @@ fn rows(
     mut lines: Vec<&str>,
     delimiter: u8,
     problems: &mut Vec<String>,
-) -> anyhow::Result<Vec<csv::Row>> {
+) -> anyhow::Result<Vec<Row>> {
     for _ in 0..OPEN_QUOTES_MAX {
         let swallowing = match csv::read(&lines.join("\n"), delimiter) {
             Ok(rows) => match rows.iter().find(|it| swallows_rows(it, delimiter)) {
@@ -145,19 +141,19 @@ fn rows(
 
 /// Returns whether a cell contains a later line that looks like a row, which happens when the next
 /// quoted cell closes an unclosed quote.
-fn swallows_rows((_, cells): &csv::Row, delimiter: u8) -> bool {
+fn swallows_rows((_, cells): &Row, delimiter: u8) -> bool {
     let is_row = |line: &str| line.split(char::from(delimiter)).count() >= COLUMNS.len();
     cells.iter().any(|it| it.lines().skip(1).any(is_row))
 }
 
-fn of_row(line: usize, head: &[String], cells: &[String]) -> anyhow::Result<HandIn> {
-    let fits = cells.iter().skip(head.len()).all(String::is_empty);
+fn of_row(line: usize, header: &Header<'_>, cells: &[String]) -> anyhow::Result<HandIn> {
+    let fits = cells.iter().skip(header.names.len()).all(String::is_empty);
     ensure!(
         fits,
         "line {line} has more cells than the header; put \" around its answer"
     );
     let cell = |name: &str| {
-        let cell = cells.get(head.iter().position(|it| it == name)?);
+        let cell = cells.get(header.column(name)?);
         cell.filter(|it| !it.is_empty()).cloned()
     };
     let needed = |name| cell(name).with_context(|| format!("line {line} has no {name}"));

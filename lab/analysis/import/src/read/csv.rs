@@ -1,87 +1,118 @@
 //! Reads files of `Export-Csv`, also after a spreadsheet has saved them.
 
 use admin_api::Value;
+use tables::Header;
 
-use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
+use super::lines::{counts_rows, is_like_row};
+use super::text::{command, property};
+use crate::kind::are_known_columns;
+use crate::record::{Listing, Place, Problem, Record};
 
-const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
-
-pub(super) fn is_csv(text: &str) -> bool {
-    let head = text.lines().next().unwrap_or_default();
-    let is_name = |it: &str| {
-        it.trim()
-            .trim_matches('"')
-            .chars()
-            .all(|c| c.is_ascii_alphanumeric() || c == '_')
+/// Returns the header, if the text is a CSV file and not a table among other text.
+pub(super) fn header(text: &str) -> Option<Header<'_>> {
+    let mut lines = Header::candidates(text)
+        .filter(|line| !is_mark(line.text))
+        .peekable();
+    let is_marked = is_mark(text.trim_start());
+    let Some(first) = lines.peek().cloned() else {
+        return is_marked.then(|| Header::of(text.lines().count(), ""));
     };
-    let names: Vec<&str> = head.split(DELIMITERS.map(char::from)).collect();
-    let is_marked = head.starts_with("#TYPE") || head.starts_with("sep=");
-    is_marked || (names.len() > 1 && names.into_iter().all(is_name))
+    let is_word = |name: &String| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    // Sentences, Markdown and copied grids have spaces and bars.
+    let is_plain = first.names.len() > 1
+        && first.names.iter().all(is_word)
+        && first.separator != b'|'
+        && first
+            .text
+            .split(char::from(first.separator))
+            .all(|name| !name.trim().contains(' '));
+    let below_title = lines.find(|line| is_known(&line.names) || !is_title(line.text));
+    let known = below_title.filter(|header| is_known(&header.names) && is_only_table(header, text));
+    known.or((is_marked || is_plain).then_some(first))
+}
+
+fn is_known(names: &[String]) -> bool {
+    names.len() > 1 && are_known_columns(names)
+}
+
+/// Returns whether a line is one that PowerShell or Excel puts above the header.
+fn is_mark(line: &str) -> bool {
+    type_in(line).is_some() || line.starts_with("sep=")
+}
+
+fn type_in(line: &str) -> Option<String> {
+    let name = line.trim_start_matches('"').strip_prefix("#TYPE")?;
+    Some(name.trim_end_matches([',', ';', '"']).trim().to_owned())
+}
+
+/// Returns whether a line has no data, so that nothing is lost if it is skipped.
+fn is_title(line: &str) -> bool {
+    command(line).is_none()
+        && property(line).is_none()
+        && !is_like_row(line)
+        && !line.contains("--")
+}
+
+/// Returns whether nothing but its own rows follow a header.
+fn is_only_table(header: &Header<'_>, text: &str) -> bool {
+    let is_own = |cells: Vec<String>| {
+        let names = tables::names(&cells);
+        cells.len() > 1 && (names == header.names || !is_known(&names))
+    };
+    !header.text.trim_start().starts_with(['|', '>'])
+        && header.rows(text).all(|(_, cells)| is_own(cells))
 }
 
 /// Parses CSV into listings. In concatenated files, each `#TYPE` line begins a new listing.
-pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
-    let (mut lines, mut found) = (Lines::new(text, first), Vec::<Listing>::new());
-    let (mut names, mut reader) = (Vec::<String>::new(), reader(text));
-    for row in reader.records() {
-        let row = row.map_err(|why| first.problem(why.to_string(), USE_COLLECTOR))?;
-        let offset = row
-            .position()
-            .and_then(|it| usize::try_from(it.byte()).ok());
-        let (place, head) = (
-            lines.place(offset.unwrap_or(0)),
-            row.get(0).unwrap_or_default(),
-        );
+pub(super) fn listings(
+    text: &str,
+    header: &Header<'_>,
+    first: &Place,
+) -> Result<Vec<Listing>, Problem> {
+    let origins = text.lines().take(header.line).filter_map(type_in);
+    let mut found = Vec::from_iter(origins.map(|origin| Listing::new(Some(origin), Vec::new())));
+    let mut listing = found.pop().unwrap_or_default();
+    let mut names = header.names.clone();
+    for (line, cells) in header.rows(text) {
         // sqlcmd writes a row of dashes below the names, and counts the rows at the end.
-        let is_rule = row.iter().all(|cell| cell.trim().chars().all(|c| c == '-'));
-        if head.starts_with("sep=") || is_rule || super::lines::counts_rows(head) {
+        let is_rule = cells.iter().all(|cell| cell.chars().all(|c| c == '-'));
+        if cells[0].starts_with("sep=") || is_rule || counts_rows(&cells[0]) {
             continue;
         }
-        if found.is_empty() || head.starts_with("#TYPE") {
-            let origin = head.strip_prefix("#TYPE").map(|it| it.trim().to_owned());
-            found.push(Listing::new(origin, Vec::new()));
+        if let origin @ Some(_) = type_in(&cells[0]) {
+            found.push(std::mem::replace(
+                &mut listing,
+                Listing::new(origin, Vec::new()),
+            ));
             names.clear();
-        }
-        match found.last_mut() {
-            _ if head.starts_with("#TYPE") => {}
-            _ if names.is_empty() => names = row.iter().map(|it| it.trim().to_owned()).collect(),
-            Some(listing) if row.iter().map(str::trim).ne(&names) => {
-                listing.records.push(record(&names, &row, place)?)
-            }
-            _ => {}
+        } else if names.is_empty() {
+            names = tables::names(&cells);
+        } else if tables::names(&cells) != names {
+            listing
+                .records
+                .push(record(&names, cells, first.at_line(line))?);
         }
     }
-    match found.as_slice() {
-        [only] if only.origin.is_none() && only.records.is_empty() => Err(first.problem(
+    if found.is_empty() && listing.origin.is_none() && listing.records.is_empty() {
+        return Err(first.problem(
             "this file has one row, which is taken for the names of its columns",
             "save it with the names of the columns in its first row",
-        )),
-        _ => Ok(found),
+        ));
     }
+    found.push(listing);
+    Ok(found)
 }
 
-fn reader(text: &str) -> csv::Reader<&[u8]> {
-    let head = text
-        .lines()
-        .find(|it| !it.trim().is_empty() && !it.starts_with("#TYPE"));
-    let delimiter = head.and_then(|it| it.bytes().find(|it| DELIMITERS.contains(it)));
-    csv::ReaderBuilder::new()
-        .has_headers(false)
-        .flexible(true)
-        .delimiter(delimiter.unwrap_or(b','))
-        .from_reader(text.as_bytes())
-}
-
-fn record(names: &[String], row: &csv::StringRecord, place: Place) -> Result<Record, Problem> {
-    if row.len() > names.len() {
+fn record(names: &[String], cells: Vec<String>, place: Place) -> Result<Record, Problem> {
+    if cells.iter().skip(names.len()).any(|cell| !cell.is_empty()) {
         let message = format!(
             "this row has {} values for {} columns",
-            row.len(),
+            cells.len(),
             names.len()
         );
         return Err(place.problem(message, "give each command a file of its own"));
     }
-    let values = row.iter().map(|it| Value::Text(it.trim().to_owned()));
+    let values = cells.into_iter().map(Value::Text);
     let fields = names.iter().cloned().zip(values).collect();
     Ok(Record { place, fields })
 }

@@ -4,6 +4,7 @@
 use super::lines::Line;
 use super::table::misfit;
 use super::text::{command, value};
+use crate::kind::are_known_columns;
 use crate::record::{Place, Problem, Record};
 
 /// The column names and the separator of a table.
@@ -30,7 +31,9 @@ impl Grid {
                     .all(|c| c.is_alphanumeric() || " _()%".contains(c))
         };
         let is_head = names.len() > 1 && names.iter().all(is_name);
-        (is_head && (is_marked || separator == '\t')).then_some(Self { names, separator })
+        let names = tables::names(&names);
+        let is_table = is_marked || separator == '\t' || are_known_columns(&names);
+        (is_head && is_table).then_some(Self { names, separator })
     }
 
     /// Returns the table's rows, and the number of lines that it takes.
@@ -74,18 +77,7 @@ fn is_rule(line: &str) -> bool {
 fn cells(line: &str, separator: char) -> Vec<String> {
     let line = line.trim_matches(' ');
     if matches!(separator, ',' | ';') {
-        let mut reader = csv::ReaderBuilder::new();
-        let reader = reader.has_headers(false).delimiter(separator as u8);
-        let row = reader
-            .from_reader(line.as_bytes())
-            .into_records()
-            .flatten()
-            .next();
-        return row
-            .iter()
-            .flatten()
-            .map(|cell| cell.trim().to_owned())
-            .collect();
+        return tables::cells(line, separator as u8);
     }
     let inner = line
         .strip_prefix('|')

@@ -162,8 +162,10 @@ fn listings(text: &str, first: &Place, notes: &mut Notes) -> Result<Vec<Listing>
             clixml::listings(text, first)
         }
         () if json::is_json(head) => json::listings(text, first),
-        () if csv::is_csv(head) => csv::listings(text, first),
-        () => text::listings(text, first, notes),
+        () => match csv::header(text) {
+            Some(header) => csv::listings(text, &header, first),
+            None => text::listings(text, first, notes),
+        },
     }
 }
 

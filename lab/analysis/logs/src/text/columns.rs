@@ -1,28 +1,16 @@
 //! Reads events as CSV or with tabs: from Event Viewer, Export-Csv and SQL Server's Log File
 //! Viewer.
 
+use tables::{Header, SEPARATORS, cells};
+
 use super::fields::Field;
 use crate::record::{Form, Record, event_number};
 use crate::stamp::Stamp;
-
-const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 
 /// The columns of a file, from its line of names.
 pub(super) struct Columns {
     separator: u8,
     fields: Vec<Field>,
-}
-
-/// Splits a record, which may span lines, into its cells.
-pub(super) fn cells(text: &str, separator: u8) -> Vec<String> {
-    let mut reader = csv::ReaderBuilder::new();
-    let reader = reader
-        .has_headers(false)
-        .delimiter(separator)
-        .buffer_capacity(1_024);
-    let first = reader.from_reader(text.as_bytes()).into_records().next();
-    let first = first.and_then(Result::ok).unwrap_or_default();
-    first.iter().map(|cell| cell.trim().to_owned()).collect()
 }
 
 impl Columns {
@@ -32,11 +20,9 @@ impl Columns {
         if line.bytes().any(|byte| byte.is_ascii_digit()) {
             return None;
         }
-        let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
-        let separator = SEPARATORS.into_iter().max_by_key(count)?;
-        // A spreadsheet ends the header with a separator for the column that has no name.
-        let line = line.trim_end_matches(char::from(separator));
-        let names = (count(&separator) > 0).then(|| cells(line, separator))?;
+        let Header {
+            separator, names, ..
+        } = Header::of(1, line);
         let fields = names
             .iter()
             .map(|name| Field::named(name).unwrap_or(Field::Other));

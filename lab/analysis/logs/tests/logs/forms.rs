@@ -87,6 +87,17 @@ fn utf16_without_a_mark_is_named_as_the_cause() {
 }
 
 #[test]
+fn a_table_of_events_may_have_a_title_and_any_separator() {
+    let table = "Events of March\nLevel,Date and Time,Source,Event ID,Task Category\n\
+        Critical,2024-03-25 14:05:09,SOURCE,1135,Node Mgr,\
+        Cluster node 'n2' was removed from the active failover cluster membership.\n";
+    for separator in [",", ";", "\t", "|"] {
+        let logs = read(text_of(table).replace(',', separator));
+        assert_eq!(lines(&logs), [REMOVED], "{separator}");
+    }
+}
+
+#[test]
 fn a_copied_event_is_one_fact_with_the_time_of_its_xml() {
     let copied = text_of(FORMS[3]).replace("2:05:09", "6:05:09");
     let logs = read(format!(
