@@ -110,6 +110,9 @@ pub struct File {
     /// The line and the text of the last of those that speak of trouble, or else of the last ones.
     #[serde(skip)]
     pub worst: Vec<(u32, String)>,
+    /// The line and the text of the first date of an event that could not be read.
+    #[serde(skip)]
+    pub unread_date: Option<(u32, String)>,
     /// The time of the file's last row in the format of a cluster log.
     #[serde(skip)]
     pub last_row: Option<Time>,

@@ -46,6 +46,8 @@ pub(crate) struct Record {
     pub(crate) form: Form,
     pub(crate) line: u32,
     pub(crate) stamp: Option<Stamp>,
+    /// The text of its fields for date and time, if it has such.
+    pub(crate) date: String,
     pub(crate) level: Option<Level>,
     /// The process that wrote a row of cluster.log.
     pub(crate) process: Option<u32>,

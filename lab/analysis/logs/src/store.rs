@@ -145,6 +145,13 @@ impl Store {
     pub(crate) fn add(&mut self, mut record: Record, rows: u64) {
         record.complete();
         self.follow_clock(&mut record);
+        if record.stamp.is_none() && record.event.is_some() && !record.date.is_empty() {
+            let date = &record.date[..record.date.floor_char_boundary(VALUE_MAX)];
+            self.input()
+                .file
+                .unread_date
+                .get_or_insert_with(|| (record.line, date.to_owned()));
+        }
         if record.form == Form::ClusterLog {
             self.follow_writer(&record);
         }

@@ -279,7 +279,11 @@ impl Report {
             format!("{omitted} older incidents are left out; take the logs of a shorter time.")
         }));
         let is_untimed = |it: &Incident| it.start.is_none() && it.class != Class::None;
-        notes.extend(incidents.iter().any(is_untimed).then(|| GATHER.to_owned()));
+        let unread_dates = Vec::from_iter(logs.files.iter().filter_map(unread_date));
+        if unread_dates.is_empty() && incidents.iter().any(is_untimed) {
+            notes.push(GATHER.to_owned());
+        }
+        notes.extend(unread_dates);
         Self {
             recovery: Recovery::of(logs, &down, &incidents, listing.or(design)),
             down,
@@ -290,4 +294,14 @@ impl Report {
             notes,
         }
     }
+}
+
+/// Returns the note for a file with a date that could not be read.
+fn unread_date(file: &logs::File) -> Option<String> {
+    let (line, date) = file.unread_date.as_ref()?;
+    Some(format!(
+        "{}:{line}: `{date}` cannot be read as a date and time, so the order of such rows and the \
+         downtime are unknown. Write it as 2024-03-15 10:00:00, or save the events as XML.",
+        file.name
+    ))
 }

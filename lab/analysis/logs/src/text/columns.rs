@@ -58,14 +58,14 @@ impl Columns {
     /// Returns the event in a CSV record; `None` if neither a time nor an event number is found in
     /// its column.
     pub(super) fn record(&self, text: &str) -> Option<Record> {
-        let (mut record, mut date) = (Record::default(), String::new());
+        let mut record = Record::default();
         // Log File Viewer and Event Viewer leave separators in the last column unquoted.
         let fields = self
             .fields
             .iter()
             .chain(self.fields.last().into_iter().cycle());
         for (field, cell) in fields.zip(cells(text, self.separator)) {
-            field.store(&cell, &mut record, &mut date);
+            field.store(&cell, &mut record);
         }
         record.form = Form::Printed;
         (record.stamp.is_some() || record.event.is_some()).then_some(record)

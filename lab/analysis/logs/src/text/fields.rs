@@ -75,8 +75,8 @@ impl Field {
         found.map(|(field, _)| *field)
     }
 
-    /// Stores a value of this field in `record`. `date` keeps a date until its time follows.
-    pub(super) fn store(self, value: &str, record: &mut Record, date: &mut String) {
+    /// Stores a value of this field in `record`.
+    pub(super) fn store(self, value: &str, record: &mut Record) {
         let stamp = |text: &str| Stamp::dated(text).map(|(stamp, _)| stamp);
         match self {
             Self::Source if !value.is_empty() => {
@@ -91,9 +91,12 @@ impl Field {
             Self::Instance => record.event = record.event.or(event_number(value)),
             Self::Date => {
                 record.stamp = stamp(value).or(record.stamp);
-                value.clone_into(date);
+                value.clone_into(&mut record.date);
             }
-            Self::Time => record.stamp = stamp(value).or(stamp(&format!("{date} {value}"))),
+            Self::Time => {
+                record.date = format!("{} {value}", record.date).trim().to_owned();
+                record.stamp = stamp(value).or(stamp(&record.date));
+            }
             Self::Level => record.level = record.level.max(Level::of(value)),
             Self::Computer => {
                 record.computer = Some(value.to_owned()).filter(|name| !name.is_empty());

@@ -28,7 +28,6 @@ struct Open {
     lines: u64,
     /// The fields that the record has had so far, if it is a list of labelled fields.
     fields: Vec<Field>,
-    date: String,
 }
 
 /// An event whose end has to be found before it can be parsed, with the number of its first line.
@@ -232,7 +231,7 @@ impl<'a> TextReader<'a> {
             self.begin(number, Record::default());
         }
         if let Some(open) = &mut self.open {
-            field.store(value, &mut open.record, &mut open.date);
+            field.store(value, &mut open.record);
             open.lines += u64::from(belongs);
             if open.fields.len() < 64 {
                 open.fields.push(field);

@@ -3,6 +3,7 @@
 use why::Report;
 
 use super::logs_of_files;
+use super::pasted::read;
 
 /// Returns the rows of cluster.log in which a resource fails for good.
 fn failure(resource: &str) -> String {
@@ -44,5 +45,21 @@ fn logs_and_listings_get_one_code_page_in_any_order() {
             printed.contains("Start-ClusterGroup -Name 'Учёт'"),
             "{printed}"
         );
+    }
+}
+
+#[test]
+fn an_unreadable_date_is_quoted() {
+    let source = "Microsoft-Windows-FailoverClustering";
+    let message = "Cluster node 'n2' was removed from the active failover cluster membership.";
+    for date in ["45366.41667", "15. März 2024"] {
+        for text in [
+            format!("Level,Date and Time,Source,Event ID\nCritical,{date},{source},1135,{message}"),
+            format!("\nSource: {source}\nDate: {date}\nEvent ID: 1135\nDescription: {message}"),
+        ] {
+            let notes = read(text).notes.concat();
+            assert!(notes.contains(&format!("log:2: `{date}`")), "{notes}");
+            assert!(!notes.contains("no times"), "{notes}");
+        }
     }
 }
