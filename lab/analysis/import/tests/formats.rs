@@ -255,3 +255,15 @@ fn tables_below_one_title_are_all_read() {
     assert_same(&[&format!("Inventory\n{sheets}")]);
     assert_same(&[&format!("Inventory\n{}", sheets.replace(',', "\t"))]);
 }
+
+#[test]
+fn a_no_break_space_inside_a_name_stays() {
+    let bytes = TABLES.replace("Main Ledger", "Main\u{a0}Ledger").into();
+    let listed = import::read(&[Input {
+        name: "in".to_owned(),
+        bytes,
+    }])
+    .unwrap();
+    let mut groups = listed.snapshot.groups.iter();
+    assert!(groups.any(|group| group.name == "Main\u{a0}Ledger"));
+}

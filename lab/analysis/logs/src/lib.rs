@@ -25,6 +25,7 @@ mod quoted;
 mod reader;
 mod recognition;
 mod record;
+mod spelling;
 mod stamp;
 mod starts;
 mod store;

@@ -7,6 +7,7 @@ use crate::background::Shapes;
 use crate::names::Names;
 use crate::recognition::Statement;
 use crate::record::{Form, Record};
+use crate::spelling::Written;
 use crate::stamp::DateForm;
 use crate::table::KeyCache;
 use crate::{Fact, File, Kind, Name, Quote, Recurrence, Source, Time, wording};
@@ -109,6 +110,7 @@ pub(crate) struct Store {
     erring: Vec<Name>,
     pub(crate) shapes: Shapes,
     pub(crate) ignores_phrases: bool,
+    pub(crate) written: Written,
 }
 
 impl Store {
@@ -121,6 +123,7 @@ impl Store {
         let node = length.map(|length| own[..length].trim());
         input.file.node = node.filter(|node| !node.is_empty()).map(str::to_owned);
         self.inputs.push(input);
+        self.written = Written::default();
     }
 
     /// Returns the file that was opened last.
@@ -128,8 +131,9 @@ impl Store {
         self.inputs.last_mut().expect("a file has been opened")
     }
 
-    /// Returns the shared copy of a value; `None` once the size limit is reached.
+    /// Returns the shared copy of a value as it was written; `None` once the size limit is reached.
     pub(crate) fn intern(&mut self, value: &str) -> Option<Name> {
+        let value = self.written.of(value);
         let value = &value[..value.floor_char_boundary(VALUE_MAX)];
         if let Some(known) = self.values.get(value) {
             return Some(Name::clone(known));
@@ -189,7 +193,10 @@ impl Store {
     /// Keeps the first row in which a resource's DLL reports a success after an error that was
     /// kept.
     fn note_success(&mut self, record: &Record, resource: &str) {
-        if let Some(at) = self.erring.iter().position(|it| **it == *resource)
+        if let Some(at) = self
+            .erring
+            .iter()
+            .position(|it| **it == *self.written.of(resource))
             && wording::reports_success(&record.text)
         {
             let values = [Some(self.erring.remove(at)), None, None, None];
@@ -235,7 +242,7 @@ impl Store {
                 .drain(..self.erring.len().saturating_sub(ERRING_MAX));
         }
         let quote = (is_error || self.quote_bytes < QUOTE_BYTES_MAX / 4).then(|| Quote {
-            text: record.text.as_str().into(),
+            text: with_names(&record.text, found.values.into_iter().zip(&kept)),
             level: record.level.or(found.entry.map(|it| it.level)),
             provider: found.provider,
             event: found.entry,
@@ -356,6 +363,20 @@ impl Store {
         self.dropped += count;
         self.quote_bytes = self.facts.iter().map(|it| quote_bytes(&it.fact)).sum();
     }
+}
+
+/// Returns a text with each value as it was written, so that the names of facts are found in it.
+fn with_names<'a>(
+    text: &str,
+    values: impl Iterator<Item = (Option<&'a str>, &'a Option<Name>)>,
+) -> Box<str> {
+    let mut text = text.to_owned();
+    for (plain, written) in values.filter_map(|(plain, written)| plain.zip(written.as_deref())) {
+        if !plain.starts_with(written) {
+            text = text.replace(plain, written);
+        }
+    }
+    text.into()
 }
 
 fn quote_bytes(fact: &Fact) -> usize {

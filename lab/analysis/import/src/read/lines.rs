@@ -15,7 +15,7 @@ pub(super) struct Line {
 pub(super) fn of(text: &str) -> Vec<Line> {
     let line = |(at, text): (usize, &str)| Line {
         number: at + 1,
-        text: without_escapes(text).replace('\u{a0}', " "),
+        text: with_plain_spaces(&without_escapes(text)),
     };
     let mut lines: Vec<Line> = text.lines().enumerate().map(line).collect();
     unquote(&mut lines);
@@ -115,6 +115,26 @@ pub(super) fn is_like_row(line: &str) -> bool {
         .split(|c: char| !c.is_alphanumeric() && c != '_')
         .filter(|it| !it.is_empty());
     is_framed || (has_columns && !is_error) || words.by_ref().skip(1).any(reports_fault)
+}
+
+/// Replaces the no-break spaces with which web pages and mail keep a layout. One inside a name
+/// stays, unless the line has no other spaces.
+fn with_plain_spaces(line: &str) -> String {
+    let has_spaces = line.contains(' ');
+    let is_in_name = |at: usize| {
+        let after = &line[at + '\u{a0}'.len_utf8()..];
+        has_spaces
+            && line[..at].ends_with(char::is_alphanumeric)
+            && after.starts_with(char::is_alphanumeric)
+    };
+    let plain = |(at, letter)| {
+        if letter == '\u{a0}' && !is_in_name(at) {
+            ' '
+        } else {
+            letter
+        }
+    };
+    line.char_indices().map(plain).collect()
 }
 
 /// Drops the control sequences of a terminal (ECMA-48, CSI).

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::columns::cells;
+use tables::cells;
+
 use crate::store::Store;
 
 /// Parts of the names of those sections of cluster.log that have log rows with a time. All other
@@ -66,6 +67,7 @@ impl Head {
         let Some(name) = cell("ObjectName").or(cell("Name")) else {
             return;
         };
+        let name = &store.written.of(name).to_owned();
         let mut id = None;
         match table {
             "Nodes" => {

@@ -8,13 +8,12 @@ mod head;
 mod row;
 pub(crate) mod xml;
 
-use std::borrow::Cow;
-
 use columns::Columns;
 use fields::Field;
 use head::Head;
 
 use crate::record::{Form, Record, TEXT_MAX};
+use crate::spelling::plain;
 use crate::store::Store;
 use crate::{Provider, table};
 
@@ -72,6 +71,7 @@ impl<'a> TextReader<'a> {
     /// Reads a line, or the next piece of a long one if `number` is the same as before.
     pub(crate) fn read(&mut self, number: u32, line: &str) {
         let is_new = std::mem::replace(&mut self.last_line, number) != number;
+        self.store.written.add(line);
         let line = plain(line, matches!(self.unparsed, Some(Unparsed::Csv(..))));
         self.is_indented = line.starts_with("                ");
         let rest = self.continue_unparsed(&line, is_new);
@@ -351,26 +351,4 @@ fn is_frame(line: &str) -> bool {
     ["<?xml", "<Events", "</Events", "Event["]
         .iter()
         .any(|start| line.starts_with(start))
-}
-
-/// Removes invisible marks, and replaces the typographic quotes and special spaces that editors,
-/// web pages and Event Viewer add. Inside plain double quotes, as in a cell of a CSV file,
-/// typographic ones become single quotes.
-fn plain(line: &str, is_in_quotes: bool) -> Cow<'_, str> {
-    if line.is_ascii() {
-        return line.into();
-    }
-    let double = if is_in_quotes || line.contains('"') {
-        '\''
-    } else {
-        '"'
-    };
-    let letters = line.chars().filter_map(|letter| match letter {
-        '\u{feff}' | '\u{200b}'..='\u{200f}' => None,
-        '\u{2018}' | '\u{2019}' => Some('\''),
-        '\u{201c}' | '\u{201d}' => Some(double),
-        '\u{a0}' | '\u{202f}' | '\u{3000}' => Some(' '),
-        other => Some(other),
-    });
-    letters.collect()
 }

@@ -63,3 +63,28 @@ fn an_unreadable_date_is_quoted() {
         }
     }
 }
+
+#[test]
+fn a_name_is_read_as_it_was_written() {
+    let event = |name| {
+        format!(
+            "Date: 2024-03-05 10:00:00\nEvent ID: 1069\nDescription: Cluster resource ‘{name}’ of \
+             type ‘Physical Disk’ in clustered role ‘web’ failed."
+        )
+    };
+    for name in [
+        "Disque d’archives",
+        "SQL  Data",
+        "共有\u{3000}1",
+        "Disk\u{a0}1",
+        "a\u{200c}b",
+    ] {
+        for text in [failure(name), event(name)] {
+            let logs = logs_of_files(&[("log".to_owned(), text.into())]);
+            assert_eq!(logs.facts[0].subject.as_deref(), Some(name));
+        }
+        let printed = format!("{:400}", read(failure(name)));
+        let command = format!("Start-ClusterResource -Name '{}'", name.replace('’', "’’"));
+        assert!(printed.contains(&command), "{printed}");
+    }
+}
