@@ -47,19 +47,12 @@ pub(super) fn all(elements: &[Element]) -> BTreeMap<String, ResourceTimes> {
 /// Parses a time such as `90`, `90s`, `2min` or `PT1M30S` into milliseconds.
 pub(super) fn millis(text: &str) -> Option<u32> {
     let text = text.trim().to_lowercase();
-    if let Some(parts) = text.strip_prefix("pt") {
-        let mut parts = parts.split_inclusive(char::is_alphabetic);
-        return parts.try_fold(0, |sum: u32, it| sum.checked_add(millis(it)?));
-    }
-    let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
-    let number: u32 = text.strip_suffix(unit)?.parse().ok()?;
-    number.checked_mul(match unit.trim() {
-        "ms" | "msec" => 1,
-        "" | "s" | "sec" => 1_000,
-        "m" | "min" => 60_000,
-        "h" | "hr" => 3_600_000,
-        _ => return None,
-    })
+    let text = text.trim_start_matches("pt");
+    let span = text
+        .parse()
+        .map(Duration::from_secs)
+        .or_else(|_| base::quantity::duration(text));
+    span.ok()?.as_millis().try_into().ok()
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ mod outbox;
 mod placement;
 mod plural;
 pub mod property;
+pub mod quantity;
 mod regroup;
 pub mod restype;
 mod rng;

@@ -27,12 +27,9 @@ pub fn one<'a>(fields: &'a Fields, key: &str) -> Option<&'a str> {
 /// longer delay amounts to an outage.
 #[must_use]
 pub fn duration(text: &str) -> Option<Duration> {
-    let units = [("ms", 1), ("s", 1000), ("m", 60_000)];
-    let (number, unit) = units
-        .into_iter()
-        .find_map(|(unit, millis)| Some((text.strip_suffix(unit)?, millis)))?;
-    let millis = number.parse::<u64>().ok()?.checked_mul(unit)?;
-    Some(Duration::from_millis(millis)).filter(|it| *it <= DURATION_MAX)
+    base::quantity::duration(text)
+        .ok()
+        .filter(|span| *span <= DURATION_MAX)
 }
 
 /// The longest duration that a command may specify.

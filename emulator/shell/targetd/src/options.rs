@@ -246,21 +246,8 @@ fn fnv1a(bytes: &[u8]) -> u64 {
 }
 
 fn parse_size(text: &str) -> Option<u64> {
-    let digits = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
-    let unit: u64 = match &text[digits.len()..] {
-        "" | "B" => 1,
-        "KB" => 1000,
-        "MB" => 1_000_000,
-        "GB" => 1_000_000_000,
-        "TB" => 1_000_000_000_000,
-        "KiB" => 1 << 10,
-        "MiB" => 1 << 20,
-        "GiB" => 1 << 30,
-        "TiB" => 1 << 40,
-        _ => return None,
-    };
-    let number: u64 = digits.parse().ok()?;
-    number.checked_mul(unit).filter(|bytes| *bytes > 0)
+    let bytes = text.parse().or_else(|_| base::quantity::size(text));
+    bytes.ok().filter(|bytes| *bytes > 0)
 }
 
 #[cfg(test)]

@@ -107,25 +107,25 @@ text_form!(
 );
 
 fn shm_size(text: &str) -> Result<ShmSize, Problem> {
-    let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
-    let factor = match unit.trim().to_ascii_lowercase().as_str() {
-        "" | "b" => 1,
-        "kb" => 1_000,
-        "mb" => 1_000_000,
-        "gb" => 1_000_000_000,
-        "k" | "kib" => 1 << 10,
-        "m" | "mib" => 1 << 20,
-        "g" | "gib" => 1 << 30,
-        _ => 0,
+    // For containers, a bare number is bytes, and `1g` is binary.
+    let size = text.trim_end();
+    let unit_end = match size.chars().next_back() {
+        Some('0'..='9') => "B",
+        Some('b' | 'B') => "",
+        _ => "iB",
     };
-    match text[..text.len() - unit.len()]
-        .parse::<u32>()
-        .map(|it| u64::from(it) * factor)
-    {
+    match base::quantity::size(&format!("{size}{unit_end}")) {
         Ok(bytes @ 1..) => Ok(ShmSize(bytes)),
         _ => Err(
             Problem::new(Rule::BadValue, format!("`{text}` is not a valid size"))
                 .hint("write `256MiB`"),
         ),
     }
+}
+
+#[test]
+fn a_container_counts_by_1024_unless_the_unit_says_otherwise() {
+    let bytes = ["64", "1g", "1 GiB", "1gb", "1x"].map(|text| Some(shm_size(text).ok()?.0));
+    let expected = [64, 1 << 30, 1 << 30, 1_000_000_000].map(Some);
+    assert_eq!((&bytes[..4], bytes[4]), (&expected[..], None));
 }

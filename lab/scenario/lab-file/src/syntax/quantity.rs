@@ -3,6 +3,8 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use base::quantity::{self, QuantityError};
+
 use super::decode::{Plain, Problem, Scalar};
 use super::macros::text_form;
 use crate::model::Probability;
@@ -12,7 +14,7 @@ text_form!(
     Duration,
     "Duration",
     "a duration such as 500ms, 90s, 3m, 1h or 7d",
-    r"^([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?$",
+    r"^([0-9]+(\.[0-9]{1,3})?(ms|s|m|h|d))+( *[*/] *[1-9][0-9]{0,3})?$",
     read_duration
 );
 
@@ -54,45 +56,24 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
 }
 
 fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
-    let split = text
-        .find(|c: char| !c.is_ascii_digit() && c != '.')
-        .unwrap_or(text.len());
-    let (number, unit) = text.split_at_checked(split).unwrap_or((text, ""));
-    let unit_millis: u64 = match unit.trim_start().to_lowercase().as_str() {
-        "ms" | "millisecond" | "milliseconds" => 1,
-        "s" | "sec" | "secs" | "second" | "seconds" => 1_000,
-        "m" | "min" | "mins" | "minute" | "minutes" => 60_000,
-        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
-        "d" | "day" | "days" => 86_400_000,
-        "" => {
-            return Err(bad_duration(
-                text,
-                "the unit is missing: write 500ms, 90s, 3m, 1h or 7d",
-            ));
+    let hint = match quantity::duration(text) {
+        Ok(Duration::ZERO) => {
+            let hint = "write a longer time; a key that is left out has its default, which may \
+                not be zero";
+            return Err(zero(Rule::ZeroDuration, text).hint(hint));
         }
-        _ => {
-            return Err(bad_duration(
-                text,
-                "units are ms, s, m, h and d, as in 500ms or 90s",
-            ));
-        }
+        Ok(span) if span <= Duration::from_micros(MICROS_MAX) => return Ok(span),
+        Ok(_) | Err(QuantityError::TooLarge) => "the longest duration is 3650d",
+        Err(QuantityError::NoUnit) => "the unit is missing: write 500ms, 90s, 3m, 1h or 7d",
+        Err(QuantityError::Unit) => "units are ms, s, m, h and d, as in 500ms or 90s",
+        Err(QuantityError::Order) => "write the larger unit first, as in 1h30m",
+        Err(QuantityError::Number) => "write a number and a unit, as in 500ms or 90s",
     };
-    let thousandths = thousandths(number)
-        .ok_or_else(|| bad_duration(text, "write a number and a unit, as in 500ms or 90s"))?;
-    let micros = thousandths
-        .checked_mul(unit_millis)
-        .filter(|micros| *micros <= MICROS_MAX);
-    match micros {
-        None => Err(bad_duration(text, "the longest duration is 3650d")),
-        Some(0) => Err(Problem::new(
-            Rule::ZeroDuration,
-            format!("`{text}` is zero, which is not allowed here"),
-        )
-        .hint(
-            "write a longer time; a key that is left out has its default, which may not be zero",
-        )),
-        Some(micros) => Ok(Duration::from_micros(micros)),
-    }
+    Err(bad_duration(text, hint))
+}
+
+fn zero(rule: Rule, text: &str) -> Problem {
+    Problem::new(rule, format!("`{text}` is zero, which is not allowed here"))
 }
 
 /// The longest duration, in microseconds: ten years.
@@ -100,21 +81,6 @@ const MICROS_MAX: u64 = 3_650 * 86_400 * 1_000_000;
 
 fn bad_duration(text: &str, hint: &str) -> Problem {
     Problem::new(Rule::BadDuration, format!("`{text}` is not a duration")).hint(hint)
-}
-
-/// Parses a decimal number with at most three places, and returns it times a thousand.
-fn thousandths(number: &str) -> Option<u64> {
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    if !digits(whole) || !digits(fraction) || fraction.len() > 3 {
-        return None;
-    }
-    let fraction: u64 = format!("{fraction:0<3}").parse().ok()?;
-    whole
-        .parse::<u64>()
-        .ok()?
-        .checked_mul(1_000)?
-        .checked_add(fraction)
 }
 
 /// A number of bytes.
@@ -127,44 +93,18 @@ text_form!(
     "a size such as 512MiB or 10GB",
     r"^([0-9]+(\.[0-9]{1,3})?)(B|KiB|MiB|GiB|TiB|KB|MB|GB|TB)$",
     |text| {
-        let split = text
-            .find(|c: char| !c.is_ascii_digit() && c != '.')
-            .unwrap_or(text.len());
-        let (number, unit) = text.split_at_checked(split).unwrap_or((text, ""));
-        let bad =
-            |hint: &str| Problem::new(Rule::BadSize, format!("`{text}` is not a size")).hint(hint);
-        let unit_bytes = unit_bytes(unit).ok_or_else(|| {
-            bad("units are B, KiB, MiB, GiB, TiB (powers of 1024), KB, MB, GB, TB")
-        })?;
-        let thousandths = thousandths(number).ok_or_else(|| bad("write a number and a unit"))?;
-        let bytes = u128::from(thousandths) * u128::from(unit_bytes) / 1_000;
-        match u64::try_from(bytes) {
-            Ok(0) => Err(Problem::new(
-                Rule::ZeroSize,
-                format!("`{text}` is zero, which is not allowed here"),
-            )),
-            Ok(bytes) if bytes <= BYTES_MAX => Ok(Self(bytes)),
-            _ => Err(bad("the largest size is 256TiB")),
-        }
+        let hint = match quantity::size(text) {
+            Ok(0) => return Err(zero(Rule::ZeroSize, text)),
+            Ok(bytes @ ..=BYTES_MAX) => return Ok(Self(bytes)),
+            Ok(_) | Err(QuantityError::TooLarge) => "the largest size is 256TiB",
+            Err(QuantityError::Number) => "write a number and a unit",
+            Err(_) => "units are B, KiB, MiB, GiB, TiB (powers of 1024), KB, MB, GB, TB",
+        };
+        Err(Problem::new(Rule::BadSize, format!("`{text}` is not a size")).hint(hint))
     }
 );
 
 const BYTES_MAX: u64 = 256 << 40;
-
-fn unit_bytes(unit: &str) -> Option<u64> {
-    Some(match unit.trim_start().to_uppercase().as_str() {
-        "B" => 1,
-        "KIB" => 1 << 10,
-        "MIB" => 1 << 20,
-        "GIB" => 1 << 30,
-        "TIB" => 1 << 40,
-        "KB" => 1_000,
-        "MB" => 1_000_000,
-        "GB" => 1_000_000_000,
-        "TB" => 1_000_000_000_000,
-        _ => return None,
-    })
-}
 
 /// A bandwidth in bits per second.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -176,28 +116,21 @@ text_form!(
     "bits in a second, such as 10Mbit or 1.5Gbit",
     r"^([0-9]+(\.[0-9]{1,3})?)(bit|kbit|Mbit|Gbit)$",
     |text| {
-        let bad = |hint: &str| {
-            let message = format!("`{text}` is not a valid bit rate");
-            Problem::new(Rule::BadRate, message).hint(hint)
+        let bits = quantity::scaled(text, |unit| match unit {
+            "bit" => Some(1),
+            "kbit" => Some(1_000),
+            "Mbit" => Some(1_000_000),
+            "Gbit" => Some(1_000_000_000),
+            _ => None,
+        });
+        let hint = match bits.map(NonZeroU64::new) {
+            Ok(None) => "the rate must be above zero; to cut a link, use `do: down`",
+            Ok(Some(bits)) if bits.get() <= BITS_MAX => return Ok(Self(bits)),
+            Ok(_) | Err(QuantityError::TooLarge) => "the highest bit rate is 1000Gbit",
+            Err(QuantityError::Number) => "write a number and a unit",
+            Err(_) => "units are bit, kbit, Mbit and Gbit, as in 10Mbit",
         };
-        let split = text
-            .find(|c: char| !c.is_ascii_digit() && c != '.')
-            .unwrap_or(text.len());
-        let (number, unit) = text.split_at_checked(split).unwrap_or((text, ""));
-        let thousand_bits: u64 = match unit {
-            "bit" => 1,
-            "kbit" => 1_000,
-            "Mbit" => 1_000_000,
-            "Gbit" => 1_000_000_000,
-            _ => return Err(bad("units are bit, kbit, Mbit and Gbit, as in 10Mbit")),
-        };
-        let number = thousandths(number).ok_or_else(|| bad("write a number and a unit"))?;
-        let bits = u128::from(number) * u128::from(thousand_bits) / 1_000;
-        let bits = u64::try_from(bits).ok().filter(|bits| *bits <= BITS_MAX);
-        let bits = bits.ok_or_else(|| bad("the highest bit rate is 1000Gbit"))?;
-        let bits = NonZeroU64::new(bits)
-            .ok_or_else(|| bad("the rate must be above zero; to cut a link, use `do: down`"));
-        bits.map(Self)
+        Err(Problem::new(Rule::BadRate, format!("`{text}` is not a valid bit rate")).hint(hint))
     }
 );
 
@@ -254,7 +187,7 @@ text_form!(
     Period,
     "Period",
     "a duration such as 0s, 500ms, 3m or 1h",
-    r"^(forever|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?)$",
+    r"^(forever|([0-9]+(\.[0-9]{1,3})?(ms|s|m|h|d))+( *[*/] *[1-9][0-9]{0,3})?)$",
     |text| match text.to_lowercase().as_str() {
         "forever" => Ok(Self(Self::FOREVER)),
         _ => read_duration_or_zero(text).map(Self),
@@ -291,7 +224,7 @@ text_form!(
     Wait,
     "Wait",
     "a duration such as 500ms, 90s, 3m, 1h or 7d",
-    r"^([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d)( *[*/] *[1-9][0-9]{0,3})?$",
+    r"^([0-9]+(\.[0-9]{1,3})?(ms|s|m|h|d))+( *[*/] *[1-9][0-9]{0,3})?$",
     |text| read_duration_or_zero(text).map(Self)
 );
 
@@ -303,7 +236,7 @@ text_form!(
     Retry,
     "Retry",
     "a duration such as 1h, or never",
-    r"^(never|([0-9]+(\.[0-9]{1,3})?)(ms|s|m|h|d))$",
+    r"^(never|([0-9]+(\.[0-9]{1,3})?(ms|s|m|h|d))+)$",
     |text| match text.to_lowercase().as_str() {
         "never" => Ok(Self(None)),
         _ => read_duration_or_zero(text).map(|duration| Self(Some(duration))),
@@ -342,6 +275,16 @@ mod tests {
         assert_eq!(read("3m"), Ok(Duration::from_secs(180)));
         assert_eq!(read("2h"), Ok(Duration::from_secs(7_200)));
         assert_eq!(read("7d"), Ok(Duration::from_secs(604_800)));
+    }
+
+    #[test]
+    fn a_duration_may_have_several_units_and_none_is_months() {
+        for text in ["1h30m", "1hour30min", "1H29M60S", "3h0m / 2", "90M"] {
+            assert_eq!(read(text), Ok(Duration::from_secs(5_400)), "{text}");
+        }
+        for text in ["1h30", "1M2d", "1s1s", "1y2d", "1h-30m", "3650d1s"] {
+            assert_eq!(read::<Duration>(text), Err(Rule::BadDuration), "{text}");
+        }
     }
 
     #[test]
