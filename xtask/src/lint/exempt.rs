@@ -6,6 +6,7 @@
 use crate::tree::Tree;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
+use std::hash::Hasher;
 
 pub(super) const LIST: &str = "xtask/lint/exempt.txt";
 /// The checksum of the paths in the list. It changes only when a listed file moves.
@@ -34,8 +35,7 @@ pub(super) fn parse(text: &str) -> Result<BTreeSet<&str>> {
 
 /// Returns the FNV-1a hash of the lines.
 fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> u64 {
-    let bytes = lines.flat_map(|line| line.bytes().chain([b'\n']));
-    bytes.fold(0xcbf2_9ce4_8422_2325, |sum, byte| {
-        (sum ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
-    })
+    let mut hash = fnv::FnvHasher::default();
+    lines.for_each(|line| hash.write(format!("{line}\n").as_bytes()));
+    hash.finish()
 }

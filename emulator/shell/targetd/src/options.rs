@@ -1,5 +1,6 @@
 //! The start-up options of a target, and their command-line syntax.
 
+use std::hash::Hasher;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -177,6 +178,9 @@ impl UnitOptions {
     /// Returns the configuration of a unit of `bytes` bytes, with a serial number derived from
     /// `seed`.
     pub(crate) fn config(&self, seed: &str, bytes: u64) -> UnitConfig {
+        // FNV gives a seed the same serial number on every machine.
+        let mut hash = fnv::FnvHasher::default();
+        hash.write(seed.as_bytes());
         UnitConfig {
             lun: self.lun,
             blocks: bytes / u64::from(self.block_bytes),
@@ -186,7 +190,7 @@ impl UnitOptions {
             removable: self.removable,
             read_only: self.read_only,
             persistent_reservations: !self.no_reservations,
-            serial: format!("{:016x}{:04x}", fnv1a(seed.as_bytes()), self.lun.0),
+            serial: format!("{:016x}{:04x}", hash.finish(), self.lun.0),
         }
     }
 }
@@ -237,13 +241,6 @@ pub fn check_portal(text: &str) -> Result<(), String> {
 
 /// The maximum length of an iSCSI name.
 const NAME_BYTES_MAX: usize = 223;
-
-/// Hashes with FNV-1a, so that a seed gives the same serial number on every machine.
-fn fnv1a(bytes: &[u8]) -> u64 {
-    bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
-        (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3)
-    })
-}
 
 fn parse_size(text: &str) -> Option<u64> {
     let bytes = text.parse().or_else(|_| base::quantity::size(text));

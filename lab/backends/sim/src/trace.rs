@@ -2,24 +2,16 @@
 //! each state of a node.
 
 use std::fmt::{self, Write};
-use std::hash::Hash;
+use std::hash::{Hash, Hasher as _};
 
 use base::{NodeId, Notice, QuorumState, ResourceState, Timestamp};
+use fnv::FnvHasher;
 use node::NodeSnapshot;
 
-/// An FNV-1a hash of all events: fast, stable, and good enough to distinguish runs.
+/// An FNV-1a hash of all events: fast, stable, and good enough to distinguish runs. It keeps the
+/// state of a [`FnvHasher`], which cannot be cloned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Hasher(u64);
-
-impl Hasher {
-    const START: Self = Self(0xcbf2_9ce4_8422_2325);
-
-    fn bytes(&mut self, bytes: &[u8]) {
-        for byte in bytes {
-            self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3);
-        }
-    }
-}
 
 /// Gives the same hash on every little-endian platform, whatever its pointer width.
 impl std::hash::Hasher for Hasher {
@@ -28,7 +20,9 @@ impl std::hash::Hasher for Hasher {
     }
 
     fn write(&mut self, bytes: &[u8]) {
-        self.bytes(bytes);
+        let mut hash = FnvHasher::with_key(self.0);
+        hash.write(bytes);
+        self.0 = hash.finish();
     }
 
     fn write_usize(&mut self, number: usize) {
@@ -38,7 +32,7 @@ impl std::hash::Hasher for Hasher {
 
 impl Write for Hasher {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.bytes(text.as_bytes());
+        self.write(text.as_bytes());
         Ok(())
     }
 }
@@ -110,7 +104,7 @@ impl Trace {
     #[must_use]
     pub fn new(keep: bool) -> Self {
         Self {
-            hash: Hasher::START,
+            hash: Hasher(FnvHasher::default().finish()),
             keep,
             lines: Vec::new(),
         }
@@ -118,15 +112,15 @@ impl Trace {
 
     /// Adds a node's notice (a structured log event).
     pub fn notice(&mut self, at: Timestamp, node: NodeId, notice: &Notice) {
-        self.hash.bytes(&at.0.to_le_bytes());
-        self.hash.bytes(&[node.number()]);
+        self.hash.write(&at.0.to_le_bytes());
+        self.hash.write(&[node.number()]);
         let _never_fails = write!(self.hash, "{notice:?}");
     }
 
     /// Adds an event of the lab.
     pub fn world(&mut self, at: Timestamp, what: &str) {
-        self.hash.bytes(&at.0.to_le_bytes());
-        self.hash.bytes(what.as_bytes());
+        self.hash.write(&at.0.to_le_bytes());
+        self.hash.write(what.as_bytes());
     }
 
     /// Adds a change of a node's state.

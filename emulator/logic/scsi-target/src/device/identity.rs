@@ -1,5 +1,7 @@
 //! INQUIRY with its pages, REPORT LUNS and REQUEST SENSE.
 
+use std::hash::Hasher;
+
 use scsi::{Sense, asc, be16, be32};
 
 use super::commands::field;
@@ -177,9 +179,9 @@ fn designator(out: &mut Vec<u8>, protocol_and_set: u8, association_and_type: u8,
 /// Returns a locally assigned NAA identifier (NAA 3h), whose 60 bits are a hash (FNV-1a) of the
 /// serial number alone.
 fn locally_assigned(serial: &[u8]) -> u64 {
-    let mix = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-    let hash = serial.iter().fold(0xcbf2_9ce4_8422_2325, mix);
-    hash >> 4 | 3 << 60
+    let mut hash = fnv::FnvHasher::default();
+    hash.write(serial);
+    hash.finish() >> 4 | 3 << 60
 }
 
 /// Executes REPORT LUNS (SPC-4 6.33), which lists the target's units whichever unit it is sent to.

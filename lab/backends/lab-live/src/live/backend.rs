@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::hash::Hasher;
 use std::ops::Deref;
 use std::os::unix::fs::FileExt;
 
@@ -100,13 +101,11 @@ impl Backend for Live {
             .entries()
             .iter()
             .filter(|entry| !entry.is_routine());
-        let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
+        let mut hash = fnv::FnvHasher::default();
         for entry in entries {
-            for byte in words::event(entry, &self.state.plan.names).text.bytes() {
-                hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
-            }
+            hash.write(words::event(entry, &self.state.plan.names).text.as_bytes());
         }
-        format!("{hash:016x}")
+        format!("{:016x}", hash.finish())
     }
 
     fn inspect(&self, machine: Station) -> MachineSeen {
