@@ -57,7 +57,7 @@ pub use outbox::Outbox;
 pub use placement::{Placement, PlacementRule};
 pub use plural::counted;
 pub use regroup::RegroupStage;
-pub use rng::Rng;
+pub use rng::{Rng, split_mix};
 pub use shared_map::SharedMap;
 pub use shared_volume::VolumeState;
 pub use start::StartMode;

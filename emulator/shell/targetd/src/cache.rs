@@ -96,14 +96,8 @@ impl Cache {
 /// Returns a seeded function that keeps, loses or tears a write, each with probability 1/3. A write
 /// of one sector is lost instead of torn.
 pub(crate) fn fates(seed: u64) -> impl FnMut(u64) -> Fate {
-    // SplitMix64, which works with any seed, including zero.
     let mut state = seed;
-    let mut next = move || {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    };
+    let mut next = move || base::split_mix(&mut state);
     move |sectors| match (next() % 3, sectors) {
         (0, _) => Fate::Kept,
         (1, _) | (_, 0 | 1) => Fate::Lost,
