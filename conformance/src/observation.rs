@@ -11,6 +11,8 @@ use base::{
     EntryName, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
     ResourceState,
 };
+use lab_environment::tap::FrameSeen;
+pub use lab_environment::tap::Protection;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -80,46 +82,8 @@ impl Sign {
     }
 }
 
-/// A frame that one node sent to another.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Frame {
-    /// The time at which it was sent, since the lab was formed.
-    pub at: Duration,
-    /// The sender's name.
-    pub from: String,
-    /// The receiver's name.
-    pub to: String,
-    /// The messaging service: `unicast`, `multicast`, `causal`, `request`, `reply`, `acknowledge`,
-    /// `repair` or `forward`; or `membership`, `host`, `security`.
-    pub service: &'static str,
-    /// The manager and type of its message, such as `gum prepare`.
-    pub word: String,
-    /// The sender's sequence number for this frame.
-    pub sequence: Option<u64>,
-    /// The epoch of the membership view that the frame belongs to.
-    pub view: Option<u64>,
-    /// The id of the round of requests and replies that the frame belongs to.
-    pub request: Option<u64>,
-    /// The number of earlier multicasts that it depends on, according to its causal time stamp.
-    pub after: Option<u64>,
-    /// Its protection on the wire.
-    pub protection: Option<Protection>,
-    /// Whether the sender's node name is readable in it.
-    pub is_named: bool,
-    /// Whether it contains a certificate.
-    pub has_certificate: bool,
-}
-
-/// The protection of a frame.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Protection {
-    /// Neither signed nor encrypted.
-    Open,
-    /// Signed.
-    Signed,
-    /// Encrypted.
-    Encrypted,
-}
+/// A frame that one node sent to another, with the time since the lab was formed and their names.
+pub type Frame = FrameSeen<Duration, String>;
 
 /// One node.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,8 +17,8 @@ use lab_session::session::{Session, Unfit};
 
 use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
 use crate::observation::{
-    Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Votes,
-    WitnessSeen, WitnessState,
+    Event, Frame, GroupSeen, NodeSeen, Observation, ResourceSeen, Service, Votes, WitnessSeen,
+    WitnessState,
 };
 
 /// A function that builds a session from a lab and its text.
@@ -324,11 +324,7 @@ fn frame_seen(world: &dyn Backend, frame: &FrameSeen) -> Frame {
         view: frame.view,
         request: frame.request,
         after: frame.after,
-        protection: frame.protection.map(|protection| match protection {
-            lab_environment::tap::Protection::Open => Protection::Open,
-            lab_environment::tap::Protection::Signed => Protection::Signed,
-            lab_environment::tap::Protection::Encrypted => Protection::Encrypted,
-        }),
+        protection: frame.protection,
         is_named: frame.is_named,
         has_certificate: frame.has_certificate,
     }

@@ -3,7 +3,7 @@
 //!
 //! Heartbeats are omitted, and recording stops at a limit, so it suits only short cases.
 
-use base::{NetworkId, NodeId, Timestamp};
+use base::{NodeId, Timestamp};
 use bottom::csvfs;
 use middle::messaging::{Multicast, Packet, Segment};
 use middle::{gum, host, membership};
@@ -24,17 +24,15 @@ pub enum Protection {
     Encrypted,
 }
 
-/// One frame that was sent.
+/// One frame that was sent. The conformance cases have other types for times and nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FrameSeen {
+pub struct FrameSeen<Time = Timestamp, Node = NodeId> {
     /// The time of sending.
-    pub at: Timestamp,
-    /// The network that carried it.
-    pub network: NetworkId,
+    pub at: Time,
     /// The sender.
-    pub from: NodeId,
+    pub from: Node,
     /// The receiver.
-    pub to: NodeId,
+    pub to: Node,
     /// The service that sent it: `unicast`, `multicast`, `causal`, `request`, `reply`,
     /// `acknowledge`, `repair`, `forward`, `membership`, `host` or `security`.
     pub service: &'static str,
@@ -75,7 +73,6 @@ impl Tap {
     pub fn see(
         &mut self,
         at: Timestamp,
-        network: NetworkId,
         (from, to): (NodeId, NodeId),
         frame: &Frame,
         bytes: Option<&[u8]>,
@@ -86,7 +83,6 @@ impl Tap {
         }
         let mut seen = FrameSeen {
             at,
-            network,
             from,
             to,
             service: "",

@@ -99,15 +99,12 @@ impl Live {
 
     fn sent(&mut self, from: NodeId, at: Timestamp, sent: &Sent) {
         let Sent {
-            network,
-            to,
-            frame,
-            bytes,
+            to, frame, bytes, ..
         } = sent;
         let at = self.clamp_to_log(at);
         if let Some(tap) = &mut self.state.tap {
             let name = self.state.plan.settings.node_name(from);
-            tap.see(at, *network, (from, *to), frame, Some(bytes), &name);
+            tap.see(at, (from, *to), frame, Some(bytes), &name);
         }
     }
 

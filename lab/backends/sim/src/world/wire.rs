@@ -18,7 +18,7 @@ impl World {
         frame: &Frame,
     ) {
         if !self.by_bytes {
-            self.record_frame(network, from, to, frame, None);
+            self.record_frame(from, to, frame, None);
             return self.route_frame(network, from, to, frame);
         }
         for receiver in to.iter() {
@@ -26,23 +26,16 @@ impl World {
             let Some(bytes) = service.and_then(|it| it.seal(receiver, frame)) else {
                 continue;
             };
-            self.record_frame(network, from, NodeSet::one(receiver), frame, Some(&bytes));
+            self.record_frame(from, NodeSet::one(receiver), frame, Some(&bytes));
             self.send_bytes(network, from, receiver, bytes);
         }
     }
 
-    fn record_frame(
-        &mut self,
-        network: NetworkId,
-        from: NodeId,
-        to: NodeSet,
-        frame: &Frame,
-        bytes: Option<&[u8]>,
-    ) {
+    fn record_frame(&mut self, from: NodeId, to: NodeSet, frame: &Frame, bytes: Option<&[u8]>) {
         if let Some(tap) = &mut self.state.tap {
             let name = self.state.plan.settings.node_name(from);
             for to in to.iter() {
-                tap.see(self.now, network, (from, to), frame, bytes, &name);
+                tap.see(self.now, (from, to), frame, bytes, &name);
             }
         }
     }
