@@ -3,9 +3,9 @@
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::{env, io};
 
 use crate::{Prefix, Width};
 
@@ -103,8 +103,7 @@ fn compiler(width: Width) -> &'static str {
 }
 
 fn find(program: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH")?;
-    env::split_paths(&path).find_map(|it| it.join(program).canonicalize().ok())
+    which::which(program).ok()?.canonicalize().ok()
 }
 
 /// Finds Wine's `ntdll.dll` of a width, in any of the places where distributions put it.

@@ -54,9 +54,8 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec
 /// lacks.
 #[must_use]
 pub fn find_program(program: &str) -> Option<std::path::PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
-    folders.map(|it| it.join(program)).find(|it| it.is_file())
+    let in_sbin = |_| which::which_in(program, Some("/usr/sbin:/sbin"), "/");
+    which::which(program).or_else(in_sbin).ok()
 }
 
 /// Checks that the containers of a lab can have virtual NICs.
