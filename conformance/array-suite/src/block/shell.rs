@@ -1,6 +1,5 @@
 //! A shell that stays open on a host, and runs one command at a time with binary input and output.
 
-use std::fmt::Write as _;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::ops::Range;
 use std::os::unix::process::CommandExt;
@@ -109,7 +108,7 @@ impl Shell {
             Some(process) => process,
             None => self.start()?,
         };
-        let output = process.exchange(request_line(argv, input))?;
+        let output = process.exchange(request_line(argv, input)?)?;
         self.process = Some(process);
         Ok(output)
     }
@@ -121,16 +120,11 @@ impl Shell {
     }
 }
 
-fn request_line(argv: &[impl AsRef<str>], input: &[u8]) -> String {
-    let mut line = String::from("request '");
-    for byte in input {
-        let _infallible = write!(line, "\\{byte:03o}");
-    }
-    for word in argv {
-        line.push_str("' '");
-        line.push_str(&word.as_ref().replace('\'', r"'\''"));
-    }
-    line + "'\n"
+fn request_line(argv: &[impl AsRef<str>], input: &[u8]) -> Result<String, String> {
+    let words = shlex::try_join(argv.iter().map(AsRef::as_ref));
+    let words = words.map_err(|why| format!("cannot pass a command to the shell: {why}"))?;
+    let octal: String = input.iter().map(|byte| format!("\\{byte:03o}")).collect();
+    Ok(format!("request '{octal}' {words}\n"))
 }
 
 #[derive(Debug)]

@@ -92,17 +92,10 @@ impl Survey {
                 "{name} seems to be in use: it has {}. Use an empty LUN; or stop everything that \
                  uses this one and add --serial {}",
                 signs.join(" and "),
-                quoted(serial)
+                // Only a zero byte cannot be quoted, and no argument can have one either.
+                shlex::try_quote(serial).unwrap_or(serial.into())
             )
         })
-    }
-}
-
-fn quoted(serial: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.:".contains(it);
-    match serial.chars().all(is_plain) {
-        true => serial.to_owned(),
-        false => format!("'{}'", serial.replace('\'', r"'\''")),
     }
 }
 
