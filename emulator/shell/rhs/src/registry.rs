@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
 
 use base::ResourceId;
@@ -48,12 +49,16 @@ impl Registry {
     /// When the key's name is invalid, or the write fails.
     pub fn write(&self, key: &CheckpointKey, data: &[u8]) -> io::Result<()> {
         let path = self.path(key).ok_or(io::ErrorKind::InvalidInput)?;
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder)?;
-        }
-        let beside = path.with_extension("new");
-        fs::write(&beside, data)?;
-        fs::rename(beside, path)
+        let folder = path.parent().ok_or(io::ErrorKind::InvalidInput)?;
+        fs::create_dir_all(folder)?;
+        // The programs that read the key may run as other users.
+        let by_umask = fs::Permissions::from_mode(0o666);
+        let file = tempfile::Builder::new()
+            .permissions(by_umask)
+            .tempfile_in(folder)?;
+        fs::write(&file, data)?;
+        file.persist(&path)?;
+        Ok(())
     }
 
     /// Returns a key's file, or `None` if the name is empty or would lead out of the folder.
