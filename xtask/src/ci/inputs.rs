@@ -76,7 +76,7 @@ impl State {
 }
 
 /// Runs git in a checkout, and returns its output.
-pub(super) fn git(root: &Path, args: &[&str]) -> Result<String> {
+pub(crate) fn git(root: &Path, args: &[&str]) -> Result<String> {
     let output = Command::new("git").args(args).current_dir(root).output();
     let output = output.context("start git")?;
     let why = String::from_utf8_lossy(&output.stderr);
