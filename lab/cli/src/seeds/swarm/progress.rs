@@ -2,11 +2,11 @@
 //! tally in the shard's result file.
 
 use std::collections::BTreeMap;
-use std::io::{self, IsTerminal};
 use std::iter::Peekable;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use indicatif::ProgressBar;
 use lab_report::report::Verdict;
 use sim::swarm::Outcome;
 
@@ -14,6 +14,7 @@ use super::live::Evidence;
 use super::{Attack, Tally};
 use crate::seeds::results::Journal;
 use crate::terminal::output;
+use crate::terminal::progress::status_line;
 
 /// The interval between progress lines when standard error is not a terminal.
 const QUIET: Duration = Duration::from_secs(30);
@@ -23,7 +24,7 @@ pub(super) struct Progress<'a, I: Iterator<Item = u64>> {
     attack: &'a Attack,
     /// How many seeds are played.
     all: u64,
-    start: Instant,
+    status: ProgressBar,
     state: Mutex<State<I>>,
 }
 
@@ -47,7 +48,6 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         (all, seeds): (u64, I),
         (tally, journal): (Tally, Option<Journal>),
     ) -> Self {
-        let start = Instant::now();
         let state = State {
             tally,
             journal,
@@ -55,12 +55,12 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
             early: BTreeMap::new(),
             done: 0,
             failed: 0,
-            printed_at: start,
+            printed_at: Instant::now(),
         };
         Self {
             attack,
             all,
-            start,
+            status: status_line(),
             state: Mutex::new(state),
         }
     }
@@ -85,7 +85,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
             None => Verdict::Passed,
         };
         let (done, all, seed, verdict) = (state.done, self.all, outcome.seed, verdict.label());
-        let seconds = self.start.elapsed().as_secs();
+        let seconds = self.status.elapsed().as_secs();
         output::error_text(&format!(
             "{done}/{all} seeds, {seconds} s: seed {seed} {verdict}\n"
         ));
@@ -94,22 +94,21 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
     /// Prints the progress: in place on a terminal, and otherwise periodically, but only if results
     /// are being saved. The first failure is printed at once.
     fn print_progress(&self, state: &mut State<I>, outcome: &Outcome) {
-        let terminal = io::stderr().is_terminal();
+        let terminal = !self.status.is_hidden();
         if !terminal && state.journal.is_none() {
             return;
         }
         let (done, failed, all) = (state.done, state.failed, self.all);
-        let seconds = self.start.elapsed().as_secs();
+        let seconds = self.status.elapsed().as_secs();
         let line = format!("{done}/{all} seeds, {failed} failed, {seconds} s");
         let is_first = outcome.failure.as_ref().filter(|_| failed == 1);
         if let Some(failure) = is_first {
-            let before = if terminal { "\r" } else { "" };
             let failure = self.attack.failure(outcome.seed, outcome.nodes, failure);
-            output::error_text(&format!("{before}{failure}"));
+            self.status.suspend(|| output::error_text(&failure));
         }
-        if terminal && (done.is_multiple_of(10) || outcome.failure.is_some()) {
-            output::error_text(&format!("\r{line} "));
-        } else if !terminal && state.printed_at.elapsed() >= QUIET {
+        if terminal {
+            self.status.set_message(line);
+        } else if state.printed_at.elapsed() >= QUIET {
             output::error_text(&format!("{line}\n"));
             state.printed_at = Instant::now();
         }
@@ -117,9 +116,6 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
 
     /// Saves and returns the final tally.
     pub(super) fn end(self) -> anyhow::Result<Tally> {
-        if io::stderr().is_terminal() && self.attack.live().is_none() {
-            output::error_text("\n");
-        }
         let state = self.state.into_inner();
         let State { tally, journal, .. } = state.unwrap_or_else(PoisonError::into_inner);
         if let Some(journal) = journal {

@@ -1,9 +1,8 @@
 //! Prints the progress and the results of a conformance run on clusters.
 
 use std::fmt::{self, Display};
-use std::io::{IsTerminal, Write, stderr, stdout};
+use std::io::{IsTerminal, stdout};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::ValueEnum;
 use conformance::{Heard, Report, Row, Summary, Table, Verdict};
@@ -15,6 +14,7 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
 use crate::terminal::github::{self, Finding, Level};
 use crate::terminal::output;
+use crate::terminal::progress::status_line;
 
 /// The output format of a conformance run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -53,18 +53,11 @@ impl Style {
 
 /// Wraps a callback so that it also shows the count of finished runs on a terminal.
 pub(super) fn counting(heard: &Heard, runs: usize) -> Heard {
-    let (heard, ended) = (Arc::clone(heard), AtomicUsize::new(0));
+    let (heard, line) = (Arc::clone(heard), status_line());
     Arc::new(move |row| {
         heard(row);
-        let ended = ended.fetch_add(1, Ordering::Relaxed) + 1;
-        if stderr().is_terminal() {
-            let line = if ended < runs {
-                format!("{ended} of {runs} runs")
-            } else {
-                String::new()
-            };
-            let _closed = write!(stderr(), "\r{line:<24}\r");
-        }
+        line.inc(1);
+        line.set_message(format!("{} of {runs} runs", line.position()));
     })
 }
 
