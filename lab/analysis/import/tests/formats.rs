@@ -203,3 +203,67 @@ fn damaged_listings_give_a_lab_or_a_message_about_the_input() {
         }
     }
 }
+
+#[test]
+fn utf16_without_a_mark_is_refused_with_that_cause() {
+    let unmarked = TABLES.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let problem = lab_of(&[unmarked]).unwrap_err();
+    assert!(problem.hint.contains("UTF-16 without its byte order mark"));
+}
+
+const SHEETS: [&str; 4] = [
+    "Name,State\noak,Up\nelm,Down\n",
+    "Name,State,Role\nlan,Up,ClusterAndClient\n",
+    "Name,Owner Node,State\nCluster Group,oak,Online\n\nMain Ledger,oak,Online\n",
+    "Name,State,Owner Group,Resource Type\n\
+     File Share Witness,Online,Cluster Group,File Share Witness\n\
+     books,Online,Main Ledger,Generic Application\n",
+];
+
+#[test]
+fn a_title_a_separator_and_spaces_in_headings_change_neither_lab_nor_notes() {
+    let notes = |sheets: &[String]| {
+        let input = |sheet: &String| Input {
+            name: "in".to_owned(),
+            bytes: sheet.clone().into(),
+        };
+        let listed = import::read(&Vec::from_iter(sheets.iter().map(input))).unwrap();
+        listed.notes.all().count()
+    };
+    let titles = [
+        "",
+        "Cluster inventory\n",
+        "Inventory,,\n,,\n",
+        "Inventory, March\n\nby Ann\n",
+    ];
+    for title in titles {
+        for separator in [",", ";", "\t", "|"] {
+            let sheets = SHEETS.map(|sheet| format!("{title}{}", sheet.replace(',', separator)));
+            assert_same(&sheets.each_ref().map(String::as_str));
+            assert_eq!(
+                notes(&sheets),
+                notes(&SHEETS.map(String::from)),
+                "{sheets:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn tables_below_one_title_are_all_read() {
+    let sheets = SHEETS.map(|sheet| sheet.replace("\n\n", "\n")).join("\n");
+    assert_same(&[&format!("Inventory\n{sheets}")]);
+    assert_same(&[&format!("Inventory\n{}", sheets.replace(',', "\t"))]);
+}
+
+#[test]
+fn a_no_break_space_inside_a_name_stays() {
+    let bytes = TABLES.replace("Main Ledger", "Main\u{a0}Ledger").into();
+    let listed = import::read(&[Input {
+        name: "in".to_owned(),
+        bytes,
+    }])
+    .unwrap();
+    let mut groups = listed.snapshot.groups.iter();
+    assert!(groups.any(|group| group.name == "Main\u{a0}Ledger"));
+}

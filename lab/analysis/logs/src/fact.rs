@@ -110,6 +110,9 @@ pub struct File {
     /// The line and the text of the last of those that speak of trouble, or else of the last ones.
     #[serde(skip)]
     pub worst: Vec<(u32, String)>,
+    /// The line and the text of the first date of an event that could not be read.
+    #[serde(skip)]
+    pub unread_date: Option<(u32, String)>,
     /// The time of the file's last row in the format of a cluster log.
     #[serde(skip)]
     pub last_row: Option<Time>,
@@ -141,6 +144,8 @@ pub struct Logs {
     /// The contents of files that are not logs, such as listings, each with its index in `files`.
     /// At most 32 MiB in total.
     pub others: Vec<(usize, Vec<u8>)>,
+    /// The code page of the files that are not Unicode.
+    pub code_page: encoding::CodePage,
     /// Whether the files were gathered from the cluster together, so that a listing among them is
     /// no older than the logs.
     pub is_gathered: bool,

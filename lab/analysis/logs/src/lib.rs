@@ -12,7 +12,6 @@ mod align;
 mod archive;
 mod background;
 mod catalogue;
-mod code_page;
 mod databases;
 #[cfg(feature = "binary")]
 mod evtx;
@@ -26,6 +25,7 @@ mod quoted;
 mod reader;
 mod recognition;
 mod record;
+mod spelling;
 mod stamp;
 mod starts;
 mod store;

@@ -65,7 +65,6 @@ fn every_form_of_an_event_is_the_same_fact_in_every_encoding() {
             marked.clone().into_bytes(),
             utf16(&marked, u16::to_le_bytes),
             utf16(&marked, u16::to_be_bytes),
-            utf16(&text, u16::to_le_bytes),
         ];
         for bytes in saved {
             let logs = read(&bytes);
@@ -77,6 +76,24 @@ fn every_form_of_an_event_is_the_same_fact_in_every_encoding() {
             );
             assert_eq!(logs.facts[0].event, Some(1135));
         }
+    }
+}
+
+#[test]
+fn utf16_without_a_mark_is_named_as_the_cause() {
+    let logs = read(utf16(&text_of(FORMS[0]), u16::to_le_bytes));
+    assert!(logs.is_empty() && logs.others.is_empty());
+    assert!(logs.notes[0].contains("UTF-16 without its byte order mark"));
+}
+
+#[test]
+fn a_table_of_events_may_have_a_title_and_any_separator() {
+    let table = "Events of March\nLevel,Date and Time,Source,Event ID,Task Category\n\
+        Critical,2024-03-25 14:05:09,SOURCE,1135,Node Mgr,\
+        Cluster node 'n2' was removed from the active failover cluster membership.\n";
+    for separator in [",", ";", "\t", "|"] {
+        let logs = read(text_of(table).replace(',', separator));
+        assert_eq!(lines(&logs), [REMOVED], "{separator}");
     }
 }
 
