@@ -451,6 +451,6 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
 }
 
 fn fails_a_resource(step: &lab_report::report::Step) -> bool {
-    matches!(step.done.as_deref(), Some(SimpleStep::Do(action, _))
+    matches!(step.done.first(), Some(SimpleStep::Do(action, _))
         if matches!(action.operation(), Some(Operation::FailResource { .. })))
 }

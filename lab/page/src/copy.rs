@@ -6,11 +6,11 @@ use std::time::Duration;
 use base::GroupState;
 use lab_backend::millis::Millis;
 use lab_backend::observation::Observation;
-use lab_file::model::{Claim, ClusterState, Ending, Lab, Selector, SimpleStep, Timing};
+use lab_file::model::{Action, Claim, ClusterState, Ending, Lab, Selector, SimpleStep, Timing};
 use lab_file::secrets::redacted;
 use lab_file::write::{self, Yaml};
 use lab_plan::Names;
-use lab_report::report::{RunReport, Step, Verdict};
+use lab_report::report::{RunReport, Verdict};
 
 /// The comment above the generated expectations, which describe the run's final state.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
@@ -27,8 +27,9 @@ pub(crate) fn lab_file(
 ) -> Result<String, String> {
     let original = redacted(&lab.text);
     let head = lab_file::edit::without_scenario(&original.text)?;
-    let steps = Yaml::List(steps(report).iter().map(SimpleStep::yaml).collect());
-    let claims = outcome(lab, end, names).into_iter();
+    let steps = steps(report);
+    let claims = outcome(&|role| is_declared(role, lab, &steps), end, names).into_iter();
+    let steps = Yaml::List(steps.iter().map(SimpleStep::yaml).collect());
     let expect = Yaml::List(vec![write::expect(
         claims.map(|claim| (claim, Timing::SETTLED)),
     )]);
@@ -43,13 +44,13 @@ pub(crate) fn lab_file(
 /// Returns the faults and actions of a run, with the waits between them and after the last.
 fn steps(report: &RunReport) -> Vec<SimpleStep> {
     let mut steps = Vec::new();
-    let mut now = Duration::ZERO;
-    for row in &report.steps {
-        if let Some(step) = repeated(row) {
-            steps.extend(wait(now, row.at));
-            steps.push(step);
-            now = now.max(row.until.duration());
-        }
+    // The scenario has begun when the cluster had formed, and so will that of the copy.
+    let mut now = report.began.duration();
+    for row in report.steps.iter().filter(|row| !row.done.is_empty()) {
+        steps.extend(wait(now, row.at));
+        steps.extend(row.done.iter().map(|step| repeated(step, row.verdict)));
+        let has_waited = !row.verdict.is_problem();
+        now = now.max(if has_waited { row.until } else { row.at }.duration());
     }
     steps.extend(wait(now, report.elapsed));
     steps
@@ -62,25 +63,33 @@ fn wait(from: Duration, until: Millis) -> Option<SimpleStep> {
     (!span.is_zero()).then_some(SimpleStep::Run(span))
 }
 
-/// Returns the step that does again what a row has done.
-fn repeated(row: &Step) -> Option<SimpleStep> {
-    Some(match row.done.as_deref()?.clone() {
-        // The user has interrupted it, so the run did not wait for its end.
-        SimpleStep::Do(action, Ending::Succeeds) if row.verdict == Verdict::Inconclusive => {
-            SimpleStep::Do(action, Ending::Accepted)
+/// Returns a step of the run as the copy has it.
+fn repeated(step: &SimpleStep, verdict: Verdict) -> SimpleStep {
+    match step.clone() {
+        // It was refused or interrupted, which must not keep the copy from its expectations.
+        SimpleStep::Do(action, _)
+            if verdict.is_problem() && !matches!(action, Action::Exec { .. }) =>
+        {
+            SimpleStep::Do(action, Ending::Any)
         }
         step => step,
-    })
+    }
+}
+
+/// Returns whether the copy may name a role.
+fn is_declared(role: &str, lab: &Lab, steps: &[SimpleStep]) -> bool {
+    let creates = |step: &SimpleStep| matches!(step, SimpleStep::Do(Action::CreateGroup { group, .. }, _) if group.name == role);
+    lab.group(role).is_some() || steps.iter().any(creates)
 }
 
 /// Returns the claims that describe the end of a run.
-fn outcome(lab: &Lab, end: &Observation, names: &Names) -> Vec<Claim> {
+fn outcome(is_declared: &dyn Fn(&str) -> bool, end: &Observation, names: &Names) -> Vec<Claim> {
     let mut claims = Vec::new();
     for (&group, seen) in &end.groups {
         let name = names.of_group(group);
         let Some(state) = seen.state else { continue };
         // A pending role has no outcome yet.
-        if state == GroupState::Pending || lab.group(&name).is_none() {
+        if state == GroupState::Pending || !is_declared(&name) {
             continue;
         }
         let owner = end.owner(group).filter(|_| state == GroupState::Online);

@@ -56,8 +56,41 @@ scenario:
 ";
     assert_eq!(difference(lab), None);
     let copy = play(lab).copy;
+    assert!(copy.contains("{ role: web, is: offline }"), "{copy}");
     assert!(
         copy.contains("{ node: n2, do: power-off }") && !copy.contains("hunter2"),
         "{copy}"
     );
+}
+
+#[test]
+fn a_copy_hits_the_nodes_that_were_drawn_at_the_same_times_and_gets_past_a_refusal() {
+    let lab = "lab: 6
+name: drawn
+networks: { lan: { subnet: 10.0.0.0/24 } }
+nodes: { 'n[1-5]': { networks: [lan] } }
+cluster:
+  name: CLU1
+  roles: { app: { resources: { ip: { type: IP Address, address: 10.0.0.101 } } } }
+scenario:
+  - random: { for: 2m, every: { between: [40s, 1m] }, pick: { freeze: 1 } }
+  - { run: 3m }
+  - { fault: { partition: { between: [minority, majority] }, for: 5s }, run: 1m }
+  - { fault: { partition: { shape: majorities-ring }, for: 5s }, run: 1m }
+  - { fault: { link: [any 1, any 1], do: down, for: 5s }, run: 1m }
+  - { do: pause, node: any 2 }
+  - { fault: { node: any 1, do: power-off }, run: 3m }
+  - { do: delete, role: app }
+";
+    assert_eq!(difference(lab), None);
+    let copy = play(lab).copy;
+    let (_, steps) = copy.split_once("scenario:").unwrap();
+    for random in ["any ", "minority", "shape"] {
+        assert!(!steps.contains(random), "{steps}");
+    }
+    let first_fault = |lab: &str| {
+        let steps = play(lab).report.steps;
+        steps.iter().find(|it| !it.done.is_empty()).unwrap().at
+    };
+    assert_eq!(first_fault(&copy), first_fault(lab));
 }

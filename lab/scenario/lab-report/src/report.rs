@@ -276,6 +276,9 @@ pub struct RunReport {
     pub trace: String,
     /// How much virtual time passed.
     pub elapsed: Millis,
+    /// When the first step of the scenario could begin.
+    #[serde(skip)]
+    pub began: Millis,
     /// The log of the run; saved in separate files, not in the JSON report.
     #[serde(skip)]
     pub log: RunLog,

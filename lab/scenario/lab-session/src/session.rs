@@ -17,6 +17,7 @@ mod preconditions;
 mod products;
 mod property;
 mod random;
+mod repeat;
 mod replication;
 mod select;
 mod sides;
@@ -117,6 +118,8 @@ pub struct Session<W: ?Sized = dyn Backend> {
     context: OnceCell<Result<lab_file::words::Context, String>>,
     rng: Rng,
     drawn: BTreeMap<select::Draw, NodeSet>,
+    /// What the latest partition or fault of a link has separated.
+    cuts: Vec<Cut>,
     open: Vec<Open>,
     mark: Mark,
     /// No time has passed since `mark` was set.
@@ -158,6 +161,7 @@ impl<W: SessionHooks> Session<W> {
             world,
             rng: Rng::new(seed, STREAM),
             drawn: BTreeMap::new(),
+            cuts: Vec::new(),
             open: Vec::new(),
             mark: Mark::default(),
             is_mark_current: false,
@@ -256,6 +260,7 @@ impl Session {
             context: OnceCell::new(),
             rng: self.rng.clone(),
             drawn: self.drawn.clone(),
+            cuts: self.cuts.clone(),
             open: self.open.clone(),
             mark: self.mark.clone(),
             is_mark_current: self.is_mark_current,

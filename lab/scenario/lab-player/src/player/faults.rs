@@ -32,8 +32,13 @@ impl Player<'_> {
     }
 
     fn inject_for(&mut self, row: usize, fault: &Fault) -> Result<Injection, Unfit> {
-        let injection = self.target.emulated()?.inject(fault)?;
-        self.note_done(row, SimpleStep::Fault(fault.clone()));
+        let session = self.target.emulated()?;
+        let injection = session.inject(fault)?;
+        let done = session
+            .as_injected(fault)
+            .into_iter()
+            .map(SimpleStep::Fault);
+        self.note_done(row, done.collect());
         if !fault.kind.is_repair() && !self.taken_over {
             self.unchecked_fault = Some(row);
         }

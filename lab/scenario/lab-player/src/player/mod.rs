@@ -206,6 +206,8 @@ struct Player<'p> {
     drill: drill_parts::Parts,
     /// The user continues manually, so the scenario is over.
     taken_over: bool,
+    /// When the first step of the scenario could begin.
+    began: Timestamp,
     /// The steps only set a lab up. They are not logged, or they would bury what follows.
     is_preparing: bool,
     progress: &'p mut dyn FnMut(&Step),
@@ -236,6 +238,7 @@ impl<'p> Player<'p> {
             crash_state: None,
             drill: drill_parts::Parts::default(),
             taken_over: false,
+            began: Timestamp::ZERO,
             is_preparing: false,
             progress,
             watch,

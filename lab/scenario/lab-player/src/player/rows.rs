@@ -64,14 +64,14 @@ impl Player<'_> {
             targets: Vec::new(),
             for_other_backends: false,
             answer: None,
-            done: None,
+            done: Vec::new(),
         }
     }
 
     /// Notes the fault or action of a row.
-    pub(super) fn note_done(&mut self, row: usize, done: SimpleStep) {
+    pub(super) fn note_done(&mut self, row: usize, done: Vec<SimpleStep>) {
         if let Some(row) = self.rows.get_mut(row) {
-            row.done = Some(Box::new(done));
+            row.done = done;
         }
     }
 
@@ -84,7 +84,7 @@ impl Player<'_> {
     ) -> usize {
         let text = action_text(step, action, ending);
         let row = self.begin(step.position, step.name.as_ref(), StepType::Do, &text);
-        self.note_done(row, SimpleStep::Do(action.clone(), ending));
+        self.note_done(row, vec![SimpleStep::Do(action.clone(), ending)]);
         if is_disruptive(action) {
             self.note_disruption(row);
         }
@@ -98,6 +98,13 @@ impl Player<'_> {
     }
 
     pub(super) fn decide(&mut self, row: usize, verdict: Verdict, mut detail: Option<String>) {
+        // An action draws its nodes when it is sent, which can be long after its row has begun.
+        if let Some(SimpleStep::Do(action, _)) =
+            self.rows.get_mut(row).and_then(|it| it.done.first_mut())
+            && let Some(session) = self.target.session()
+        {
+            session.name_drawn_nodes(action);
+        }
         let now = self.now().into();
         if let Some(row) = self.rows.get(row) {
             self.log(row.line, verdict.label(), detail.as_deref());

@@ -49,6 +49,7 @@ impl Starting {
             && let Some(session) = player.target.session_mut()
         {
             session.mark_start();
+            player.began = now;
         }
         self.next_check.is_none()
     }

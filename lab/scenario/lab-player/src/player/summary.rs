@@ -43,6 +43,7 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
 pub struct Played {
     /// The steps, as a report has them.
     pub steps: Vec<Step>,
+    began: Timestamp,
     clients: Vec<Record>,
     /// The outages of roles that exceed the lab's limit.
     outages: Vec<RoleOutage>,
@@ -59,6 +60,7 @@ impl Played {
                 .flat_map(|(it, world)| it.too_long(world))
                 .collect(),
             steps: player.rows,
+            began: player.began,
             clients: player.clients,
             disruptions: player.disruptions,
             unchecked_fault: player.unchecked_fault,
@@ -128,6 +130,7 @@ impl Played {
         let why = || broken.or(report.why.as_ref()).map(|why| loggable(lab, why));
         tracing::info!(why = why(), "verdict: {}", report.verdict.label());
         report.steps = self.steps;
+        report.began = self.began.into();
         report
     }
 
@@ -265,6 +268,7 @@ impl Played {
             skipped_expectations: self.expectations(Verdict::NotApplicable),
             failure: None,
             trace: world.trace_hash(),
+            began: Timestamp::ZERO.into(),
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(world, lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),

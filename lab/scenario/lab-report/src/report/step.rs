@@ -87,9 +87,9 @@ pub struct Step {
     /// The graded answer, if the step is a question.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<crate::report::Answered>,
-    /// The fault or action that it has begun.
+    /// The steps that do its fault or action again.
     #[serde(skip)]
-    pub done: Option<Box<SimpleStep>>,
+    pub done: Vec<SimpleStep>,
 }
 
 impl Step {
@@ -97,7 +97,7 @@ impl Step {
     #[must_use]
     pub fn is_command(&self) -> bool {
         matches!(
-            self.done.as_deref(),
+            self.done.first(),
             Some(SimpleStep::Do(Action::Exec { .. }, _))
         )
     }
@@ -130,7 +130,7 @@ impl Step {
             targets: Vec::new(),
             for_other_backends: false,
             answer: None,
-            done: None,
+            done: Vec::new(),
         }
     }
 

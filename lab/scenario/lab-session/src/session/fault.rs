@@ -232,6 +232,8 @@ impl Session {
     /// Returns every directed link (sender, receiver, network) between two sets of machines.
     fn ways(&mut self, of: &Ways) -> Result<Vec<(Station, Station, NetworkId)>, Unfit> {
         let sides = self.sides(&[of.between.0.clone(), of.between.1.clone()])?;
+        let set = |side: &[Station]| side.iter().copied().collect();
+        self.cuts = vec![(set(&sides[0]), set(&sides[1]))];
         let mut ways = Vec::new();
         for network in self.networks(of.networks.as_ref())? {
             for one in &sides[0] {
@@ -247,7 +249,7 @@ impl Session {
     }
 
     fn partition(&mut self, partition: &model::Partition) -> Result<Vec<Rule>, Unfit> {
-        let cuts = match &partition.sides {
+        self.cuts = match &partition.sides {
             Sides::Between(sides) => {
                 let sides = self.sides(sides)?.into_iter();
                 let sides = sides.map(|side| side.into_iter().collect());
@@ -262,7 +264,7 @@ impl Session {
                 to: *to,
                 network,
             };
-            rules.extend(cuts.iter().map(cut));
+            rules.extend(self.cuts.iter().map(cut));
         }
         Ok(rules)
     }

@@ -9,7 +9,6 @@ use std::time::Duration;
 use admin_api::{Kind, ObjectRef, Operation, Value};
 use base::{GroupId, NodeId};
 use lab_backend::serving;
-use lab_file::Position;
 use lab_file::model::{Fault, FaultKind, NodeFault, Selector, Step};
 use lab_session::Session;
 use lab_session::session::SessionCopy;
