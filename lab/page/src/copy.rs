@@ -78,7 +78,10 @@ fn repeated(step: &SimpleStep, verdict: Verdict) -> SimpleStep {
 
 /// Returns whether the copy may name a role.
 fn is_declared(role: &str, lab: &Lab, steps: &[SimpleStep]) -> bool {
-    let creates = |step: &SimpleStep| matches!(step, SimpleStep::Do(Action::CreateGroup { group, .. }, _) if group.name == role);
+    let creates = |step: &SimpleStep| match step {
+        SimpleStep::Do(Action::CreateGroup { group, .. }, _) => group.name == role,
+        _ => false,
+    };
     lab.group(role).is_some() || steps.iter().any(creates)
 }
 
