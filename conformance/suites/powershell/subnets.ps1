@@ -1,6 +1,6 @@
 # How the failover test reads a role with an address in each of two subnets.
 . $PSScriptRoot/common.ps1
-. $PSScriptRoot/../../remote/src/windows/roles.ps1
+. $PSScriptRoot/../../real-cluster/src/windows/roles.ps1
 function Get-Held {}
 
 Get-ClusterResource ip-east, ip-west | ForEach-Object { $_.RestartAction = 0 }

@@ -1,6 +1,6 @@
 # Parts of the Windows agent, with objects that the real module has and a lab does not.
 . "$PSScriptRoot/../../../lab/backends/remote-sessions/src/powershell/request.ps1"
-. "$PSScriptRoot/../../remote/src/windows/agent.ps1"
+. "$PSScriptRoot/../../real-cluster/src/windows/agent.ps1"
 
 function Assert-Same([string]$What, $Is, $Expected) {
     if ("$Is" -cne "$Expected") { throw "$What is '$Is', and should be '$Expected'." }
@@ -26,7 +26,7 @@ Assert-Same 'another property without a value' $read refused
 
 # Operators who ask at the same moment agree on one holder, of a free lock and of an expired one.
 $folder = New-Item -ItemType Directory (Join-Path ([IO.Path]::GetTempPath()) (New-Guid))
-$script, $start = "$PSScriptRoot/../../remote/src/windows/lock.ps1", [Threading.Barrier]::new(4)
+$script, $start = "$PSScriptRoot/../../real-cluster/src/windows/lock.ps1", [Threading.Barrier]::new(4)
 try {
     1..50 | ForEach-Object { (New-Item "$folder/$_" -Value 'an earlier one').LastWriteTimeUtc = '2020-01-01' }
     $answers = 1..4 | ForEach-Object -Parallel {

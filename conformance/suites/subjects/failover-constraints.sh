@@ -86,7 +86,7 @@ check "and unlocks" diff before after
 
 # Prints the holder that each of four operators is told, for free and for expired locks.
 race() (
-    . "$here/../../remote/src/pacemaker/agent.sh" >/dev/null
+    . "$here/../../real-cluster/src/pacemaker/agent.sh" >/dev/null
     for round in $(seq 40); do
         lock=$PWD/lock-$round
         [ "$round" -gt 20 ] || { echo earlier >"$lock" && touch -d '6 minutes ago' "$lock"; }

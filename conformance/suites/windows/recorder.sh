@@ -20,7 +20,7 @@ files=$WINEPREFIX/drive_c/windows/Cluster/la-recorder
 mkdir -p "$files"
 
 # Wine's ExpandEnvironmentStrings leaves a NUL at the end of its result.
-cat "$here/../../remote/src/windows/recorder.js" - >"$files/recorder.js" <<'END'
+cat "$here/../../real-cluster/src/windows/recorder.js" - >"$files/recorder.js" <<'END'
 var wine = shell;
 shell = {
   ExpandEnvironmentStrings: function (text) {

@@ -6,7 +6,7 @@
 param([string]$Program, [string]$Library)
 $ErrorActionPreference = 'Stop'
 Add-Type -Path $Library
-$sources = "$PSScriptRoot/../../remote/src/windows"
+$sources = "$PSScriptRoot/../../real-cluster/src/windows"
 
 function Get-PollQuery {
     . "$sources/roles.ps1"
