@@ -8,7 +8,7 @@ use lab_backend::millis::Millis;
 use lab_backend::observation::Observation;
 use lab_file::model::{Action, Claim, ClusterState, Ending, Lab, Selector, SimpleStep, Timing};
 use lab_file::secrets::redacted;
-use lab_file::write::{self, Yaml};
+use lab_file::write;
 use lab_plan::Names;
 use lab_report::report::{RunReport, Verdict};
 
@@ -29,11 +29,9 @@ pub(crate) fn lab_file(
     let head = lab_file::edit::without_scenario(&original.text)?;
     let steps = steps(report);
     let claims = outcome(&|role| is_declared(role, lab, &steps), end, names).into_iter();
-    let steps = Yaml::List(steps.iter().map(SimpleStep::yaml).collect());
-    let expect = Yaml::List(vec![write::expect(
-        claims.map(|claim| (claim, Timing::SETTLED)),
-    )]);
-    let scenario = [steps.items(2), HINT.to_owned(), expect.items(2)].concat();
+    let steps = write::steps(steps.iter().map(SimpleStep::yaml));
+    let expect = write::steps([write::expect(claims.map(|claim| (claim, Timing::SETTLED)))]);
+    let scenario = steps + HINT + &expect;
     // The values of secret variables have been filled into the steps.
     Ok(format!(
         "{head}scenario:\n{}",

@@ -7,12 +7,12 @@ use lab_file::model::{
     Action, CallEffect, CallFault, FaultKind, LunFault, LunRef, NicSelector, NodeFault, Partition,
     Selector, Sides, UpDown,
 };
-use lab_file::write::Yaml;
+use lab_file::write;
 
 /// Returns an overlay of a lab file that adds `steps` to its scenario. More items may follow.
 pub(crate) fn overlay<'s>(steps: impl IntoIterator<Item = &'s Step>) -> String {
-    let steps = Yaml::List(steps.into_iter().map(Step::yaml).collect());
-    format!("+scenario:\n{}", steps.items(2))
+    let steps = write::steps(steps.into_iter().map(Step::yaml));
+    format!("+scenario:\n{steps}")
 }
 
 pub(crate) fn name(name: &str) -> Selector {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use base::{GroupId, GroupState, NodeSet, Timestamp};
 use lab_backend::{Backend, Stop};
 use lab_file::model::{Claim, ClusterState, Mode, Selector, Timing};
-use lab_file::write::{self, Yaml};
+use lab_file::write;
 use lab_report::report::Finding as Overlap;
 use lab_report::summary::longest_wait;
 use lab_session::Rest;
@@ -230,7 +230,7 @@ pub(crate) fn lab_of_steps(
         let roles = Selector::of_names(baseline.roles.values().map(|role| &role.name));
         claims.push((Claim::of_roles(roles, None, Some(others)), Timing::SETTLED));
     }
-    let expect = Yaml::List(vec![write::expect(claims)]).items(2);
+    let expect = write::steps([write::expect(claims)]);
     let scenario = step::overlay(steps.iter().chain([&wait])) + &expect;
     let about = lab_file::edit::quote(about);
     Ok(extended(&baseline.lab.text, &[format!("about: {about}\n{scenario}")])?.text)

@@ -8,7 +8,7 @@ use std::time::Duration;
 use lab_backend::millis::Millis;
 use lab_file::edit::{Document, lasting_expectations, without_scenario};
 use lab_file::model::Operation;
-use lab_file::write::Yaml;
+use lab_file::write;
 use lab_report::report::{FailureKind, RunReport, StepType, Unchecked, Verdict};
 
 use super::text::tried_steps;
@@ -87,7 +87,7 @@ impl SwarmPlan {
         acts.extend(roles.map(|it| (self.length + RECOVERY, it.into())));
         let head = without_scenario(&document.text())?;
         let end = acts.last().map_or(self.length, |(at, _)| *at) + RECOVERY;
-        let steps = Yaml::List(tried_steps(&acts, end)).items(2);
+        let steps = write::steps(tried_steps(&acts, end));
         Ok(format!("{head}scenario:\n{lasting}{steps}"))
     }
 }

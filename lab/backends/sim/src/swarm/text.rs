@@ -87,7 +87,7 @@ impl SwarmPlan {
                 claims.into_iter().map(|claim| (claim, Timing::SETTLED)),
             ));
         }
-        let (head, steps) = (self.lab_without_scenario()?, Yaml::List(steps).items(2));
+        let (head, steps) = (self.lab_without_scenario()?, write::steps(steps));
         Ok(format!("{text}{head}scenario:\n{steps}"))
     }
 

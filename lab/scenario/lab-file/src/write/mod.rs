@@ -8,7 +8,7 @@ mod step;
 use crate::edit::quote;
 use crate::yaml::{Key, Node, Value};
 
-pub use step::{action_words, expect};
+pub use step::{action_words, expect, steps};
 
 /// The maximum width of a mapping or list on one line.
 const WIDTH: usize = 100;
@@ -156,15 +156,6 @@ impl Yaml {
         let mut out = String::new();
         self.lines(Layout::Compact, indent, &mut out);
         out
-    }
-
-    /// Returns the lines of the items of a list, which are none if it is empty.
-    #[must_use]
-    pub fn items(&self, indent: usize) -> String {
-        match self.has_parts() {
-            true => self.block(indent),
-            false => String::new(),
-        }
     }
 
     fn lines(&self, layout: Layout, indent: usize, out: &mut String) {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::{Yaml, action, claim, fault, raw, text};
+use crate::edit::quote;
 use crate::model::{Action, Claim, Ending, NicSelector, Operation, Selector, SimpleStep, Timing};
 use crate::resolve::usual_mode;
 use crate::syntax::decode::{Plain, Scalar};
@@ -26,6 +27,19 @@ impl SimpleStep {
             Self::Run(span) => Yaml::EMPTY.with("run", time(*span)),
         }
     }
+}
+
+/// Returns the lines of steps below `scenario:`. A step with one key has no braces, and each of
+/// its expectations has a line, because people go on to edit them.
+pub fn steps(all: impl IntoIterator<Item = Yaml>) -> String {
+    let lines = |step: Yaml| match &step {
+        Yaml::Map(entries) if entries.len() == 1 => match &entries[0] {
+            (key, list @ Yaml::List(_)) => format!("  - {key}:\n{}", list.block(6)),
+            (key, value) => format!("  - {key}: {}\n", value.flow()),
+        },
+        _ => Yaml::List(vec![step]).block(2),
+    };
+    all.into_iter().map(lines).collect()
 }
 
 /// Returns the step that expects all of these.
@@ -115,6 +129,12 @@ pub(super) fn selector(own: &Selector) -> Yaml {
     match own {
         Selector::List(parts) => Yaml::List(parts.iter().map(selector).collect()),
         Selector::Not(inner) => Yaml::EMPTY.with("not", selector(inner)),
+        Selector::OwnerOf(name) | Selector::Site(name) | Selector::Kind(name)
+            if quote(name) == *name =>
+        {
+            raw(own)
+        }
+        Selector::Any(_) => raw(own),
         word => text(&word.to_string()),
     }
 }

@@ -154,7 +154,7 @@ fn endings_waits_and_odd_texts_are_written_as_they_were() {
   - { fault: { node: n1, do: crash, for: 90s }, try: true }
   - { do: pause, node: n1, wait: false }
   - { do: pause, node: { not: n1 }, refused: 5005 }
-  - { do: drain, node: "any 1", fails: true }
+  - { do: drain, node: any 1, fails: true }
   - { do: heal, try: true }
   - { do: exec, node: n1, command: "echo \"$${HOME}\" # a, [b]: {c}\n" }
 "#;
@@ -167,6 +167,6 @@ fn endings_waits_and_odd_texts_are_written_as_they_were() {
         StepKind::Run(time) => SimpleStep::Run(time).yaml(),
         other => panic!("{other:?}"),
     });
-    let written = Yaml::List(written.collect()).items(2);
-    assert_eq!(written, steps.replace("run: 1.005ms", "{ run: 1.005ms }"));
+    let written = write::steps(written);
+    assert_eq!(written, steps);
 }
