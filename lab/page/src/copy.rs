@@ -30,7 +30,10 @@ pub(crate) fn lab_file(
     let steps = steps(report);
     let claims = outcome(&|role| is_declared(role, lab, &steps), end, names).into_iter();
     let steps = write::steps(steps.iter().map(SimpleStep::yaml));
-    let expect = write::steps([write::expect(claims.map(|claim| (claim, Timing::SETTLED)))]);
+    let expect = write::steps([write::expect(
+        claims.map(|claim| (claim, Timing::SETTLED)),
+        "role",
+    )]);
     let scenario = steps + HINT + &expect;
     // The values of secret variables have been filled into the steps.
     Ok(format!(

@@ -230,7 +230,7 @@ pub(crate) fn lab_of_steps(
         let roles = Selector::of_names(baseline.roles.values().map(|role| &role.name));
         claims.push((Claim::of_roles(roles, None, Some(others)), Timing::SETTLED));
     }
-    let expect = write::steps([write::expect(claims)]);
+    let expect = write::steps([write::expect(claims, "group")]);
     let scenario = step::overlay(steps.iter().chain([&wait])) + &expect;
     let about = lab_file::edit::quote(about);
     Ok(extended(&baseline.lab.text, &[format!("about: {about}\n{scenario}")])?.text)

@@ -85,6 +85,7 @@ impl SwarmPlan {
         if !claims.is_empty() {
             steps.push(write::expect(
                 claims.into_iter().map(|claim| (claim, Timing::SETTLED)),
+                "role",
             ));
         }
         let (head, steps) = (self.lab_without_scenario()?, write::steps(steps));

@@ -4,7 +4,7 @@ use super::step::{key, keyword, nic, path, selector, time};
 use super::{Yaml, list, raw, text};
 use crate::model::{Bounds, Claim, ClusterState, LunRef, NodeChange, Selector};
 
-pub(super) fn keys(claim: &Claim) -> Yaml {
+pub(super) fn keys(claim: &Claim, role_key: &str) -> Yaml {
     let maybe = |nodes: &Option<Selector>| nodes.as_ref().map(selector);
     let or_none = |nodes: &Option<Selector>| maybe(nodes).unwrap_or_else(|| raw("none"));
     let disk = |lun: &LunRef| text(&lun.to_string());
@@ -16,7 +16,7 @@ pub(super) fn keys(claim: &Claim) -> Yaml {
             _ => key("cluster", keyword(*is)),
         }
         .with("where", maybe(at)),
-        Claim::Group(group) => key("role", selector(&group.groups))
+        Claim::Group(group) => key(role_key, selector(&group.groups))
             .with("is", group.is.and_then(keyword))
             .with("node", group.node.as_ref().map(owner))
             .with("site", group.site.as_deref().map(text))

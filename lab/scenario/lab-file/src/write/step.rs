@@ -42,11 +42,12 @@ pub fn steps(all: impl IntoIterator<Item = Yaml>) -> String {
     all.into_iter().map(lines).collect()
 }
 
-/// Returns the step that expects all of these.
-pub fn expect(all: impl IntoIterator<Item = (Claim, Timing)>) -> Yaml {
+/// Returns the step that expects all of these. `role_key` is `role` or `group`, as the rest of the
+/// file has it.
+pub fn expect(all: impl IntoIterator<Item = (Claim, Timing)>, role_key: &str) -> Yaml {
     let one = |(own, timing): (Claim, Timing)| {
         let is_unusual = timing.mode != usual_mode(&own, timing);
-        claim::keys(&own)
+        claim::keys(&own, role_key)
             .with("within", timing.within.map(time))
             .with("for", timing.held_for.map(time))
             .with("always", flag(timing.always))
@@ -140,7 +141,13 @@ pub(super) fn selector(own: &Selector) -> Yaml {
 }
 
 pub(super) fn nic(NicSelector { node, network }: &NicSelector) -> Yaml {
-    path(node, network)
+    let name = format!("{node}/{network}");
+    // Windows gives networks names with spaces, which need no quotes.
+    let joined = name.replace(' ', "");
+    match quote(&joined) == joined && name.trim() == name {
+        true => raw(name),
+        false => text(&name),
+    }
 }
 
 /// Returns two names with a slash between them, such as a role and its resource.

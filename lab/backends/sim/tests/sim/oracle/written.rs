@@ -85,7 +85,7 @@ fn assert_read_back(lab: &Lab, steps: &[&StepKind]) {
             }
             StepKind::Expect(all) => {
                 for one in all.iter().filter(|it| !it.timing.always) {
-                    let text = inner(&write::expect([(one.claim.clone(), one.timing)]));
+                    let text = inner(&write::expect([(one.claim.clone(), one.timing)], "role"));
                     let read = context.expectations(&known, &text).map_err(lacks).unwrap();
                     assert_eq!(
                         (&read[0].claim, read[0].timing),
