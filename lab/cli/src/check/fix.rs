@@ -17,7 +17,7 @@ use crate::terminal::output::files::{self, Replaces};
 /// Why a lab was left as it is.
 pub(super) struct Refusal {
     pub(super) why: String,
-    /// The changes that it needs, a line each.
+    /// The changes that it needs, on one line, because a hint cannot have several.
     pub(super) changes: String,
 }
 
@@ -74,7 +74,7 @@ fn fix(path: &Path, checked: &Checked) -> anyhow::Result<Option<Refusal>> {
         });
         return Ok(Some(Refusal {
             why: format!("nothing is upgraded: {file} is left as it is, because {why}"),
-            changes: Vec::from_iter(changes).join("\n"),
+            changes: Vec::from_iter(changes).join("; "),
         }));
     }
     // The version comes last, so that an interrupted fix leaves a lab that means the same.
