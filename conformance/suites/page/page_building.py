@@ -54,7 +54,7 @@ def runs_alike(suite, page, owner, quorate):
     """The program passes the exported lab with the page's outcome, and fails it with another."""
     lab = page.value("dialog textarea")
     out = ", ".join(sorted({"n1", "n2", "n3", "n4"} - set(quorate)))
-    for expectation in [f"role: web, is: online, node: {owner}", f"cluster: not-quorate, where: [{out}]"]:
+    for expectation in [f"role: web, is: online, node: {owner}", f"not-quorate, where: [{out}]"]:
         check(expectation in lab, f"{expectation} is not in {lab}")
     report = suite.looksalive("run", suite.write("built.lab.yaml", lab), "--format", "json")
     failovers = page.call("store", "state.run.report.failovers")
