@@ -46,6 +46,7 @@ impl Expecting {
         let mut facts = Facts {
             target: &mut Emulated(session),
             clients,
+            log: None,
         };
         for (result, watch) in &mut self.all {
             if let Some(open) = watch

@@ -10,13 +10,14 @@ use lab_session::claims::{self, Found, Mismatch, Truth};
 use lab_session::settling::Rest;
 
 use super::client_limit::CLIENT_POLL;
-use super::polled;
+use super::{StepLog, polled};
 use crate::workload::Record;
 
 /// The state that claims are checked against.
 pub(super) struct Facts<'a> {
     pub(super) target: &'a mut dyn ClusterUnderTest,
     pub(super) clients: &'a [Record],
+    pub(super) log: Option<&'a StepLog>,
 }
 
 impl Facts<'_> {

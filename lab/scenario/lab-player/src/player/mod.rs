@@ -39,6 +39,7 @@ mod limits;
 
 mod sequence;
 mod shutdown;
+mod step_log;
 mod summary;
 mod task;
 mod watch;
@@ -64,6 +65,7 @@ pub use downtime::{Downtime, RoleOutage};
 pub use expecting::Expecting;
 use facts::Facts;
 pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
+use step_log::StepLog;
 pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
@@ -141,7 +143,7 @@ pub fn prepare(session: &mut Session) -> Vec<Step> {
     let mut target = Emulated(session);
     let audience: Audience<'_> = (&mut |_| {}, &mut |_| true, &mut Nobody);
     let mut player = Player::new(&mut target, audience);
-    player.is_preparing = true;
+    player.log = None;
     player.play(&lab, &Acts::default());
     Played::of(player).steps
 }
@@ -208,8 +210,8 @@ struct Player<'p> {
     taken_over: bool,
     /// When the first step of the scenario could begin.
     began: Timestamp,
-    /// The steps only set a lab up. They are not logged, or they would bury what follows.
-    is_preparing: bool,
+    /// Absent without `-v`, and if the steps only set a lab up: they would bury what follows.
+    log: Option<StepLog>,
     progress: &'p mut dyn FnMut(&Step),
     watch: &'p mut Watcher<'p>,
     pupil: &'p mut dyn Pupil,
@@ -217,6 +219,7 @@ struct Player<'p> {
 
 impl<'p> Player<'p> {
     fn new(target: &'p mut dyn ClusterUnderTest, (progress, watch, pupil): Audience<'p>) -> Self {
+        let log = StepLog::of(target.lab());
         Self {
             target,
             rows: Vec::new(),
@@ -239,7 +242,7 @@ impl<'p> Player<'p> {
             drill: drill_parts::Parts::default(),
             taken_over: false,
             began: Timestamp::ZERO,
-            is_preparing: false,
+            log,
             progress,
             watch,
             pupil,
@@ -366,6 +369,7 @@ impl<'p> Player<'p> {
         Facts {
             target: self.target,
             clients: &self.clients,
+            log: self.log.as_ref(),
         }
     }
 

@@ -1,9 +1,7 @@
 //! Begins and decides the rows of the report.
 
-use base::Timestamp;
-use lab_file::model::{Action, Ending, Lab, SimpleStep};
+use lab_file::model::{Action, Ending, SimpleStep};
 use lab_file::position::Position;
-use lab_file::secrets::{cut_at_arguments, redacted};
 use lab_report::report::{Step, StepType, Verdict};
 use lab_session::claims::Mismatch;
 use lab_session::session::is_disruptive;
@@ -128,10 +126,8 @@ impl Player<'_> {
     }
 
     fn log(&self, line: u32, what: &str, detail: Option<&str>) {
-        if !self.is_preparing {
-            let at = self.now().since(Timestamp::ZERO);
-            let detail = || detail.map(|text| loggable(self.target.lab(), text));
-            tracing::info!(?at, detail = detail(), "step in line {line}: {what}");
+        if let Some(log) = &self.log {
+            log.step(self.now(), line, what, detail);
         }
     }
 
@@ -150,13 +146,6 @@ impl Player<'_> {
         row.warning = Some(format!("it {result}, so the steps after it were not run"));
         true
     }
-}
-
-/// Returns a text without what users must not pass on with a log: the lab's secrets, the arguments
-/// of commands, and their output, which follows the first line.
-pub(super) fn loggable(lab: &Lab, text: &str) -> String {
-    let hidden = redacted(&lab.text).masks.hide(text);
-    cut_at_arguments(hidden.lines().next().unwrap_or_default())
 }
 
 /// Returns the verdict of an expectation that ends with a mismatch.

@@ -15,8 +15,7 @@ use lab_report::report::{
 use lab_session::Session;
 
 use super::downtime::RoleOutage;
-use super::rows::loggable;
-use super::{Player, failover, limits};
+use super::{Player, StepLog, failover, limits};
 use crate::workload::{Disruption, Record};
 
 /// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
@@ -50,6 +49,7 @@ pub struct Played {
     disruptions: Vec<(usize, Timestamp)>,
     unchecked_fault: Option<usize>,
     crash_state: Option<CrashState>,
+    log: Option<StepLog>,
 }
 
 impl Played {
@@ -65,6 +65,7 @@ impl Played {
             disruptions: player.disruptions,
             unchecked_fault: player.unchecked_fault,
             crash_state: player.crash_state,
+            log: player.log,
         }
     }
 
@@ -126,11 +127,11 @@ impl Played {
         if report.failure.is_some() {
             (report.verdict, report.why) = (Verdict::Failed, None);
         }
-        let broken = report.violations.first().map(|broken| &broken.what);
-        let why = || broken.or(report.why.as_ref()).map(|why| loggable(lab, why));
-        tracing::info!(why = why(), "verdict: {}", report.verdict.label());
+        if let Some(log) = &self.log {
+            let broken = report.violations.first().map(|broken| &broken.what);
+            log.verdict(report.verdict, broken.or(report.why.as_ref()));
+        }
         report.steps = self.steps;
-        report.began = self.began.into();
         report
     }
 
@@ -268,7 +269,7 @@ impl Played {
             skipped_expectations: self.expectations(Verdict::NotApplicable),
             failure: None,
             trace: world.trace_hash(),
-            began: Timestamp::ZERO.into(),
+            began: self.began.into(),
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(world, lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),

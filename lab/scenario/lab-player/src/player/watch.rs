@@ -18,7 +18,6 @@ use super::exec::{Probe, Schedule};
 use super::facts::Facts;
 use super::leftover::may_be_leftover;
 use super::polled;
-use super::rows::loggable;
 use crate::workload::Record;
 use states::{Deadline, Evidence, History, NextCheck, State};
 
@@ -273,12 +272,10 @@ impl Watch {
 
     /// Logs why the expectation is open, unless an earlier check has logged the same.
     fn log_wait(&mut self, facts: &Facts<'_>, why: &dyn std::fmt::Display) {
-        if tracing::enabled!(tracing::Level::DEBUG) && self.logged != why.to_string() {
+        if let Some(log) = facts.log.filter(|_| self.logged != why.to_string()) {
             self.logged = why.to_string();
-            let at = facts.target.now().since(Timestamp::ZERO);
-            let why = loggable(facts.target.lab(), &self.logged);
             let line = self.expectation.position.line;
-            tracing::debug!(?at, why, "step in line {line}: waits");
+            log.wait(facts.target.now(), line, &self.logged);
         }
     }
 
