@@ -9,7 +9,7 @@ use logs::{Kind, Logs, Time};
 use crate::attribution::{self, Candidate};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
-use crate::objects::keeps_name_offline;
+use crate::objects::{keeps_name_offline, tells_of_disabled_account};
 use crate::replay::Setting;
 use crate::{
     Cause, Certainty, Class, Incident, LoggedOutage, Row, consequences, outages, timeline,
@@ -257,6 +257,7 @@ impl<'a> Chain<'a> {
                 lacks_witness: root.lacks_witness,
             },
             is_mostly_unread: false,
+            has_disabled_account: own.iter().copied().any(tells_of_disabled_account),
             nodes: root.nodes.iter().map(|it| (*it).to_owned()).collect(),
             objects: self.objects().into_iter().map(str::to_owned).collect(),
             outages,

@@ -1,10 +1,12 @@
 //! Tells which resource, role and node a row (log entry) is about.
 
 use base::restype::{ResourceKind, Runner};
-use logs::{Fact, Kind, Level, Logs, Provider, Time};
+use logs::{Code, CodeKind, Fact, Kind, Level, Logs, Provider, Time};
 
 /// The maximum number of rows that one search examines.
 pub(crate) const SEARCH_MAX: usize = 2_000;
+/// ERROR_ACCOUNT_DISABLED.
+pub(crate) const ACCOUNT_DISABLED: u32 = 1331;
 
 /// Returns the rows of a period, the newest first. Of very many, only the newest.
 pub(crate) fn backwards(
@@ -97,6 +99,12 @@ pub(crate) fn is_online(fact: &Fact) -> bool {
 /// Returns whether an error of a network name's account keeps that name offline. Most do not.
 pub(crate) fn keeps_name_offline(fact: &Fact) -> bool {
     fact.kind == Kind::NameAccount && fact.text().contains("cannot be brought online")
+}
+
+/// Returns whether a row says that the computer account of a network name is disabled.
+pub(crate) fn tells_of_disabled_account(fact: &Fact) -> bool {
+    let is_code = |it: Code| it.kind == CodeKind::Win32 && it.value & 0xffff == ACCOUNT_DISABLED;
+    matches!(fact.event, Some(1686..=1688)) || fact.code().is_some_and(is_code)
 }
 
 /// Returns whether a row says that a whole role is online.

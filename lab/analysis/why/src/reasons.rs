@@ -254,7 +254,8 @@ impl<'a> Finding<'a> {
         }
         if let Some(driver) = below.iter().find(|it| family(it) == "storage") {
             // The reader need not look for events that are quoted here.
-            self.checks.retain(|it| !it.contains("in the System log"));
+            self.checks
+                .retain(|it| it != crate::resources::storage::PATHS);
             self.put_advice_first(driver);
         }
         let acquitted = acquitted.into_iter().map(|it| it.0);

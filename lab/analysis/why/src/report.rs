@@ -229,6 +229,9 @@ pub struct Incident {
     /// Whether no failure was found, in logs of which most rows were not understood.
     #[serde(skip)]
     pub(crate) is_mostly_unread: bool,
+    /// Whether one of its rows says that a computer account is disabled.
+    #[serde(skip)]
+    pub(crate) has_disabled_account: bool,
     /// The nodes that were lost, stopped, cut off or without quorum.
     #[serde(skip)]
     pub(crate) nodes: Vec<String>,

@@ -9,11 +9,9 @@ use import::kind_of;
 use super::Step;
 use super::plan::{Plan, names};
 use crate::finding::and;
+use crate::objects::ACCOUNT_DISABLED;
 use crate::present::failed_resources_of;
 use crate::{Cause, Class, Down, DownKind, Evidence};
-
-/// ERROR_ACCOUNT_DISABLED.
-const ACCOUNT_DISABLED: u64 = 1331;
 
 /// What keeps a role from starting.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -136,10 +134,10 @@ impl<'a> Plan<'a> {
             .first()
             .and_then(|it| it.private.get("Name"))
             .map(Value::to_string);
-        let is_disabled = self.kerberos_status(down) == Some(ACCOUNT_DISABLED)
+        let is_disabled = self.kerberos_status(down) == Some(ACCOUNT_DISABLED.into())
             || self
                 .incident(down)
-                .is_some_and(|it| it.summary.to_lowercase().contains("disabled"));
+                .is_some_and(|it| it.has_disabled_account);
         let owner = down.name.as_deref().unwrap_or_default();
         let computer = match &account {
             Some(account) => format!("Get-ADComputer -Identity {}", powershell_string(account)),

@@ -6,7 +6,7 @@ mod moves;
 mod offline;
 mod roles;
 mod sql;
-mod storage;
+pub(crate) mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
 

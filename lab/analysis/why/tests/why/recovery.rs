@@ -249,6 +249,35 @@ fn the_way_back_repairs_the_first_failure_and_not_the_threshold_after_it() {
     );
 }
 
+#[test]
+fn an_account_is_enabled_only_if_an_event_or_error_says_that_it_is_disabled() {
+    let failed = "6 n1 FailoverClustering 1069 resource 'disabled' of type 'Network Name' in \
+                  clustered role 'g' failed";
+    for (cause, is_disabled) in [
+        (
+            "1686 resource 'disabled' found its object in Active Directory to be disabled",
+            true,
+        ),
+        (
+            "1231 resource 'disabled' had an error logging on to the domain: error 1331",
+            true,
+        ),
+        (
+            "1211 resource 'disabled' failed to locate a writeable domain controller",
+            false,
+        ),
+    ] {
+        let report = report(&[&format!("5 n1 FailoverClustering {cause}"), failed]);
+        let (commands, _) = &steps(&report)[0];
+        assert!(commands.starts_with("Get-ADComputer"), "{report}");
+        assert_eq!(
+            commands.contains("Enable-ADAccount"),
+            is_disabled,
+            "{report}"
+        );
+    }
+}
+
 pub(super) fn fixture(name: &str) -> String {
     let path = format!("{}/../../../fixtures/{name}", env!("CARGO_MANIFEST_DIR"));
     std::fs::read_to_string(path).unwrap()
