@@ -51,6 +51,8 @@ pub(crate) enum Weight {
 pub(crate) struct Headline {
     chosen: Option<(Weight, Measurement)>,
     last: Option<Measurement>,
+    /// Whether `last` is the time that a condition took to come true.
+    pub(crate) has_just_waited: bool,
 }
 
 impl Headline {
@@ -60,7 +62,7 @@ impl Headline {
         if self.chosen.as_ref().is_none_or(|it| yields(it.0)) {
             self.chosen = Some((weight, measurement.clone()));
         }
-        self.last = Some(measurement);
+        (self.last, self.has_just_waited) = (Some(measurement), false);
     }
 
     /// Returns the comparison that was offered last.

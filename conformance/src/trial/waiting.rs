@@ -71,6 +71,7 @@ impl Trial<'_> {
             ),
         };
         self.offer((weight, held), what, expected, measured);
+        self.headline.has_just_waited = was_false;
         self.assert(&claim, held)
     }
 
@@ -89,7 +90,7 @@ impl Trial<'_> {
         // If the case has waited for the same condition, the measurement says when it began.
         let (expected, measured) = match self.headline.last() {
             _ if broken => (span.clone(), "ended sooner".to_owned()),
-            Some(it) if it.what == what && it.expected.starts_with("within") => (
+            Some(it) if it.what == what && self.headline.has_just_waited => (
                 format!("{}, {span}", it.expected),
                 format!("{}, {span}", it.measured),
             ),
