@@ -184,7 +184,7 @@ pub(super) fn with_needs(mut stages: Vec<Stage>, mut names: BTreeSet<String>) ->
 }
 
 /// The width of a column of stage names, in characters.
-pub(super) const NAME_WIDTH: usize = 34;
+pub(super) const NAME_WIDTH: usize = 42;
 
 /// Returns the line of `--list` for a stage.
 pub(super) fn listing(stage: &Stage) -> String {

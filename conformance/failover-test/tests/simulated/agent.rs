@@ -204,18 +204,6 @@ fn switch(resource: String, on: bool) -> Operation {
     }
 }
 
-/// Returns the operation that moves a group to a node, or to the best one.
-pub(crate) fn plain_move(group: String, to: Option<String>) -> Operation {
-    Operation::MoveGroup {
-        group,
-        to,
-        queue: false,
-        ignore_lock: false,
-        return_on_error: false,
-        ignore_anti_affinity: false,
-    }
-}
-
 fn moving(session: &Session, id: GroupId, role: &Role, to: Option<&Member>) -> Operation {
     let (group, to) = (
         session.world().plan.names.of_group(id),
@@ -234,7 +222,7 @@ fn moving(session: &Session, id: GroupId, role: &Role, to: Option<&Member>) -> O
             to: to.unwrap(),
             allow_data_loss: false,
         },
-        _ => plain_move(group, to),
+        _ => Operation::move_group(group, to),
     }
 }
 

@@ -7,7 +7,7 @@ use lab_backend::{machines, serving};
 use lab_session::Session;
 
 use super::State;
-use crate::agent::{inject, plain_move};
+use crate::agent::inject;
 use crate::seconds;
 use crate::status::resource_name;
 use crate::surprise::Surprise;
@@ -90,7 +90,7 @@ impl State {
                 inject(&mut self.session, &fault);
             }
             Surprise::ColleagueMoves(role) if serves(&role) => {
-                return session.operate(&plain_move(role, None)).is_ok();
+                return session.operate(&Operation::move_group(role, None)).is_ok();
             }
             Surprise::ColleagueStops(group) if serves(&group) => {
                 return session.operate(&Operation::OfflineGroup { group }).is_ok();

@@ -15,6 +15,7 @@ mod lost_owners;
 mod majority;
 mod operations;
 mod quarantine;
+mod questions;
 mod recovery;
 mod replicated_disks;
 mod secondaries;
