@@ -21,6 +21,8 @@ pub(super) struct Member {
     handles: BTreeMap<FileId, usize>,
     /// A replay request for each write that is not known to be durable, oldest first.
     unsynced: Vec<(FileId, Request)>,
+    /// The number of its writes so far.
+    writes: u64,
     /// Files that have lost locks or writes. Their I/O fails until they are closed.
     lost: BTreeSet<FileId>,
     /// Whether the coordinator has this member's open files and locks.
@@ -34,6 +36,7 @@ impl Member {
             holdings: Holdings::default(),
             handles: BTreeMap::new(),
             unsynced: Vec::new(),
+            writes: 0,
             lost: BTreeSet::new(),
             has_resumed: false,
         }
@@ -119,7 +122,9 @@ impl Member {
         if self.unsynced.len() >= UNSYNCED_MAX {
             self.sync(self.unsynced[0].0)?;
         }
+        self.writes += 1;
         let request = Request::File(FileRequest::Write {
+            number: self.writes,
             file,
             offset,
             data: data.to_vec(),

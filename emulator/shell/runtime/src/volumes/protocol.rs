@@ -105,6 +105,8 @@ pub(super) enum FileRequest {
         file: FileId,
         offset: Option<u64>,
         data: Vec<u8>,
+        /// The member's count of its writes, by which a new coordinator recognises an append.
+        number: u64,
     },
     Sync(FileId),
     Space,
@@ -227,7 +229,8 @@ wire::codec!(enum FileRequest {
     0 = Lookup(entry), 1 = Stat(file), 2 = Set(file, change),
     3 = Create { entry, file, mode, owner, target }, 4 = Remove(entry),
     5 = Rename { from, to, may_replace }, 6 = List { directory, from }, 7 = ReadLink(file),
-    8 = Read { file, offset, size }, 9 = Write { file, offset, data }, 10 = Sync(file), 11 = Space,
+    8 = Read { file, offset, size }, 9 = Write { file, offset, data, number },
+    10 = Sync(file), 11 = Space,
 });
 wire::codec!(enum Request {
     0 = Resume { open, locks, has_writes }, 1 = Replay { file, epoch, offset, data }, 2 = Resumed,

@@ -28,6 +28,8 @@ use super::protocol::{
 /// only they are replayed (sent again to a new coordinator), so a replay never overwrites what
 /// another node wrote later.
 const EPOCH: &str = "user.looksalive.epoch";
+/// The start of the names of the extended attributes with each node's latest append.
+const APPEND: &str = "user.looksalive.append.";
 /// The maximum number of directory entries in one reply.
 const LISTED_MAX: usize = 128;
 
@@ -99,9 +101,12 @@ impl Store {
                 let size = TRANSFER_MAX.min(*size) as usize;
                 self.read(*file, *offset, size).map(Answer::Data)
             }
-            FileRequest::Write { file, offset, data } => {
-                write(&self.content(*file)?, *offset, data, writer)
-            }
+            FileRequest::Write {
+                file,
+                offset,
+                data,
+                number,
+            } => write(&self.content(*file)?, *offset, data, (writer, *number)),
             FileRequest::Sync(file) => {
                 let file = self.content(*file)?;
                 epoch_for(&file, writer)?;
@@ -358,11 +363,43 @@ fn remove(path: &Path) -> io::Result<()> {
     }
 }
 
-fn write(file: &File, offset: Option<u64>, data: &[u8], writer: Writer) -> io::Result<Answer> {
+fn write(
+    file: &File,
+    offset: Option<u64>,
+    data: &[u8],
+    (writer, number): (Writer, u64),
+) -> io::Result<Answer> {
     let epoch = epoch_for(file, writer)?;
-    let offset = offset.map_or_else(|| file.metadata().map(|it| it.len()), Ok)?;
+    let offset = offset.map_or_else(|| append_offset(file, data, (writer, number)), Ok)?;
     file.write_all_at(data, offset)?;
     Ok(Answer::Written { offset, epoch })
+}
+
+/// Returns where an append goes: to the end, or where an earlier coordinator has put it without
+/// replying. An attribute for each node notes its latest append before the data is written.
+fn append_offset(
+    file: &File,
+    data: &[u8],
+    ((node, run), number): (Writer, u64),
+) -> io::Result<u64> {
+    let (name, length) = (format!("{APPEND}{}", node.number()), file.metadata()?.len());
+    let mut bytes = [0; 32];
+    let latest: Option<((Incarnation, u64), u64)> =
+        match rustix::fs::fgetxattr(file, &name, &mut bytes) {
+            Err(Errno::NODATA) => None,
+            read => Some(Codec::from_bytes(&bytes[..read?]).map_err(|_| Errno::UCLEAN)?),
+        };
+    if let Some((_, offset)) = latest.filter(|it| it.0 == (run, number) && it.1 < length) {
+        let mut found = vec![0; data.len()];
+        let count = file.read_at(&mut found, offset)?;
+        // If the data was lost, another node may have appended there since.
+        if data.starts_with(&found[..count]) {
+            return Ok(offset);
+        }
+    }
+    let latest = ((run, number), length).to_bytes();
+    rustix::fs::fsetxattr(file, &name, &latest, XattrFlags::empty())?;
+    Ok(length)
 }
 
 fn epoch(file: &File) -> io::Result<(u64, Writer)> {

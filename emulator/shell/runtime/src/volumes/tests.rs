@@ -126,6 +126,28 @@ fn writes_that_a_coordinator_lost_are_replayed_before_anybody_reads() {
 }
 
 #[test]
+fn an_append_whose_reply_was_lost_with_its_coordinator_is_not_doubled() {
+    for (was_durable, expected) in [(true, "one two "), (false, "two one ")] {
+        let (bench, mut members) = Bench::new();
+        let append = Request::File(FileRequest::Write {
+            file: FILE,
+            offset: None,
+            data: b"one ".into(),
+            number: 1,
+        });
+        members[0].ask(&append).unwrap();
+        if !was_durable {
+            std::fs::write(bench.path(), "").unwrap();
+        }
+        bench.fail_over();
+        resume(&mut members);
+        members[1].write(FILE, None, b"two ").unwrap();
+        members[0].ask(&append).unwrap();
+        assert_eq!(read(&mut members[1]).unwrap(), expected);
+    }
+}
+
+#[test]
 fn a_replay_does_not_overwrite_what_another_node_has_synced() {
     let (bench, mut members) = Bench::new();
     members[0].write(FILE, Some(0), b"old").unwrap();

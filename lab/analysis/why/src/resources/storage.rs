@@ -9,8 +9,8 @@ use crate::reasons::words;
 use crate::status::Status;
 use crate::{Cause, Certainty, Class};
 
-pub(crate) const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or the HBA at that \
-    time, and in the log of the array.";
+pub(crate) const PATHS: &str = "Look in the System log for events of the disk, MPIO, iSCSI or \
+    the HBA at that time, and in the log of the array.";
 
 /// Explains a burst of related log entries by the first entry that is more specific than a failed
 /// disk.
