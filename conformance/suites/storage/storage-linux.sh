@@ -72,7 +72,7 @@ fails "a single path is refused" 'give /dev/mapper/mpatha' hosts path1 b
 
 # Later versions of multipath-tools have this defect fixed, and the guest may get one of them.
 if ssh guest mpathpersist --help 2>&1 | grep -q 'v0\.11\.1'; then
-    shows "LIO is fit over the paths of a map, and not through mpathpersist 0.11.1" \
+    fails "LIO is fit over the paths of a map, and not through mpathpersist 0.11.1" \
         'clustering: fit; not fit through mpathpersist$' \
         hosts mapper/mpatha b --report "$folder/map"
     shows "which releases for others" 'RELEASE by a node that is not the owner' \

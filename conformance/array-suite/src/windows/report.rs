@@ -248,6 +248,20 @@ impl Validation {
         }
     }
 
+    /// Returns the exit code. A fit array behind an unfit tool is not judged, because only the user
+    /// knows whether the cluster's commands pass through that tool.
+    #[must_use]
+    pub fn exit_code(&self) -> u8 {
+        let is_tool_unfit = self
+            .host_tool
+            .iter()
+            .any(|it| it.verdict == Fitness::NotFit);
+        match self.verdict {
+            Fitness::Fit if is_tool_unfit => Fitness::Undetermined.exit_code(),
+            verdict => verdict.exit_code(),
+        }
+    }
+
     /// Returns the verdict with its restrictions.
     pub(super) fn conclusion(&self) -> String {
         let mut text = self.verdict.to_string();

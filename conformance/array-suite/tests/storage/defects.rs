@@ -262,6 +262,8 @@ fn the_multipath_tool_has_a_verdict_of_its_own() {
         let report = validate(with_tool(&array, &tool), &options().0);
         assert!(report.to_string().ends_with(ending), "{report}");
         assert!(report.tests.iter().all(|it| it.failures.is_empty()));
+        let code = if ending.contains("not fit") { 2 } else { 0 };
+        assert_eq!(report.exit_code(), code);
         assert!(
             report.host_tool.is_some() && array.state() == before,
             "{report}"

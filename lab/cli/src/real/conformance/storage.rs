@@ -151,7 +151,7 @@ fn run(
     let (Some(filter), Subjects::Iscsi(addresses, accounts)) = (cases, subjects) else {
         let validation = validate()?;
         printer.profile(&validation)?;
-        return Ok(validation.verdict.exit_code());
+        return Ok(validation.exit_code());
     };
     let windows = array_suite::is_full(filter).then(validate).transpose()?;
     windows.iter().try_for_each(|it| printer.before_cases(it))?;
