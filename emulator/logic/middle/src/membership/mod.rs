@@ -187,7 +187,7 @@ impl Membership {
             members: view.members,
         }));
         if self.active {
-            tell_removed(cx, gone, out);
+            tell_removed(cx, gone.union(restarted(cx, view)), out);
         }
         self.tell_restored(view, out);
         out.push(Output::Publish {
@@ -195,6 +195,15 @@ impl Membership {
         });
         self.rearm_join(cx);
     }
+}
+
+/// Returns the members that are in a new view with another run of their cluster service.
+fn restarted(cx: &Context<'_>, view: &View) -> NodeSet {
+    let before = cx.facts.reports().filter(|(node, old)| {
+        let new = view.reports.get(node);
+        new.is_some_and(|it| it.incarnation != old.incarnation)
+    });
+    before.map(|(node, _)| node).collect()
 }
 
 /// Logs the removal of the members in `gone` that did not announce their stop.

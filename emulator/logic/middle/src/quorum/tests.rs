@@ -271,15 +271,11 @@ fn a_witness_that_failed_has_no_vote_and_an_even_number_of_nodes_loses_one() {
 }
 
 #[test]
-fn generation_2012_only_takes_the_votes_of_lost_nodes() {
-    assert_eq!(
-        adjusted(2, Witness::None, Generation::V2012, 2),
-        (vec![1, 1], 1)
-    );
-    assert_eq!(
-        adjusted(3, Witness::None, Generation::V2012, 2),
-        (vec![1, 1, 0], 1)
-    );
+fn generation_2012_takes_the_votes_of_lost_nodes_and_of_one_of_the_last_two() {
+    for (nodes, present, votes) in [(2, 2, 1), (3, 2, 1), (5, 4, 4)] {
+        let (weights, _) = adjusted(nodes, Witness::None, Generation::V2012, present);
+        assert_eq!(weights.iter().sum::<u32>(), votes, "{present} of {nodes}");
+    }
 }
 
 #[test]

@@ -2,7 +2,9 @@
 //! (reference section 4.2).
 //!
 //! The members of a partition with quorum become the new voters. Server 2012 only removes the votes
-//! of lost nodes. From 2012 R2 the total is kept odd: the witness votes only if an even number of
+//! of lost nodes, and one of the last two if there is no witness.
+//!
+//! From 2012 R2 the total is kept odd: the witness votes only if an even number of
 //! nodes do, and without a witness one of those nodes loses its vote. A failed or offline witness
 //! counts as no witness. With a working witness the total stays at least three, two of which are
 //! the last node and the witness (section 13).
@@ -45,7 +47,8 @@ pub fn adjust(
         voters.extend(lost_voter(settings, voters[0]));
     }
     let even = voters.len().is_multiple_of(2);
-    if even && voters.len() > 1 && !witness_votes && settings.dynamic_witness {
+    let breaks_ties = settings.dynamic_witness || (voters.len() == 2 && !has_witness);
+    if even && voters.len() > 1 && !witness_votes && breaks_ties {
         let silent = silenced(settings, &voters, rng);
         voters.retain(|node| Some(*node) != silent);
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use admin_api::snapshot::NodeInfo;
 use admin_api::{Kind, ResourceState, Snapshot, Value};
 use import::Location;
 use lab_file::model::{
@@ -196,11 +197,7 @@ impl Scene<'_> {
         let keeps_witness = has_witness
             && !(failure.timing == Timing::InSequence
                 && failure.has(&[FailureKind::Witness, Array, Network]));
-        if keeps_witness
-            || failure.has(&[Resource, ColdStart])
-            || !is("LowerQuorumPriorityNodeID", 0)
-            || !is("DynamicQuorum", 1)
-        {
+        if keeps_witness || failure.has(&[Resource, ColdStart]) || !is("DynamicQuorum", 1) {
             return Vec::new();
         }
         let voters = self
@@ -212,6 +209,22 @@ impl Scene<'_> {
                 .clone()
                 .find(|node| failure.parts.iter().any(|it| it.nodes.contains(&node.name)) == is_hit)
         };
+        let then_wait = |step| vec![step, Step::Run(Duration::from_secs(10))];
+        let properties = &self.snapshot.cluster.properties;
+        if !properties.contains_key("LowerQuorumPriorityNodeID") {
+            // Server 2012 leaves one of its last two nodes a vote, and no property says which.
+            let is_hit =
+                |it: &&NodeInfo| failure.parts.iter().any(|of| of.nodes.contains(&it.name));
+            let is_last = voters.clone().filter(|it| !is_hit(it)).count() == 1;
+            let silence = |it: &NodeInfo| step::set(Kind::Node, Some(&it.name), "NodeWeight", 0);
+            let has_tie = voters.clone().count() == 2 || failure.timing == Timing::InSequence;
+            let last =
+                side(false).filter(|_| is_last && has_tie && self.snapshot.witness().is_none());
+            return Vec::from_iter(last.map(silence).map(then_wait));
+        }
+        if !is("LowerQuorumPriorityNodeID", 0) {
+            return Vec::new();
+        }
         let last = failure
             .parts
             .last()
@@ -228,7 +241,7 @@ impl Scene<'_> {
             .into_iter()
             .chain(last)
             .chain(first)
-            .map(|it| vec![set(it.id), Step::Run(Duration::from_secs(10))])
+            .map(|it| then_wait(set(it.id)))
             .collect()
     }
 }

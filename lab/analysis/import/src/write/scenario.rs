@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use admin_api::snapshot::{GroupInfo, NodeInfo};
 use admin_api::{GroupState, InterfaceState, NetworkState, NodeState, ResourceState, Value};
-use base::Feature;
+use base::{Feature, Generation};
 use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::WITNESS;
@@ -364,26 +364,30 @@ impl Model {
     /// Returns steps that make a survivor the node that loses its vote in a tie, which is the worst
     /// case. Returns none unless the cluster would choose that node at random.
     fn worst_votes(&self, lost: &NodeInfo) -> Vec<Yaml> {
-        let is_open = self.generation.defaults().dynamic_witness
-            && !self.has_working_witness()
-            && self.lower_priority_node().is_none();
-        let votes = |it: &&NodeInfo| {
-            it.name != lost.name && it.properties.get("NodeWeight") != Some(&Value::Number(0))
+        let votes = |it: &&NodeInfo| it.properties.get("NodeWeight") != Some(&Value::Number(0));
+        let mut voters = self.members().filter(votes);
+        let Some(survivor) = voters.find(|it| it.name != lost.name) else {
+            return Vec::new();
         };
-        let survivor = self.members().find(votes).filter(|_| is_open);
-        let set = |it: &NodeInfo| {
-            act(
-                "set",
-                [
-                    ("property", "LowerQuorumPriorityNodeID"),
-                    ("value", &it.id.to_string()),
-                ],
-            )
+        let id = survivor.id.to_string();
+        let step = if self.generation.defaults().dynamic_witness {
+            let is_open = !self.has_working_witness() && self.lower_priority_node().is_none();
+            is_open.then(|| {
+                act(
+                    "set",
+                    [("property", "LowerQuorumPriorityNodeID"), ("value", &id)],
+                )
+            })
+        } else {
+            // Server 2012 leaves one of its last two nodes a vote, and no property says which.
+            let is_open = self.generation == Generation::V2012
+                && self.snapshot.witness().is_none()
+                && votes(&lost)
+                && self.members().filter(votes).count() == 2;
+            let node = ("node", survivor.name.as_str());
+            is_open.then(|| act("set", [node, ("property", "NodeWeight"), ("value", "0")]))
         };
-        survivor
-            .into_iter()
-            .flat_map(|it| [set(it), run("10s")])
-            .collect()
+        step.map_or(Vec::new(), |step| vec![step, run("10s")])
     }
 }
 

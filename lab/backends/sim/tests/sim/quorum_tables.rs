@@ -30,7 +30,8 @@ const KINDS: [Kind; 4] = [Kind::None, Kind::Disk, Kind::Share, Kind::DiskOnly];
 enum Votes {
     /// Not at all.
     Fixed,
-    /// As in 2012: who is lost has no vote, and the witness always has one.
+    /// As in 2012: who is lost has no vote, and the witness always has one. Without a witness, one
+    /// of the last two has none.
     Survivors,
     /// As from 2012 R2 on: their number is odd.
     Odd,
@@ -247,6 +248,9 @@ fn naive(case: &Case) -> Vec<Fate> {
         }
         if case.votes == Votes::Survivors && case.kind != Kind::DiskOnly {
             voters = left;
+            if case.kind == Kind::None && voters.len() == 2 {
+                voters.retain(|it| *it != 1);
+            }
         } else if case.votes == Votes::Odd && case.kind != Kind::DiskOnly {
             let witness_works = case.kind != Kind::None && case.reachable;
             if !(witness_works && left.len() == 1 && voters.len() > 1) {
@@ -291,10 +295,12 @@ fn draws(case: &Case) -> bool {
     let even =
         |left: &Vec<u8>| left.len() > 1 && left.len().is_multiple_of(2) && !left.contains(&1);
     let witness_works = case.kind != Kind::None && case.reachable;
-    !witness_works
-        && case.kind != Kind::DiskOnly
-        && case.votes == Votes::Odd
-        && survivors.iter().any(even)
+    let breaks_tie = |left: &Vec<u8>| match case.votes {
+        Votes::Odd => !witness_works && case.kind != Kind::DiskOnly,
+        Votes::Survivors => case.kind == Kind::None && left.len() == 2,
+        Votes::Fixed => false,
+    };
+    survivors.iter().any(|it| even(it) && breaks_tie(it))
 }
 
 #[test]
