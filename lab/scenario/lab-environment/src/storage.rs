@@ -157,8 +157,8 @@ impl DiskPaths {
         })
     }
 
-    /// Returns the timer of a hold that runs for a node and a disk; `None` if the disk answers,
-    /// or refuses at once because it is locked.
+    /// Returns the timer of a hold that runs for a node and a disk; `None` if the disk answers
+    /// in time, or refuses at once because it is locked.
     #[must_use]
     pub fn timer(
         &self,
@@ -169,7 +169,10 @@ impl DiskPaths {
     ) -> Option<HoldTimer> {
         match self.reaches(node, disk, networks) {
             _ if self.is_locked(node, disk) => None,
-            true => self.has(Rule::Silent(disk)).then_some(hold.without_answer),
+            true => {
+                let is_late = self.has(Rule::Silent(disk)) || self.latency(disk) >= ANSWER_DEADLINE;
+                is_late.then_some(hold.without_answer)
+            }
             false => Some(hold.without_path),
         }
     }

@@ -3,6 +3,7 @@
 //! file, the one file on the volume that every node may write in place.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 use base::{DiskId, NodeId, Outbox, Timestamp, VolumeState};
 use volume::{PAGE_BYTES, SharedFile};
@@ -13,6 +14,8 @@ use crate::clusdisk::Request;
 
 /// Most pending reads and writes of one volume.
 const JOBS_MAX: usize = 64;
+/// How long the coordinator may take to answer. It exceeds the longest hold of I/O.
+const ANSWER_MAX: Duration = Duration::from_secs(25 * 60);
 
 /// The origin of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,8 +32,26 @@ enum From {
 struct Job {
     from: From,
     io: PageIo,
-    /// When the job times out.
+    /// When the job times out. The time at a disk or at the coordinator does not count, because
+    /// I/O may be held there.
     until: Timestamp,
+    /// When it was last passed to the disk or to the coordinator.
+    sent_at: Timestamp,
+}
+
+impl Job {
+    fn new(from: From, io: PageIo, now: Timestamp) -> Self {
+        Self {
+            from,
+            io,
+            until: now + PAUSE_MAX,
+            sent_at: now,
+        }
+    }
+
+    fn answer_due(&self) -> Timestamp {
+        self.sent_at + ANSWER_MAX
+    }
 }
 
 /// The jobs of one volume.
@@ -51,14 +72,15 @@ impl Jobs {
 
     /// Prepares for a new coordinator: forgets the file's location, and queues again the jobs that
     /// the old coordinator has not answered.
-    pub(super) fn forget_file(&mut self) {
+    pub(super) fn forget_file(&mut self, now: Timestamp) {
         self.file = None;
         for (_, job) in std::mem::take(&mut self.away).into_values() {
-            self.again(job);
+            self.again(job, now);
         }
     }
 
-    fn again(&mut self, job: Job) {
+    fn again(&mut self, mut job: Job, now: Timestamp) {
+        job.until = job.until + now.since(job.sent_at);
         if job.from != From::Itself {
             self.waiting.push_front(job);
         }
@@ -66,17 +88,17 @@ impl Jobs {
 
     pub(super) fn deadline(&self) -> Timestamp {
         let waiting = self.waiting.iter().map(|job| job.until);
-        let away = self.away.values().map(|(_, job)| job.until);
+        let away = self.away.values().map(|(_, job)| job.answer_due());
         waiting.chain(away).min().unwrap_or(Timestamp::NEVER)
     }
 
     /// Fails the jobs that have timed out. Jobs at the disk are left to the disk's own timeout.
-    pub(super) fn expire(&mut self, now: Timestamp, out: &mut Outbox<Output>) {
+    pub(super) fn expire(&mut self, disk: DiskId, now: Timestamp, out: &mut Outbox<Output>) {
         let (late, waiting) = std::mem::take(&mut self.waiting)
             .into_iter()
             .partition(|job: &Job| job.until <= now);
         self.waiting = waiting;
-        let gone = |(_, (_, job)): &(&u64, &(NodeId, Job))| job.until <= now;
+        let gone = |(_, (_, job)): &(&u64, &(NodeId, Job))| job.answer_due() <= now;
         let gone: Vec<u64> = self.away.iter().filter(gone).map(|(id, _)| *id).collect();
         let mut late: VecDeque<Job> = late;
         late.extend(
@@ -85,7 +107,7 @@ impl Jobs {
                 .map(|it| it.1),
         );
         for job in late {
-            end(job.from, IoResult::Refused(IoRefusal::TimedOut), out);
+            end(disk, job.from, IoResult::Refused(IoRefusal::TimedOut), out);
         }
     }
 
@@ -107,10 +129,12 @@ impl Jobs {
     }
 }
 
-/// Reports the result to a program on this node. Another node's job is answered by [`reply`].
-fn end(from: From, result: IoResult, out: &mut Outbox<Output>) {
-    if let From::Here { ticket } = from {
-        out.push(Output::Done { ticket, result });
+/// Reports the result of a job to its origin.
+fn end(disk: DiskId, from: From, result: IoResult, out: &mut Outbox<Output>) {
+    match from {
+        From::Here { ticket } => out.push(Output::Done { ticket, result }),
+        From::Peer { node, id } => reply(disk, node, id, result, out),
+        From::Itself => {}
     }
 }
 
@@ -124,17 +148,17 @@ impl Volume {
     pub(super) fn wanted(
         &mut self,
         cx: &Context<'_>,
+        disk: DiskId,
         ticket: u64,
         io: PageIo,
         out: &mut Outbox<Output>,
     ) {
         let from = From::Here { ticket };
         if self.jobs.count() >= JOBS_MAX {
-            end(from, IoResult::Refused(IoRefusal::TooMany), out);
+            end(disk, from, IoResult::Refused(IoRefusal::TooMany), out);
             return;
         }
-        let until = cx.now.mono + PAUSE_MAX;
-        self.jobs.waiting.push_back(Job { from, io, until });
+        self.jobs.waiting.push_back(Job::new(from, io, cx.now.mono));
     }
 
     /// Queues or answers a request that another node has sent to this coordinator.
@@ -146,7 +170,6 @@ impl Volume {
         io: PageIo,
         out: &mut Outbox<Output>,
     ) {
-        let until = cx.now.mono + PAUSE_MAX;
         let from = From::Peer { node, id };
         match (&io, self.jobs.file) {
             _ if self.state == VolumeState::Maintenance => {
@@ -160,7 +183,7 @@ impl Volume {
                 reply(disk, node, id, IoResult::Refused(IoRefusal::TooMany), out);
             }
             (PageIo::Read { .. } | PageIo::Write { .. }, Some(_)) => {
-                self.jobs.waiting.push_back(Job { from, io, until });
+                self.jobs.waiting.push_back(Job::new(from, io, cx.now.mono));
             }
             (_, None) => {
                 let result = IoResult::Refused(IoRefusal::NoSuchPage);
@@ -173,8 +196,8 @@ impl Volume {
     pub(super) fn answered(
         &mut self,
         cx: &Context<'_>,
-        from: NodeId,
-        id: u64,
+        disk: DiskId,
+        (from, id): (NodeId, u64),
         result: IoResult,
         out: &mut Outbox<Output>,
     ) {
@@ -189,19 +212,24 @@ impl Volume {
         match (job.from, result) {
             (_, IoResult::Refused(IoRefusal::NotCoordinator | IoRefusal::TooMany)) => {
                 self.retry_at = cx.now.mono + RETRY;
-                self.jobs.again(job);
+                self.jobs.again(job, cx.now.mono);
             }
             (From::Itself, IoResult::Opened { page, pages }) => {
                 self.jobs.file = Some(SharedFile { page, pages });
             }
-            (From::Itself, _) => self.refuse_waiting(IoRefusal::NoSuchPage, out),
-            (from, result) => end(from, result, out),
+            (From::Itself, _) => self.refuse_waiting(disk, IoRefusal::NoSuchPage, out),
+            (from, result) => end(disk, from, result, out),
         }
     }
 
-    fn refuse_waiting(&mut self, why: IoRefusal, out: &mut Outbox<Output>) {
+    fn refuse_waiting(&mut self, disk: DiskId, why: IoRefusal, out: &mut Outbox<Output>) {
         for job in std::mem::take(&mut self.jobs.waiting) {
-            end(job.from, IoResult::Refused(why), out);
+            // Another node repeats its job with the next coordinator.
+            let why = match job.from {
+                From::Peer { .. } => IoRefusal::NotCoordinator,
+                _ => why,
+            };
+            end(disk, job.from, IoResult::Refused(why), out);
         }
     }
 
@@ -217,18 +245,19 @@ impl Volume {
         let owner = self.role.owner.filter(|owner| *owner != cx.me);
         match self.state {
             VolumeState::Offline | VolumeState::Inaccessible => {
-                self.refuse_waiting(IoRefusal::NotOnline, out);
+                self.refuse_waiting(disk, IoRefusal::NotOnline, out);
             }
             // A coordinator that has lost the disk waits for the next coordinator like any other
             // node.
             VolumeState::Paused { .. } | VolumeState::DiskFailed => {}
             VolumeState::Maintenance if !self.is_coordinator => {
-                self.refuse_waiting(IoRefusal::Maintenance, out);
+                self.refuse_waiting(disk, IoRefusal::Maintenance, out);
             }
             _ if self.retry_at > cx.now.mono && self.retry_at != Timestamp::NEVER => {}
             _ if directly => self.carry_out(cx, disk, owner, requests, out),
             _ => {
-                while let Some(job) = self.jobs.waiting.pop_front() {
+                while let Some(mut job) = self.jobs.waiting.pop_front() {
+                    job.sent_at = cx.now.mono;
                     self.send_on(disk, owner, job, requests, out);
                 }
             }
@@ -265,7 +294,8 @@ impl Volume {
             self.find_file(cx, disk, owner, requests, out);
             return;
         };
-        while let Some(job) = self.jobs.waiting.pop_front() {
+        while let Some(mut job) = self.jobs.waiting.pop_front() {
+            job.sent_at = cx.now.mono;
             let at = |page: u32| (page < file.pages).then(|| file.page + u64::from(page));
             let request = match &job.io {
                 PageIo::Read { page } => at(*page).map(|page| Request::Read { page, pages: 1 }),
@@ -277,16 +307,17 @@ impl Volume {
                     }),
                 PageIo::Open => None,
             };
-            match (request, job.from) {
-                (Some(request), _) => {
+            match request {
+                Some(request) => {
                     self.jobs.at_disk.push_back(job);
                     out.push(Output::Disk { disk, request });
                 }
-                (None, From::Peer { node, id }) => {
-                    let result = IoResult::Refused(IoRefusal::NoSuchPage);
-                    reply(disk, node, id, result, out);
-                }
-                (None, from) => end(from, IoResult::Refused(IoRefusal::NoSuchPage), out),
+                None => end(
+                    disk,
+                    job.from,
+                    IoResult::Refused(IoRefusal::NoSuchPage),
+                    out,
+                ),
             }
         }
     }
@@ -305,14 +336,10 @@ impl Volume {
             return;
         }
         if owner.is_none() {
-            self.refuse_waiting(IoRefusal::NoSuchPage, out);
+            self.refuse_waiting(disk, IoRefusal::NoSuchPage, out);
             return;
         }
-        let job = Job {
-            from: From::Itself,
-            io: PageIo::Open,
-            until: cx.now.mono + PAUSE_MAX,
-        };
+        let job = Job::new(From::Itself, PageIo::Open, cx.now.mono);
         self.send_on(disk, owner, job, requests, out);
     }
 
@@ -335,10 +362,7 @@ impl Volume {
                 return;
             }
         };
-        match job.from {
-            From::Peer { node, id } => reply(disk, node, id, result, out),
-            from => end(from, result, out),
-        }
+        end(disk, job.from, result, out);
     }
 
     /// Retries a job that has failed at the disk, through the coordinator if this node's path is
@@ -355,7 +379,7 @@ impl Volume {
                 let result = IoResult::Refused(IoRefusal::NotCoordinator);
                 reply(disk, node, id, result, out);
             }
-            _ => self.jobs.again(job),
+            _ => self.jobs.again(job, cx.now.mono),
         }
     }
 }

@@ -108,7 +108,7 @@ impl Csvfs {
                 // clusdisk's last report was about this node's access under the old owner.
                 volume.path = None;
                 volume.attaching = false;
-                volume.jobs.forget_file();
+                volume.jobs.forget_file(cx.now.mono);
             }
             if before.members != role.members || before.owner != role.owner {
                 let request = Request::Share { with: role.members };
@@ -200,7 +200,7 @@ impl Csvfs {
             }
             Message::Reply { id, disk, result } => {
                 if let Some(volume) = self.volumes.get_mut(&disk) {
-                    volume.answered(cx, from, id, result, out);
+                    volume.answered(cx, disk, (from, id), result, out);
                     self.settle(cx, disk, out);
                 }
             }
@@ -217,7 +217,7 @@ impl Csvfs {
     ) {
         match self.volumes.get_mut(&disk) {
             Some(volume) => {
-                volume.wanted(cx, ticket, io, out);
+                volume.wanted(cx, disk, ticket, io, out);
                 self.settle(cx, disk, out);
             }
             None => {
@@ -305,7 +305,7 @@ impl Manager for Csvfs {
                 volume.give_up_at = Timestamp::NEVER;
                 volume.give_up(cx, disk, out);
             }
-            volume.jobs.expire(now, out);
+            volume.jobs.expire(disk, now, out);
             if volume.retry_at <= now {
                 self.settle(cx, disk, out);
                 if let Some(volume) = self.volumes.get_mut(&disk) {

@@ -18,7 +18,9 @@ fn run(cluster: &str, steps: &str) -> RunReport {
 name: summary
 networks: {{ lan: {{ subnet: 10.0.0.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
-storage: {{ san: {{ kind: iscsi, luns: {{ data: 1GiB }} }} }}
+storage:
+  san: {{ kind: iscsi, luns: {{ data: 1GiB }} }}
+  old: {{ kind: iscsi, hold-io: false, luns: {{ data: 1GiB }} }}
 cluster: {{ name: C1, address: 10.0.0.100, {} }}
 scenario: [expect: {{ role: '*', is: online, within: 2m }}, run: 10s, {steps}]",
         cluster.replace('\n', " ")
@@ -148,8 +150,8 @@ const WAITS: &[(&str, &str, &str, &str)] = &[
     (WEB, "", "{ do: evict, node: n3 }, { do: add, node: n3 }", "(AddEvictDelay)"),
     (WEB, "witness: { disk: san/data },", "fault: { lun: san/data, do: offline }",
         "60.0 s for san/data to return, with I/O on hold (DiskTimeoutValue)"),
-    (WEB, "witness: { disk: san/data },", "fault: { lun: san/data, do: slow, latency: 50s }",
-        "a check of the reservation of san/data (disk-arbitration.every"),
+    (WEB, "witness: { disk: old/data },", "fault: { lun: old/data, do: slow, latency: 50s }",
+        "a check of the reservation of old/data (disk-arbitration.every"),
     (MACHINES, "", "fault: { node: n1, do: power-off }", "(ResiliencyDefaultPeriod)"),
     (MACHINES, "resiliency: { quarantine: { after: 1, for: 10m } },",
         "fault: { link: [n1, [n2, n3]], do: down, for: 40s }", "(QuarantineDuration)"),

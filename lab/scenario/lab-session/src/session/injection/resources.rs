@@ -60,6 +60,7 @@ impl Probe {
                     _ => fault_text(&self.fault, &plan.names),
                 },
             ),
+            Fault::HangOnce(_) if is_unserved => Finding::hit("its I/O gets no answer"),
             Fault::HangOnce(_) if world.is_open(resource) => {
                 Finding::hit("its entry points do not return")
             }
