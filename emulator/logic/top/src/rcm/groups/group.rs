@@ -42,6 +42,8 @@ base::timers! {
         Dependencies,
         /// A migration has finished copying memory, or its resource has not answered in time.
         Migration,
+        /// The shared volume of its guest has been at another site for a while.
+        FollowVolume,
     }
 }
 
@@ -166,6 +168,7 @@ impl Supervisor {
             match timer {
                 Timer::LostOwner => self.groups.lost_owner_stopped(turn, id),
                 Timer::Failback => self.failback_due(turn, id),
+                Timer::FollowVolume => self.follow_volume(turn, id),
                 Timer::Migration => self.migration_due(turn, id),
                 Timer::Dependencies => {
                     self.groups.unsettled.insert(id);

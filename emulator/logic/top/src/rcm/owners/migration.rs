@@ -247,7 +247,7 @@ impl Resources {
         }
     }
 
-    fn running_machine<'m>(
+    pub(super) fn running_machine<'m>(
         &self,
         model: &'m Model,
         groups: &Groups,
@@ -260,7 +260,7 @@ impl Resources {
         Some((id, it.parameters.hosted()?)).filter(|_| stays)
     }
 
-    fn migrate(
+    pub(super) fn migrate(
         &self,
         turn: &mut Turn<'_, '_>,
         groups: &mut Groups,

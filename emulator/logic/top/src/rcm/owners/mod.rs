@@ -6,6 +6,7 @@ pub(super) mod drain;
 pub(super) mod failback;
 pub(super) mod failover;
 pub(super) mod fence;
+mod follow;
 pub(super) mod isolated;
 pub(super) mod lost;
 pub(super) mod migration;

@@ -131,16 +131,14 @@ impl Supervisor {
                 owner,
                 cause,
             }) => {
-                let row = GroupRow {
-                    owner: *owner,
-                    cause: *cause,
-                };
-                if *cause == StateChangeCause::Shutdown
+                let (owner, cause) = (*owner, *cause);
+                if cause == StateChangeCause::Shutdown
                     && let Some(previous) = self.groups.ownership.owner(*group)
                 {
                     self.groups.shutdown.member_stops(previous);
                 }
-                self.apply_owner(turn, *group, row);
+                self.groups.note_move_of_volume(turn, *group, owner);
+                self.apply_owner(turn, *group, GroupRow { owner, cause });
                 self.groups.count_offline(turn, *group);
             }
             Change::State(StateChange::GroupDeleted { group }) => self.group_deleted(turn, *group),
