@@ -280,7 +280,7 @@ fn failover_period_forgets_old_failovers() -> Case {
 fn one_more_try_after_the_retry_period() -> Case {
     Case {
         id: "restart/one-more-try-after-the-retry-period".into(),
-        title: "A group that gave up is brought online once more after RetryPeriodOnFailure".into(),
+        title: "A group that gave up is brought online again after RetryPeriodOnFailure".into(),
         clauses: &["RCM-2"],
         source: &[("1.1", Mark::Stated), ("1.2", Mark::Stated)],
         generations: SAMPLE,

@@ -46,6 +46,8 @@ features! {
     HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
+    /// Each RetryPeriodOnFailure begins a new series of restarts; before, there is one last Online.
+    RepeatedRetries: V2008..,
     /// A watchdog stops the machine if a resource host cannot be ended.
     HostWatchdog: V2008..,
     /// A Generic Script that hangs is abandoned.

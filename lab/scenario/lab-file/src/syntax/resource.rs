@@ -236,7 +236,7 @@ record! {
         optional within: At<Period>,
         /// Pause before a restart; default 500ms. Windows: RestartDelay.
         optional delay: At<Period>,
-        /// The delay until one more attempt after restarts have failed, or never. At least
+        /// The delay until restarts that have failed begin again, or never. At least
         /// `within`; default 10m from 2022, 1h before. Windows: RetryPeriodOnFailure.
         optional retry_after: At<Retry>,
     }

@@ -174,7 +174,7 @@ impl History {
             }
             Notice::RestartScheduled { resource, .. } | Notice::RestartsExhausted { resource } => {
                 let known = self.failures.entry((node, resource)).or_default();
-                (known.rule, known.retried_at) = (None, None);
+                known.rule = None;
                 known.is_exhausted = matches!(notice, Notice::RestartsExhausted { .. });
             }
             Notice::EntryPointTimedOut { resource, .. }
@@ -229,9 +229,12 @@ impl Failures {
             ResourceState::Failed if action() == Some(RestartAction::DontRestart) => {
                 self.rule = Some(Rule::NoRestart);
             }
-            // A witness is retried without limit.
+            // No restart follows the retry of a witness.
             ResourceState::Failed if plan.witness_resource == Some(resource) => {
                 self.rule = self.retried_at.map(|_| given_up(at, resource, plan));
+            }
+            ResourceState::Failed if plan.generation.has(Feature::RepeatedRetries) => {
+                self.rule = None;
             }
             ResourceState::Failed => self.rule = self.retried_at.map(|_| Rule::LastRetry),
             ResourceState::Offline | ResourceState::OfflinePending => {

@@ -46,7 +46,7 @@ rules! {
     NeedsRepair: "needs-repair", "the password of the computer object has to be repaired";
     NoRestart: "no-restart", "RestartAction or RetryPeriodOnFailure allows no further try";
     RetryPeriod(Timestamp): "retry-period", "restarts are used up, and the retry is not due yet";
-    LastRetry: "last-retry", "the one try after RetryPeriodOnFailure has failed too";
+    LastRetry: "last-retry", "the one retry of Server 2003 has failed too";
 }
 
 impl Rule {

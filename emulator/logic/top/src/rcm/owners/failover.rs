@@ -12,7 +12,7 @@ use crate::rcm::groups::group::Group;
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::events::log_incomplete;
-use crate::rcm::resources::policy::{self, Verdict};
+use crate::rcm::resources::policy::{self, Verdict, Window};
 use crate::rcm::resources::resource::Timer;
 use crate::rcm::storage::witness::witness_resource;
 use crate::rcm::turn::Turn;
@@ -37,8 +37,7 @@ impl Resources {
         if !record.wanted || !groups.records.get(&group).is_some_and(Group::runs) {
             return;
         }
-        // The one retry after giving up has failed too, so the resource stays failed. Only a
-        // witness is retried indefinitely.
+        // A witness waits for its next interval, and a resource of 2003 stays failed.
         if std::mem::take(&mut record.last_try) {
             if witness_resource(turn) == Some(id) {
                 self.give_up(turn, id);
@@ -119,7 +118,7 @@ impl Resources {
         }
     }
 
-    /// Cancels a group's failover, and schedules one later retry of its failed resources.
+    /// Cancels a group's failover, and schedules a later retry of its failed resources.
     fn give_group_up(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: GroupId) {
         let Some(group) = groups.records.get_mut(&id) else {
             return;
@@ -170,12 +169,25 @@ impl Resources {
         }
     }
 
-    /// Lets a failed resource start again, after its restart delay or retry period.
-    pub(crate) fn allow_start(&mut self, groups: &mut Groups, id: ResourceId, last_try: bool) {
+    /// Lets a failed resource start again, after its restart delay.
+    pub(crate) fn allow_start(&mut self, groups: &mut Groups, id: ResourceId) {
         if let Some(record) = self.records.get_mut(&id) {
-            record.held = false;
-            record.last_try = last_try;
+            (record.held, record.last_try) = (false, false);
             groups.unsettled.insert(record.group);
+        }
+    }
+
+    /// Starts a resource that was given up, after its retry period.
+    pub(crate) fn retry(&mut self, turn: &Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
+        self.allow_start(groups, id);
+        let generation = turn.middle().settings.generation;
+        let Some(record) = self.records.get_mut(&id) else {
+            return;
+        };
+        if generation.has(Feature::RepeatedRetries) && witness_resource(turn) != Some(id) {
+            record.failures = Window::default();
+        } else {
+            record.last_try = true;
         }
     }
 }

@@ -37,8 +37,8 @@ impl Resources {
                 Timer::Pending => self.pending_timed_out(turn, groups, id),
                 Timer::Call | Timer::Terminate => self.call_timed_out(turn, groups, id, timer),
                 Timer::Delay => self.resume_device(turn, groups, id),
-                Timer::Restart => self.allow_start(groups, id, false),
-                Timer::Retry => self.allow_start(groups, id, true),
+                Timer::Restart => self.allow_start(groups, id),
+                Timer::Retry => self.retry(turn, groups, id),
             }
         }
         self.arm_resource(turn, id);

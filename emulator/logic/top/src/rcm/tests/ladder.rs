@@ -113,7 +113,7 @@ fn a_group_that_fails_everywhere_stops_at_nodes_less_one_failovers() {
 }
 
 #[test]
-fn after_the_retry_period_one_more_online_is_tried_and_only_one() {
+fn after_each_retry_period_the_restarts_begin_again() {
     let (mut world, _, app) = fixture(1);
     world.script(app, |script| script.is_alive = false);
     world.run(seconds(200));
@@ -126,12 +126,12 @@ fn after_the_retry_period_one_more_online_is_tried_and_only_one() {
     world.script(app, |script| script.online = Work::Fails);
     world.run(seconds(700));
     let pending = world.reached(app, ResourceState::OnlinePending);
-    assert_eq!(pending.len(), tries + 1);
+    assert_eq!(pending.len(), tries + 2, "the retry and one restart");
     assert_eq!(pending[tries].since(failed), seconds(600));
-    world.run(seconds(8_000));
+    world.run(seconds(1_200));
     assert_eq!(
         world.reached(app, ResourceState::OnlinePending).len(),
-        tries + 1
+        tries + 6
     );
     assert_eq!(world.state(app), ResourceState::Failed);
 }
@@ -154,7 +154,7 @@ fn each_resource_that_was_given_up_is_retried_at_its_own_time() {
     fail(&mut world, second);
     world.run(seconds(600));
     let pending = world.reached(first, ResourceState::OnlinePending);
-    assert_eq!(pending.len(), tries + 1);
+    assert_eq!(pending.len(), tries + 2, "the retry and one restart");
     assert_eq!(pending[tries].since(given_up), seconds(600));
 }
 

@@ -77,13 +77,8 @@ fn starting_a_role_first_starts_the_roles_that_it_comes_after_on_any_node() {
 
 #[test]
 fn the_summary_names_the_rule_that_keeps_something_down() {
-    let fails = |time| {
-        format!(
-            "fault: {{ resource: web/app, do: fail, entry: online, for: {time} }},
-            fault: {{ resource: web/app, do: fail }}"
-        )
-    };
-    let (short, long) = (fails("2m"), fails("20m") + ", run: 30m");
+    let fails = "fault: { resource: web/app, do: fail, entry: online, for: 2m },
+        fault: { resource: web/app, do: fail }";
     let power_off = "fault: { node: n1, do: power-off }";
     for (keys, steps, who, rule) in [
         ("", "{ do: stop, node: n2 }", "n2", "stopped"),
@@ -95,8 +90,7 @@ fn the_summary_names_the_rule_that_keeps_something_down() {
             "n1",
             "no-quorum",
         ),
-        ("", &short, "web/app", "retry-period"),
-        ("", &long, "web/app", "last-retry"),
+        ("", fails, "web/app", "retry-period"),
         ("owners: { possible: [n1] },", power_off, "web", "no-owner"),
         ("Priority: 0,", power_off, "web", "no-auto-start"),
     ] {
