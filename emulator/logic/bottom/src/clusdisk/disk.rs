@@ -8,6 +8,7 @@ use scsi::{Command, Outcome, ReservationKey, ReservationType};
 use volume::RootReader;
 
 use super::file_system::FileSystem;
+use super::head_start::HeadStart;
 pub(super) use super::request::{DiskRequest, Purpose};
 use super::reserve::Renewal;
 use super::shared::Sharing;
@@ -64,6 +65,7 @@ pub(super) struct Disk {
     pub(super) is_witness: bool,
     /// The holder that is being challenged.
     pub(super) challenged: Option<ReservationKey>,
+    pub(super) head_start: Option<HeadStart>,
     /// The target has lost our reservation, and we are reserving the disk again.
     pub(super) retaking: bool,
     /// PRGENERATION at the last check; a foreign registration changes it. `None` once the unit may
@@ -113,6 +115,7 @@ impl Disk {
             healthy: false,
             is_witness: false,
             challenged: None,
+            head_start: None,
             retaking: false,
             generation: None,
             defend_at: Timestamp::NEVER,
@@ -163,6 +166,7 @@ impl Disk {
             | Phase::Settling { until }
             | Phase::Attached { until } => Some(until),
             Phase::Held => Some(self.defend_at),
+            Phase::Idle => self.head_start?.until,
             _ => None,
         }
     }
@@ -174,6 +178,9 @@ impl Disk {
         match self.phase {
             Phase::Attached { until } if until <= now => self.look_attached(now),
             Phase::Held if self.defend_at <= now => self.prove(now),
+            Phase::Idle if let Some(head_start) = &mut self.head_start => {
+                head_start.until.take_if(|until| *until <= now);
+            }
             _ if self.timing.fence == DiskFence::ReserveRelease => self.expire_spc2(now),
             Phase::Challenging { until } if until <= now => {
                 self.phase = Phase::Contesting;
@@ -213,6 +220,7 @@ impl Disk {
     pub(super) fn refuse(&mut self, request: &Request) {
         let report = match request {
             Request::Arbitrate { .. } => Report::ArbitrationLost { unreachable: true },
+            Request::ChallengeEarly => return,
             Request::Release => Report::Released,
             Request::Check | Request::Mount { .. } => Report::Checked { ok: false },
             Request::Read { .. } => Report::Read { data: None },
@@ -255,7 +263,8 @@ impl Disk {
                 // A repeated arbitration verifies that the reservation is still ours.
                 self.send(Purpose::Verify, read(InAction::ReadReservation));
             }
-            Request::Arbitrate { .. } => self.register(),
+            Request::Arbitrate { .. } => self.arbitrate(),
+            Request::ChallengeEarly => self.challenge_early(),
             Request::Release => {
                 self.phase = Phase::Releasing;
                 if !self.leave_cleanly() {
@@ -367,6 +376,7 @@ impl Disk {
                 );
             }
             Purpose::Unregister => self.released(),
+            Purpose::Early(step) => self.early_done(now, step, &outcome),
             Purpose::Repair(step) => self.repair_step_done(step, &outcome),
             Purpose::Shared(purpose) => self.shared_done(now, purpose, &outcome),
             Purpose::Spc2(purpose) => {

@@ -44,6 +44,9 @@ pub enum Request {
         /// reservation too, and the wait gives it time to notice and stop.
         for_quorum: bool,
     },
+    /// Register, so that a later `Arbitrate` need not wait for a holder that does not defend the
+    /// disk. It has no reply.
+    ChallengeEarly,
     /// Stop defending the reservation and release it. Ends in `Released`.
     Release,
     /// Allow these nodes to register beside the owner, for a cluster shared volume; an empty set

@@ -17,6 +17,7 @@ mod arbitrate;
 mod defend;
 mod disk;
 mod file_system;
+mod head_start;
 mod messages;
 mod mount;
 mod overtake;

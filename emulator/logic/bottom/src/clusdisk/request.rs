@@ -2,6 +2,7 @@
 
 use scsi::Command;
 
+use super::head_start::Early;
 use super::mount::RepairStep;
 use super::reserve::Spc2;
 use super::shared::Shared;
@@ -29,6 +30,8 @@ pub(super) enum Purpose {
     CheckRoot,
     Read,
     Write,
+    /// A step of a challenge that begins in advance.
+    Early(Early),
     /// A step of a repair before a mount.
     Repair(RepairStep),
     /// A step for a cluster shared volume.

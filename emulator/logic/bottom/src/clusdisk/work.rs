@@ -64,6 +64,7 @@ impl Disk {
             }
             Request::Check
             | Request::Arbitrate { .. }
+            | Request::ChallengeEarly
             | Request::Release
             | Request::Share { .. }
             | Request::Attach => {

@@ -1,6 +1,7 @@
 //! Free disks are taken, live owners defend, dead owners lose.
 
 mod file_system;
+mod head_start;
 mod overtake;
 mod reserve;
 mod resume;

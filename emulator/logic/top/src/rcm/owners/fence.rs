@@ -22,6 +22,7 @@ use crate::rcm::groups::group::{Group, Timer};
 use crate::rcm::model::Model;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::Place;
+use crate::rcm::storage::devices::challenge_lost_owners;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
 
@@ -243,6 +244,7 @@ impl Groups {
                 turn.deadlines
                     .set(NodeTimer::SelfFence, Some(turn.now() + HANDOVER));
             }
+            QuorumState::Arbitrating if self.lost.is_regrouping() => challenge_lost_owners(turn),
             _ => {}
         }
     }

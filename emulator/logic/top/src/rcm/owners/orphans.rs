@@ -20,7 +20,7 @@ use crate::rcm::deadlines::NodeTimer;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::owners::isolated::isolated_until;
-use crate::rcm::owners::queue::unqueue_on_arrival;
+use crate::rcm::owners::queue::{queued, unqueue_on_arrival};
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
@@ -229,7 +229,7 @@ impl Groups {
 
     /// Returns whether a group still waits, at cluster start, for its most preferred owner (2008 R2
     /// and later) or a node of its preferred site to join. If so, sets `wake` to the end of the
-    /// wait.
+    /// wait. An administrator who moves the group does not want it to wait.
     fn waits_for_preferred(
         &self,
         turn: &Turn<'_, '_>,
@@ -244,7 +244,7 @@ impl Groups {
         let until = formed + turn.model.group_wait_delay(turn.defaults);
         let home = first_choice(turn, group).filter(|_| group != CORE_GROUP);
         let missing = home.is_some_and(|it| it.intersection(members(turn)).is_empty());
-        if !missing || turn.now() >= until {
+        if !missing || turn.now() >= until || queued(turn, group).is_some() {
             return false;
         }
         *wake = Some(until);

@@ -11,7 +11,7 @@ use base::{CallId, EntryName, HostId, Notice, ResourceId, ResourceState};
 
 use super::entry::log_call;
 use super::names::name_cleaned_up;
-use super::resource::{Phase, Place, Timer};
+use super::resource::{Phase, Place, Timer, device_host};
 use super::standby::Standby;
 use super::state::Cause;
 use crate::rcm::groups::Groups;
@@ -238,18 +238,49 @@ impl Resources {
         }
         resource.clear(Timer::Call);
         resource.clear(Timer::Terminate);
-        match resource.place {
-            Place::Host(host) => {
-                resource.isolated |= isolates && is_culprit;
-                self.kill_host(turn, host);
-            }
-            Place::Disk(_) | Place::Share => {
-                if !self.blocks_host(turn, id) {
-                    self.abandon_device_call(turn, groups, id);
-                }
-            }
+        // A node that stops shortens its timeouts, and must keep its witness until it has stopped.
+        let is_deadlock = overdue
+            .zip(resource.deadlock_timeout)
+            .is_some_and(|(call, timeout)| is_culprit && turn.now().since(call.since) >= timeout);
+        let (host, is_device) = match resource.place {
+            Place::Host(host) => (host, false),
+            Place::Disk(_) | Place::Share => (device_host(turn, id, resource), true),
+        };
+        resource.isolated |= isolates && is_culprit;
+        if !is_device {
+            self.kill_host(turn, host);
+        } else if !self.blocks_host(turn, id) {
+            self.abandon_device_call(turn, groups, id);
+        }
+        if is_deadlock {
+            self.end_deadlocked_host(turn, groups, host, id);
         }
         self.await_status(turn, id);
+    }
+
+    /// Ends the host of a resource that has deadlocked, with the disks and the witness in it.
+    fn end_deadlocked_host(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        groups: &mut Groups,
+        host: HostId,
+        culprit: ResourceId,
+    ) {
+        let devices = self.records.iter().filter(|(id, it)| {
+            **id != culprit
+                && !matches!(it.place, Place::Host(_))
+                && device_host(turn, **id, it) == host
+        });
+        for id in Vec::from_iter(devices.map(|(id, _)| *id)) {
+            let state = self.state_of(id);
+            if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
+                self.fail(turn, groups, id);
+            }
+        }
+        match self.hosts.get(&host).map(|it| it.state) {
+            None | Some(HostState::Stopped) => turn.notice(Notice::HostExited { host }),
+            Some(_) => self.kill_host(turn, host),
+        }
     }
 
     /// Returns whether a resource that hung may get its own host, within its type's

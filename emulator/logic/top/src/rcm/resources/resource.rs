@@ -109,8 +109,7 @@ pub(crate) struct Resource {
     /// Whether the resource has failed or lacks system resources, and may not start until a timer
     /// or an administrator releases it.
     pub held: bool,
-    /// The restarts are used up, and the one retry after RetryPeriodOnFailure is under way; if that
-    /// fails, the resource stays failed.
+    /// A retry is under way that no restart follows: that of a witness, or the only one of 2003.
     pub last_try: bool,
     pub phase: Phase,
     /// The call in flight, unless it is Terminate.
@@ -212,6 +211,29 @@ pub(crate) const SHARED_HOST: HostId = HostId(0);
 /// The host of the core group, so that a role's deadlock does not fail the cluster's own name
 /// (reference section 13). No resource's own host has this number.
 const CORE_HOST: HostId = HostId(u16::MAX);
+
+/// The host of the disks outside the core group (reference section 13). No process has it.
+const DISK_HOST: HostId = HostId(u16::MAX - 1);
+
+/// Returns the host in which Windows runs a disk or witness. Resource control makes their calls
+/// itself, so this only tells what a deadlock takes along.
+pub(crate) fn device_host(turn: &Turn<'_, '_>, id: ResourceId, resource: &Resource) -> HostId {
+    let settings = turn.model.resources.get(&id);
+    if resource.isolated || settings.is_some_and(|it| it.separate_monitor) {
+        own_host(id)
+    } else if !turn
+        .middle()
+        .settings
+        .generation
+        .has(Feature::CoreResourceHost)
+    {
+        SHARED_HOST
+    } else if resource.group == CORE_GROUP {
+        CORE_HOST
+    } else {
+        DISK_HOST
+    }
+}
 
 fn place(resource: ResourceId, settings: &ResourceSettings, isolated: bool) -> Place {
     match (settings.parameters.runner(), &settings.parameters) {

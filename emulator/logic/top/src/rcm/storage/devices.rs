@@ -11,6 +11,7 @@ use middle::witness::{self, Claim, Event};
 use super::mount::mount;
 use super::witness::is_asked_on_demand;
 use crate::rcm::groups::Groups;
+use crate::rcm::owners::orphans::can_host;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::resource::{Phase, Place};
 use crate::rcm::resources::state::Cause;
@@ -74,7 +75,7 @@ impl Resources {
         self.answer_at_once(turn, groups, id, entry, is_healthy);
     }
 
-    /// Abandons a device's call that has timed out; there is no host process to kill.
+    /// Abandons a device's call that has timed out.
     pub(crate) fn abandon_device_call(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -233,6 +234,26 @@ impl Resources {
             .iter()
             .find(|(_, resource)| resource.place == place)
             .map(|(id, _)| *id)
+    }
+}
+
+/// Begins to challenge the disks that this node may get from the nodes outside its new view, while
+/// that view challenges the witness disk. Members are registered with a shared volume already.
+pub(crate) fn challenge_lost_owners(turn: &mut Turn<'_, '_>) {
+    let (facts, model) = (turn.middle(), turn.model);
+    let Witness::Disk(witness) = facts.settings.witness else {
+        return;
+    };
+    let orphans = facts.objects.groups.iter().filter(|(group, row)| {
+        !facts.members().contains(row.owner) && can_host(turn, **group, turn.me())
+    });
+    let resources = orphans.flat_map(|(group, _)| model.of_group(*group));
+    let disks = resources
+        .filter(|(id, it)| model.is_kept_online(*id) && it.parameters.shared_disk().is_none())
+        .filter_map(|(_, it)| it.parameters.disk().filter(|disk| *disk != witness));
+    for disk in Vec::from_iter(disks) {
+        let request = clusdisk::Request::ChallengeEarly;
+        turn.emit(Output::Disk { disk, request });
     }
 }
 

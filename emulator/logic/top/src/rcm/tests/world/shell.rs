@@ -140,6 +140,7 @@ impl World {
                 (seconds(6), clusdisk::Report::Held)
             }
             clusdisk::Request::Arbitrate { .. } => (millis(10), clusdisk::Report::Held),
+            clusdisk::Request::ChallengeEarly => return,
             clusdisk::Request::Release => (millis(5), clusdisk::Report::Released),
             clusdisk::Request::Check | clusdisk::Request::Mount { .. } => {
                 let ok = self.disk_ok;
