@@ -15,6 +15,7 @@ use middle::settings::Witness;
 use top::restype::Runner;
 
 use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, apply, log_failure};
+use crate::checkers::Change;
 use crate::io_hold::update_paths;
 use crate::log::WorldEvent;
 use crate::lookup::disk_of;
@@ -62,7 +63,10 @@ pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Un
             contents::corrupt_first_file(lab, id, share, disk)?
         }
         Fault::Preempt(by, disk) => lab.apply(FaultCommand::Preempt(by, disk))?,
-        Fault::ClearReservations(disk) => lab.apply(FaultCommand::ClearReservations(disk))?,
+        Fault::ClearReservations(disk) => {
+            lab.check(&Change::ReservationCleared { disk });
+            lab.apply(FaultCommand::ClearReservations(disk))?;
+        }
         Fault::ArrayPower(place) => lab.apply(FaultCommand::CycleArray(place))?,
         Fault::ShareRemoved(resource) => lab.apply(FaultCommand::RemoveShare(resource))?,
         Fault::Lost(resource, check) => lab.apply(FaultCommand::Lose(resource, check))?,

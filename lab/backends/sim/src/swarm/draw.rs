@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use base::Rng;
-use lab_file::model::{Lab, Operation};
+use lab_file::model::{Lab, Operation, StartOption};
 use lab_file::words::Context;
 use lab_plan::Plan;
 use lab_session::random::Generator;
@@ -153,6 +153,7 @@ impl<'a> Drawer<'a> {
             _ => false,
         };
         acts.retain(|(at, act)| *at < length && !(keeps_design && destroys(act)));
+        keep_a_common_network(&mut acts);
         acts
     }
 
@@ -203,4 +204,27 @@ impl<'a> Drawer<'a> {
     fn is_recoverable(&self, kind: &Kind) -> bool {
         kind.name != "resource-hang-once" || self.plan.model.cluster.deadlock_detection
     }
+}
+
+/// Lets a plan that forces quorum take only one network out of use. Otherwise each side could drop
+/// the network that the other keeps, and they would never meet again.
+fn keep_a_common_network(acts: &mut Vec<(Duration, Act)>) {
+    let forces = |(_, act): &(Duration, Act)| match act.as_operation() {
+        Some(Operation::StartNodes { option, .. }) => *option == Some(StartOption::ForceQuorum),
+        _ => false,
+    };
+    if !acts.iter().any(forces) {
+        return;
+    }
+    let mut unused = None;
+    acts.retain(|(_, act)| match act.as_operation() {
+        Some(Operation::SetProperty {
+            target,
+            name,
+            value,
+        }) if name == "Role" && value.to_string() == "0" => {
+            *unused.get_or_insert_with(|| target.name.clone()) == target.name
+        }
+        _ => true,
+    });
 }

@@ -1,13 +1,18 @@
 //! Tracks the nodes that cannot have detected the loss of a disk, because another node took it
-//! while or just before their I/O was held. A hold in which the disk stays theirs exempts nothing.
+//! while or just before their I/O was held, or after a fault had cleared their reservation. A hold
+//! in which the disk stays theirs exempts nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use base::{DiskId, NodeId, NodeSet, Timestamp};
 use middle::settings::{Settings, Witness};
 
 use super::{Change, Scene};
 use crate::log::HoldEvent;
+
+/// The time for the commands of a check, and for terminating what depends on the disk.
+const REACTION: Duration = Duration::from_millis(500);
 
 /// The holds of I/O, and the disks that have changed hands during one.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +21,8 @@ pub(super) struct Displaced {
     /// The latest node to reserve each disk.
     holders: BTreeMap<DiskId, NodeId>,
     losses: BTreeMap<(NodeId, DiskId), Loss>,
+    /// For each owner whose reservation a fault has cleared, when its next check has ended.
+    cleared: BTreeMap<(NodeId, DiskId), Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -53,6 +60,12 @@ impl Displaced {
                     self.losses.extend(loss(scene, *key).map(|it| (*key, it)));
                 }
             }
+            Change::ReservationCleared { disk } => {
+                let check = scene.plan.settings.disk_arbitration_interval + REACTION;
+                let owner = self.holders.get(&disk).map(|node| (*node, disk));
+                self.cleared
+                    .extend(owner.map(|it| (it, scene.now + check + scene.lateness)));
+            }
             Change::Ended { node, .. } => self.limit(scene, |it| it.0 == node),
             _ => {}
         }
@@ -67,6 +80,11 @@ impl Displaced {
         self.losses
             .get(&(node, disk))
             .is_some_and(|it| now <= it.until)
+    }
+
+    /// Returns whether a node has yet to find by its next check that its reservation was cleared.
+    pub(super) fn awaits_check(&self, now: Timestamp, node: NodeId, disk: DiskId) -> bool {
+        self.cleared.get(&(node, disk)).is_some_and(|it| now <= *it)
     }
 
     /// Returns whether a node may still count the vote of a witness disk that its view has lost.

@@ -101,12 +101,20 @@ impl Exclusive {
             .nodes
             .iter()
             .filter(|it| self.is_displaced(scene, shared, *it));
+        let cleared = shared.nodes.iter().filter(|node| {
+            let mut disks = shared
+                .resource
+                .iter()
+                .flat_map(|it| data_disks(scene.plan, *it));
+            disks.any(|it| self.grace.displaced.awaits_check(scene.now, *node, it))
+        });
         let late = shared
             .by_lease
             .iter()
             .map(|it| (it, Reason::Lease))
             .chain(lost)
-            .chain(held.map(|it| (it, Reason::IoHeld)));
+            .chain(held.map(|it| (it, Reason::IoHeld)))
+            .chain(cleared.map(|it| (it, Reason::ReservationCleared)));
         let mut first = None;
         for (node, reason) in late {
             if left.contains(node) {

@@ -145,6 +145,11 @@ pub enum Change<'a> {
         /// The new holder; none if the disk is free.
         holder: Option<NodeId>,
     },
+    /// A fault is about to clear the reservation of a disk.
+    ReservationCleared {
+        /// Which disk.
+        disk: DiskId,
+    },
     /// A node began or ceased to hold the I/O of a disk.
     IoHold {
         /// The node.

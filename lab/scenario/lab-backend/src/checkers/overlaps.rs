@@ -22,6 +22,8 @@ pub enum Reason {
     /// A node's check of its reservation is held with its other I/O, so it cannot have detected
     /// that another node has taken the disk.
     IoHeld,
+    /// A fault has cleared the reservation of a disk, and its owner has not checked that yet.
+    ReservationCleared,
     /// An administrator has forced quorum in one partition.
     ForcedQuorum,
     /// A finding: the survivors did not wait for a lost owner, which had not stopped yet.
@@ -54,6 +56,7 @@ impl Reason {
             Self::ServiceHung => "service-hung",
             Self::Resuming => "resuming",
             Self::IoHeld => "io-held",
+            Self::ReservationCleared => "reservation-cleared",
             Self::ForcedQuorum => "forced-quorum",
             Self::LostOwner => "lost-owner",
             Self::Lease => "lease",
