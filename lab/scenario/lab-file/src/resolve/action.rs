@@ -27,11 +27,16 @@ pub(super) fn action(
 ) -> Option<(Action, Ending)> {
     if spec.act.get("do").is_some() {
         let action = Actions::read(&spec.act, selecting, decoder)?;
+        let action = match &spec.via {
+            Some(node) => operations::sent_via(action, node, selecting, decoder)?,
+            None => action,
+        };
         let ending = ending::resolve(spec, &action, decoder)?;
         return Some((action, ending));
     }
     let stray = spec.act.entries.first().map(|(_, it)| it.span);
-    if let Some(stray) = stray.or(ending::first_key(spec)) {
+    let via = spec.via.as_ref().map(|it| it.span);
+    if let Some(stray) = stray.or(via).or(ending::first_key(spec)) {
         let message = "this key needs a `do` in the same step";
         let problem = Diagnostic::error(Rule::BadStep, stray, message);
         decoder.sink.report(problem.hint(
@@ -353,9 +358,7 @@ forms! {
         "request" {
             /// The operation, as in the API's JSON.
             required operation: OperationSpec,
-            /// The node that receives it, member or not; left out: the lowest active member.
-            optional via: At<Name>,
-        } => operations::request(operation, via, cx, decoder);
+        } => Some(Action::Request { operation: operation.0, via: None });
         /// Undoes every fault still in force.
         "heal" {} => Some(Action::Heal);
         /// Runs a shell command, which must exit with 0. Backends `local` and `docker`.

@@ -13,8 +13,8 @@ use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, OperationSpec, ResourceName,
-    SelectorSpec, Text, WitnessSpec,
+    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, ResourceName, SelectorSpec,
+    Text, WitnessSpec,
 };
 
 /// Checks a node selector, then calls [`selected`].
@@ -121,16 +121,22 @@ pub(super) fn resume(
     }))
 }
 
-pub(super) fn request(
-    OperationSpec(operation): OperationSpec,
-    via: Option<At<Name>>,
+/// Makes an operation a request to one node.
+pub(super) fn sent_via(
+    action: Action,
+    node: &At<Name>,
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    let is_known = |it: &At<Name>| cx.scope.nodes.check(&it.value.0, it.span, decoder);
-    via.iter().all(is_known).then(|| Action::Request {
+    let (Action::Operation(operation) | Action::Request { operation, .. }) = action else {
+        let message = "`via` does not go with this action; one that names a node goes to its side";
+        decoder.sink.error(Rule::BadStep, node.span, message);
+        return None;
+    };
+    let is_known = cx.scope.nodes.check(&node.value.0, node.span, decoder);
+    is_known.then(|| Action::Request {
         operation,
-        via: via.map(|it| it.value.0),
+        via: Some(node.value.0.clone()),
     })
 }
 

@@ -157,6 +157,7 @@ fn actions(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>
         span: spec.span,
         broken: spec.broken,
         refused: spec.refused.clone(),
+        via: spec.via.clone(),
         fails: spec.fails.clone(),
         wait: spec
             .wait

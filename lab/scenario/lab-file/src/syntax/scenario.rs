@@ -47,6 +47,9 @@ record! {
         optional by: MeansSpec,
         /// The cluster has to refuse `do`: with this Windows error number, or with any for true.
         optional refused: At<ErrorNumber>,
+        /// The node that receives the action, member or not; left out: the lowest active member on
+        /// the side of the node that the action names.
+        optional via: At<Name>,
         /// `do` has to be refused or to fail later: with this Windows error number, or with any for
         /// true.
         optional fails: At<ErrorNumber>,

@@ -12,6 +12,7 @@ use base::{GroupId, NodeId, ResourceId};
 use lab_backend::backend::Backend;
 use lab_backend::observation::authority;
 use lab_backend::serving;
+use node::NodeSnapshot;
 use top::api::{AdminCommand, Work};
 
 /// The state of the roles before an operation.
@@ -69,14 +70,20 @@ impl Before {
     /// Checks the effect of a task that the cluster reports as done. An error says what the task
     /// has not achieved. Returns `None` while a regroup hides who owns the role, and while its
     /// guest boots or its databases recover.
-    pub(super) fn check(&self, work: Work, world: &dyn Backend) -> Option<Result<(), String>> {
+    pub(super) fn check(
+        &self,
+        work: Work,
+        member: Option<&NodeSnapshot>,
+        world: &dyn Backend,
+    ) -> Option<Result<(), String>> {
+        let owner = |group| owner(world, member?, group);
         let text = |why: serving::OutageReason| why.to_string();
         if self.is_warming_up(work, world) {
             return None;
         }
         Some(match work {
             // A move that was only queued leaves the role on its old owner.
-            Work::MoveGroup { group, from, .. } => match owner(world, group)? {
+            Work::MoveGroup { group, from, .. } => match owner(group)? {
                 node if Some(node) == from => Ok(()),
                 node => self.check_move(group, node, world),
             },
@@ -84,20 +91,19 @@ impl Before {
                 let exists = |group| world.plan.model.groups.contains_key(group);
                 let roles = self.drained.iter();
                 let roles = roles.filter(|(group, from)| **from == node && exists(*group));
-                let each =
-                    roles.map(|(it, _)| Some(self.check_move(*it, owner(world, *it)?, world)));
+                let each = roles.map(|(it, _)| Some(self.check_move(*it, owner(*it)?, world)));
                 each.collect::<Option<Result<(), String>>>()?
             }
             Work::SwitchGroup {
                 group,
                 online: true,
-            } => serving::online_members(world, owner(world, group)?, group).map_err(text),
+            } => serving::online_members(world, owner(group)?, group).map_err(text),
             Work::SwitchResource {
                 resource,
                 online: true,
             } => {
                 let group = world.plan.model.resources.get(&resource)?.group;
-                serving::resource(world, owner(world, group)?, resource).map_err(text)
+                serving::resource(world, owner(group)?, resource).map_err(text)
             }
             Work::SwitchGroup { .. } | Work::SwitchResource { .. } | Work::Evict { .. } => Ok(()),
         })
@@ -157,12 +163,12 @@ fn may_move(command: &AdminCommand, world: &dyn Backend) -> Vec<GroupId> {
     }
 }
 
-/// Returns the owner of a role according to the member with the newest group table, because members
-/// apply a move at different times.
-fn owner(world: &dyn Backend, group: GroupId) -> Option<NodeId> {
-    let epoch = authority(world)?.view?.0.epoch;
+/// Returns the owner of a role in the view of a member. The newest group table counts, because
+/// members apply a move at different times.
+fn owner(world: &dyn Backend, of: &NodeSnapshot, group: GroupId) -> Option<NodeId> {
+    let own = of.view?;
     let members = world.live().iter().filter_map(|it| world.snapshot(it));
-    let members = members.filter(|it| it.view.is_some_and(|(view, _)| view.epoch == epoch));
+    let members = members.filter(|it| it.view == Some(own));
     Some(
         members
             .max_by_key(|it| it.applied)?

@@ -247,7 +247,8 @@ fn parts_after(world: &dyn Backend, request: RequestId) -> Option<Vec<Part>> {
     let asked = world.asked(request)?;
     Some(match (&asked.command, asked.reply.as_ref()?) {
         (_, AdminReply::Accepted { tasks }) => {
-            let waits = tasks.iter().copied().map(TaskWait::new);
+            let side = world.snapshot(asked.node).map(|it| it.tag.authority());
+            let waits = tasks.iter().map(|task| TaskWait::new(*task, side));
             waits.map(Part::Task).collect()
         }
         (AdminCommand::AddNode { node, .. }, AdminReply::Done) => {

@@ -34,15 +34,18 @@ enum State {
 #[derive(Clone, Debug)]
 pub(super) struct TaskWait {
     task: Task,
+    /// The ForceQuorum start from which the cluster descends that has accepted the task.
+    side: Option<u64>,
     state: State,
     /// When the wait fails; set while no member has quorum.
     fails_at: Option<Timestamp>,
 }
 
 impl TaskWait {
-    pub(super) fn new(task: Task) -> Self {
+    pub(super) fn new(task: Task, side: Option<u64>) -> Self {
         Self {
             task,
+            side,
             state: State::Idle(None),
             fails_at: None,
         }
@@ -62,7 +65,10 @@ impl TaskWait {
         {
             requests::forget(world, request);
             match reply {
-                AdminReply::Done if let Some(effect) = before.check(self.task.work, world) => {
+                AdminReply::Done
+                    if let Some(effect) =
+                        before.check(self.task.work, self.newest(world), world) =>
+                {
                     let failed = |why| Outcome::failed(code::RESOURCE_FAILED, why);
                     return Some(effect.map_or_else(failed, |()| Outcome::Succeeded));
                 }
@@ -96,10 +102,18 @@ impl TaskWait {
         None
     }
 
+    /// Returns a member of the newest view; in a split brain, on the side that has the task.
+    fn newest<'w>(&self, world: &'w dyn Backend) -> Option<&'w NodeSnapshot> {
+        let members = world.live().iter().filter_map(|it| active(world, it));
+        let own = members.filter(|it| Some(it.tag.authority()) == self.side);
+        own.max_by_key(|it| it.view.map(|(view, _)| view.epoch))
+            .or_else(|| authority(world))
+    }
+
     /// Returns the member to ask about the task: the owner of the task's group, or the node being
     /// drained, if that is an active member; otherwise any active member.
     fn responsible(&self, world: &dyn Backend) -> Option<Member> {
-        let any = authority(world)?;
+        let any = self.newest(world)?;
         let owner = |group| any.groups.get(&group).map(|it| it.owner);
         let node = match self.task.work {
             Work::MoveGroup { group, .. } | Work::SwitchGroup { group, .. } => owner(group),

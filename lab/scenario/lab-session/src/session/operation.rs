@@ -8,15 +8,15 @@ use base::NodeId;
 use bottom::csvfs::PageIo;
 use lab_environment::names::{REGISTER_DNS_RECORDS, REPAIR_OBJECT};
 use top::api::fault_domains::FaultDomainChange;
-use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
+use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules, Object};
 
 use super::{Session, Unfit};
 use crate::fault_domains;
 use crate::operation::Underway;
 
 impl Session {
-    /// Begins an operation at the active member with the lowest node number. The reply to a read is
-    /// kept until [`lab_backend::requests::forget`].
+    /// Begins an operation at the lowest active member, on the side of the node that it names. The
+    /// reply to a read is kept until [`lab_backend::requests::forget`].
     ///
     /// # Errors
     /// The operation names something that does not exist, or no node can be asked.
@@ -80,7 +80,12 @@ impl Session {
         // Prefer a member that is not being evicted, because an evicted node stops before it can
         // answer.
         let staying = quorate.difference(leaving.collect());
-        let at = staying.first().or(quorate.first());
+        // In a split brain, the node that a command names is in the view of only one side.
+        let named = commands.iter().find_map(named_node);
+        let observer = self.observer();
+        let knows = |it: &NodeId| named.is_some_and(|node| observer.node(*it).view.contains(node));
+        let at = staying.iter().find(knows);
+        let at = at.or(staying.first()).or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;
         Ok(self.begin(at, commands))
     }
@@ -380,5 +385,28 @@ impl Session {
         command: impl Fn(NodeId) -> AdminCommand,
     ) -> Result<Vec<AdminCommand>, Unfit> {
         Ok(self.select(nodes)?.into_iter().map(command).collect())
+    }
+}
+
+/// Returns the node that a command is about, or to which it moves something.
+fn named_node(command: &AdminCommand) -> Option<NodeId> {
+    use AdminCommand as C;
+    match *command {
+        C::MoveGroup { to, .. }
+        | C::QueueMove { to, .. }
+        | C::MoveGroupBy { to, .. }
+        | C::MigrateMachine { to, .. }
+        | C::PlaceAvailableStorage { to } => to,
+        C::PauseNode { node, .. }
+        | C::DrainTo { node, .. }
+        | C::ResumeNode { node, .. }
+        | C::ResumeReplica { node, .. }
+        | C::FailOverReplica { to: node, .. }
+        | C::VolumeIo { at: node, .. }
+        | C::SetProperty {
+            object: Object::Node { node },
+            ..
+        } => Some(node),
+        _ => None,
     }
 }
