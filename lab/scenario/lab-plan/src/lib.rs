@@ -223,7 +223,7 @@ impl Plan {
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
             lab.directory.as_ref().map_or(&[], |it| list(it))
         };
-        let plan = Self {
+        let mut plan = Self {
             lab: lab.name.clone(),
             directory: lab.directory.clone(),
             times: lab.times,
@@ -261,6 +261,10 @@ impl Plan {
             followed: None,
             model_source: None,
         };
+        let servers = plan.witness_shares.iter();
+        plan.names.endpoints = servers
+            .map(|it| (it.station, it.endpoint.clone()))
+            .collect();
         plan.check_stations().map(|()| plan)
     }
 

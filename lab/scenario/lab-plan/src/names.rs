@@ -23,6 +23,8 @@ pub struct Names {
     pub networks: Vec<String>,
     /// Arrays.
     pub arrays: Vec<String>,
+    /// The endpoints of witnesses, by the station of their server.
+    pub(crate) endpoints: BTreeMap<usize, String>,
     /// Disks as `array/lun`.
     pub disks: Vec<LunRef>,
     /// Groups; the core group comes first.
@@ -44,6 +46,7 @@ impl Names {
             nodes,
             networks: lab.networks.iter().map(|it| it.name.clone()).collect(),
             arrays: lab.storage.iter().map(|it| it.name.clone()).collect(),
+            endpoints: BTreeMap::new(),
             disks: lab.disks().collect(),
             groups: std::iter::once(CORE_GROUP.to_owned()).chain(own).collect(),
             resources: Vec::new(),
@@ -144,13 +147,11 @@ impl Names {
         names.join(", ")
     }
 
-    /// Returns a machine's name by its index, counting `nodes` first and then `others`.
+    /// Returns a station's name by its number: a machine, an array or an endpoint's own server.
     #[must_use]
     pub fn of_machine(&self, place: usize) -> String {
-        let name = match place.checked_sub(self.nodes.len()) {
-            None => self.nodes.get(place),
-            Some(other) => self.others.get(other),
-        };
+        let mut listed = self.nodes.iter().chain(&self.others).chain(&self.arrays);
+        let name = listed.nth(place).or_else(|| self.endpoints.get(&place));
         or_number(name, "machine", place)
     }
 

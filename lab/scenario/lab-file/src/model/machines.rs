@@ -169,6 +169,8 @@ pub struct Node {
     pub position: Position,
     /// Its site.
     pub site: Option<String>,
+    /// The file does not list it, but names it in the path of a witness share.
+    pub is_implied: bool,
     /// Its role in the lab.
     pub kind: NodeKind,
     /// The Windows Server release that it runs.

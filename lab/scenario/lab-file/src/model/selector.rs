@@ -27,6 +27,9 @@ pub enum Selector {
     OwnerOf(String),
     /// The nodes or networks of a site.
     Site(String),
+    /// The `site` of a fault: the nodes of these sites, and for a loss of power also what stands on
+    /// their networks.
+    WholeSites(Vec<String>),
     /// The nodes of a kind; `member` picks the members of the cluster.
     Kind(String),
     /// The members that another selector does not pick at the moment.
@@ -115,7 +118,12 @@ impl Selector {
             | Self::Coordinator
             | Self::Not(_)
             | Self::OwnerOf(_) => 1,
-            Self::Name(_) | Self::Glob(_) | Self::All | Self::Site(_) | Self::Kind(_) => 0,
+            Self::Name(_)
+            | Self::Glob(_)
+            | Self::All
+            | Self::Site(_)
+            | Self::WholeSites(_)
+            | Self::Kind(_) => 0,
         }
     }
 
@@ -135,6 +143,7 @@ impl Selector {
             }
             Self::All => Some(true),
             Self::Site(wanted) => Some(site == Some(wanted)),
+            Self::WholeSites(all) => Some(all.iter().any(|it| site == Some(it))),
             Self::Kind(wanted) => Some(kind.is_some_and(|kind| kind.label() == wanted)),
             Self::Any(_)
             | Self::Minority
@@ -162,6 +171,7 @@ impl fmt::Display for Selector {
             Self::OwnerOf(group) => write!(formatter, "owner-of({group})"),
             Self::Not(inner) => write!(formatter, "{{ not: {inner} }}"),
             Self::Site(site) => write!(formatter, "site({site})"),
+            Self::WholeSites(all) => write!(formatter, "site({})", all.join(", ")),
             Self::Kind(kind) => write!(formatter, "kind({kind})"),
         }
     }

@@ -100,9 +100,11 @@ fn is_of_nodes(selector: &Selector, selecting: &Selecting<'_>) -> bool {
     match selector {
         Selector::Name(name) => selecting.lab.node(name).is_some(),
         Selector::List(parts) => parts.iter().all(|part| is_of_nodes(part, selecting)),
-        Selector::OwnerOf(_) | Selector::Site(_) | Selector::Kind(_) | Selector::Coordinator => {
-            true
-        }
+        Selector::OwnerOf(_)
+        | Selector::Site(_)
+        | Selector::WholeSites(_)
+        | Selector::Kind(_)
+        | Selector::Coordinator => true,
         _ => false,
     }
 }

@@ -224,6 +224,7 @@ impl Places<'_> {
         let votes = layers.iter().find_map(|layer| layer.votes.as_ref());
         let kind = machine_kinds::of(layers.iter().copied());
         let node = Node {
+            is_implied: decoder.witness_servers.contains(&entry.name),
             name: entry.name.clone(),
             position: decoder.position(entry.span),
             site: layers

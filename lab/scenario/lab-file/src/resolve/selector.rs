@@ -115,7 +115,9 @@ impl Selecting<'_> {
                     self.check_selector(part, span, domain, decoder);
                 }
             }
-            Selector::Glob(_) | Selector::All => self.not_empty(selector, span, domain, decoder),
+            Selector::Glob(_) | Selector::All | Selector::WholeSites(_) => {
+                self.not_empty(selector, span, domain, decoder)
+            }
             Selector::Site(site) => {
                 if self.scope.sites.check(site, span, decoder) {
                     self.fits(selector, span, domain != Domain::Groups, decoder);

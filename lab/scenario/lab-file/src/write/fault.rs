@@ -111,7 +111,10 @@ pub(super) fn keys(kind: &FaultKind) -> Yaml {
 }
 
 fn of_node(nodes: &Selector, fault: NodeFault) -> Yaml {
-    let does = |word| key("node", selector(nodes)).does(word);
+    let does = |word| match nodes {
+        Selector::WholeSites(sites) => key("site", super::list(sites)).does(word),
+        _ => key("node", selector(nodes)).does(word),
+    };
     match fault {
         NodeFault::PowerOff => does("power-off"),
         NodeFault::PowerOn => does("power-on"),

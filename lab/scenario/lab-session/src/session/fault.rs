@@ -1,6 +1,7 @@
 //! Converts the lab file's faults to those of the backend, and injects them.
 
 mod machines;
+mod sites;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet, ResourceId};
 use lab_backend::backend::Unable;

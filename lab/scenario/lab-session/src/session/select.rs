@@ -198,6 +198,7 @@ impl Session {
             | Selector::Glob(_)
             | Selector::All
             | Selector::Site(_)
+            | Selector::WholeSites(_)
             | Selector::Kind(_) => self.fixed(selector),
         };
         if picked.is_empty() {

@@ -118,6 +118,7 @@ impl Session {
             | Selector::Glob(_)
             | Selector::All
             | Selector::Site(_)
+            | Selector::WholeSites(_)
             | Selector::Kind(_) => {}
         }
         Ok(())

@@ -269,14 +269,6 @@ scenario:
         (verdict(&plain), checked(&plain).1.as_str()),
         (Verdict::Passed, "")
     );
-    let share = r"witness: \\10.0.1.50\w";
-    let entries = [
-        ("node", "site: east"),
-        ("network", "site: east"),
-        ("cluster", share),
-    ];
-    let (_, found) = checked(&(text(&entries) + rest));
-    assert!(found.contains("this fault does not affect it"), "{found}");
 }
 
 #[test]

@@ -33,10 +33,13 @@ impl Session {
             let is_named = |it: &Station| nodes.names(&names.of_machine(it.0.into()));
             made.retain(|it| !matches!(it, Made::Nothing(station, _) if !is_named(station)));
         }
+        if let Selector::WholeSites(sites) = nodes {
+            made.extend(self.power_on_networks_of(sites, fault));
+        }
         Ok(made)
     }
 
-    fn node_fault(&self, station: Station, fault: Option<MachineFault>) -> Made {
+    pub(super) fn node_fault(&self, station: Station, fault: Option<MachineFault>) -> Made {
         use MachineFault::{ClockJumps, ClockRuns, Crash, Freeze, PowerOff, Reboot, ShutDown};
         let server = self.world.plan.members.get(usize::from(station.0));
         let is_of_machine = |it| matches!(it, PowerOff | ShutDown | Crash | Reboot | Freeze);
