@@ -31,6 +31,17 @@ pub struct Diagnostic {
     pub message: String,
     /// Advice on how to fix it.
     pub hint: Option<String>,
+    /// The edits that correct it, all or none; empty unless there is only one way.
+    pub edits: Vec<TextEdit>,
+}
+
+/// A replacement in the text of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TextEdit {
+    /// What is replaced; empty for an insertion.
+    pub span: Span,
+    /// The new text.
+    pub text: String,
 }
 
 impl Diagnostic {
@@ -43,6 +54,7 @@ impl Diagnostic {
             span,
             message: printable(&message.into()),
             hint: None,
+            edits: Vec::new(),
         }
     }
 
@@ -76,7 +88,7 @@ impl Diagnostic {
 
 /// Truncates a text and replaces its control characters, so that text quoted from the file is safe
 /// to print on a terminal.
-fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let safe = |c: char| if c.is_control() { '\u{fffd}' } else { c };
     let mut shown: String = text.chars().take(TEXT_CHARACTERS_MAX).map(safe).collect();
     if text.chars().nth(TEXT_CHARACTERS_MAX).is_some() {

@@ -6,12 +6,13 @@
 //!
 //! `spelling` turns the words of Windows into keys, `syntax` has the keys as types, and `resolve`
 //! their meaning and static rules; schema and messages are derived from the keys. `upgrade` makes
-//! old files new (decision 0119), `rounds` has the steps of a drill, and `secrets` what no output
-//! may show.
-//! `write` is the one writer of YAML, and prints steps too.
+//! old files new (decision 0119), `correct` finds the edits for errors, `rounds` has the steps of a
+//! drill, and `secrets` what no output may show. `write` is the one writer of YAML, and
+//! prints steps too.
 
 mod acceptance;
 mod advice;
+mod correct;
 mod depends;
 pub mod diagnostic;
 pub mod edit;
@@ -44,7 +45,8 @@ use std::io;
 use std::path::Path;
 
 pub use acceptance::{Acceptance, AcceptedFinding, LeftOutRole};
-pub use diagnostic::{Diagnostic, Severity};
+pub use correct::Corrected;
+pub use diagnostic::{Diagnostic, Severity, TextEdit};
 pub use nearest::nearest;
 pub use position::Position;
 pub use read::{FILE_BYTES_MAX, read};
@@ -187,6 +189,11 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
         if !sink.has_errors() {
             let mut checked = check_tree(source, &mut root, !overrides.is_empty());
             variables::blame_overrides(&mut root, overrides, &mut checked.diagnostics);
+            if !checked.is_good()
+                && let (source, Ok(written)) = parse(name, bytes)
+            {
+                correct::offer(&source, &written, &mut checked.diagnostics);
+            }
             return checked;
         }
     }

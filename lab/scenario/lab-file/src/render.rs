@@ -59,6 +59,8 @@ pub fn render_fitted(checked: &Checked, colour: bool, width: Option<usize>) -> S
 #[derive(Debug)]
 struct Finding<'a> {
     diagnostic: &'a Diagnostic,
+    /// The hint, and a line for each edit.
+    help: String,
     excerpt: Excerpt<'a>,
 }
 
@@ -85,8 +87,11 @@ impl<'a> Finding<'a> {
             end: source.boundary(mark.end + after.min(spare - before)),
         };
         let text = without_controls(source.slice(shown));
+        let fix = |it: &crate::TextEdit| format!("fix: {}", it.describe(source));
+        let help = diagnostic.hint.iter().cloned();
         Self {
             diagnostic,
+            help: Vec::from_iter(help.chain(diagnostic.edits.iter().map(fix))).join("\n"),
             excerpt: Excerpt {
                 text,
                 source,
@@ -118,8 +123,7 @@ impl miette::Diagnostic for Finding<'_> {
     }
 
     fn help<'a>(&'a self) -> Option<Box<dyn fmt::Display + 'a>> {
-        let hint = self.diagnostic.hint.as_ref()?;
-        Some(Box::new(hint))
+        (!self.help.is_empty()).then(|| Box::new(&self.help) as _)
     }
 
     fn source_code(&self) -> Option<&dyn SourceCode> {

@@ -73,14 +73,14 @@ fn compare(text: &str, old: &Node, new: &Node, out: &mut Vec<Replacement>) -> Op
     Some(())
 }
 
-fn is_flow(text: &str, node: &Node) -> bool {
+pub(crate) fn is_flow(text: &str, node: &Node) -> bool {
     let rest = text.get(node.span.start..).unwrap_or_default();
     rest.starts_with(['{', '['])
 }
 
 /// Returns the end offset of a value. The span of a block includes trailing comments, which are
 /// left out here.
-fn end(text: &str, node: &Node) -> Option<usize> {
+pub(crate) fn end(text: &str, node: &Node) -> Option<usize> {
     match &node.value {
         Value::Map(entries) if !is_flow(text, node) => end(text, &entries.last()?.1),
         Value::List(items) if !is_flow(text, node) => end(text, items.last()?),
@@ -139,7 +139,7 @@ fn item(node: &Node) -> String {
 
 /// Renders a value on one line. The text does not depend on the value's original layout, so it can
 /// be used to compare values; a scalar that was quoted stays quoted.
-fn flow(node: &Node) -> String {
+pub(crate) fn flow(node: &Node) -> String {
     match &node.value {
         Value::Scalar { .. } if node.is_null() => "~".to_owned(),
         Value::Scalar { text, quoted: was } if *was || !is_plain(text) => quoted(text),

@@ -80,7 +80,7 @@ impl Node {
     }
 
     /// Renames a key, unless the mapping has the new one.
-    fn rename(&mut self, from: &str, to: &str) {
+    pub(crate) fn rename(&mut self, from: &str, to: &str) {
         if self.child(to).is_none()
             && let Some((key, _)) = self
                 .entries_mut()
@@ -90,7 +90,7 @@ impl Node {
         }
     }
 
-    fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
+    pub(crate) fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
         let found = self.entries_mut().find(|it| it.0.text == key);
         found.map(|it| &mut it.1)
     }

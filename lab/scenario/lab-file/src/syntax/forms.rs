@@ -217,10 +217,14 @@ fn keyword(
     }
     let words = words(forms);
     let allowed = words.join(", ");
+    // A step for a node is no advice for a fault of something else.
+    let is_of_node = words.contains(&"reboot") || words.contains(&"drain");
     let hint = match meant(&keyword, &words) {
         _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
-        _ if let Some(step) = instead_of_verb(&keyword) => format!("{step}; allowed: {allowed}"),
+        _ if let Some(step) = instead_of_verb(&keyword).filter(|_| is_of_node) => {
+            format!("{step}; allowed: {allowed}")
+        }
         None => format!("allowed: {allowed}"),
     };
     let message = format!("`{keyword}` cannot {subject}");

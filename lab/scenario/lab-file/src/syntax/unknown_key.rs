@@ -3,7 +3,7 @@
 
 use super::fields::{KeySpec, Need};
 use super::{Decode, Decoder, LabFile};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, TextEdit};
 use crate::rule::Rule;
 use crate::spelling::{self, instead_of_cmdlet, preferred};
 use crate::yaml::{Key, Node};
@@ -12,6 +12,8 @@ use crate::yaml::{Key, Node};
 const DEPTH_MAX: usize = 2;
 /// The most paths that a hint lists.
 const PLACES_MAX: usize = 3;
+/// The shortest key whose typing errors are corrected.
+const SLIP_LETTERS_MIN: usize = 6;
 
 /// [`Decode::paths_to`] of some type.
 pub(crate) type PathsTo = fn(&str, usize) -> Vec<String>;
@@ -69,6 +71,16 @@ impl Known<'_> {
     }
 }
 
+/// Returns the one key from which a word differs by a single typing error. A plural, a singular or
+/// a short word is likely to mean something else.
+fn only_slip<'w>(text: &str, words: &'w [String]) -> Option<&'w str> {
+    let is_near = |it: &&String| crate::nearest::nearest_within(1, text, [it.as_str()]).is_some();
+    let mut near = words.iter().filter(is_near);
+    let only = near.next().filter(|_| near.next().is_none())?;
+    let is_number = only.trim_end_matches('s') == text.trim_end_matches('s');
+    (only.len() >= SLIP_LETTERS_MIN && !is_number).then_some(only)
+}
+
 impl Decoder<'_> {
     /// Reports an unknown key; returns the known one that was probably meant.
     pub(super) fn unknown_key(&mut self, key: &Key, known: &Known<'_>) -> Option<String> {
@@ -100,8 +112,17 @@ impl Decoder<'_> {
         } else {
             format!("{guess}known here: {allowed}")
         };
-        self.sink
-            .report(Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint));
+        let mut problem = Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint);
+        let is_written = self.source.slice(key.span) == text;
+        problem.edits.extend(
+            only_slip(text, &words)
+                .filter(|_| is_written)
+                .map(|it| TextEdit {
+                    span: key.span,
+                    text: it.to_owned(),
+                }),
+        );
+        self.sink.report(problem);
         let near = near?;
         let mut names = names.iter();
         names

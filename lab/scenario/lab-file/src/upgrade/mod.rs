@@ -10,6 +10,8 @@ mod tree;
 
 use std::borrow::Cow;
 
+pub(crate) use tree::parsed_at;
+
 use crate::diagnostic::{Diagnostic, Sink};
 use crate::position::Position;
 use crate::rule::Rule;

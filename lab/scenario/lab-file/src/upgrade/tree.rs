@@ -27,14 +27,14 @@ fn visit(node: &mut Node, edits: &Edits<'_>) {
     match &mut node.value {
         Value::Scalar { .. } => {
             if let Some(Edit::Replace(new)) = at(span, edits).next() {
-                *node = value(new, span);
+                *node = parsed_at(new, span);
             }
         }
         Value::List(items) => items.iter_mut().for_each(|it| visit(it, edits)),
         Value::Map(entries) => {
             for (key, child) in entries.iter_mut() {
                 if let Some(Edit::Replace(new)) = at(key.span, edits).next()
-                    && let Some(text) = value(new, key.span).text()
+                    && let Some(text) = parsed_at(new, key.span).text()
                 {
                     text.clone_into(&mut key.text);
                 }
@@ -66,7 +66,7 @@ fn change(entries: &mut Vec<(Key, Node)>, edit: &Edit, span: Span) {
                 start: span.start,
                 end: span.start,
             };
-            let new = value(new, end);
+            let new = parsed_at(new, end);
             // An included file may have the key already.
             match entries.iter_mut().find(|it| it.0.text == text) {
                 Some((_, old)) => *old = crate::include::over(old.clone(), new),
@@ -84,7 +84,7 @@ fn change(entries: &mut Vec<(Key, Node)>, edit: &Edit, span: Span) {
 }
 
 /// Parses the YAML of an edit, and gives all of it one span.
-fn value(text: &str, span: Span) -> Node {
+pub(crate) fn parsed_at(text: &str, span: Span) -> Node {
     fn place(node: &mut Node, span: Span) {
         node.span = span;
         if let Value::List(items) = &mut node.value {
