@@ -35,7 +35,8 @@ pub(crate) struct Check {
     /// the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// Upgrade files of earlier releases to `lab: 6`, and keep their comments and layout
+    /// Correct the errors that have only one remedy, and upgrade files of earlier releases;
+    /// comments and layout stay
     #[arg(long)]
     fix: bool,
     /// Output format
@@ -292,8 +293,16 @@ fn diagnostic(one: &lab_file::Diagnostic, checked: &Checked) -> Json {
         Severity::Warning => "warning",
     };
     let file = checked.source.name_at(one.span.start);
+    let edit = |it: &lab_file::TextEdit| {
+        let [start, end] = [it.span.start, it.span.end].map(|at| checked.source.position(at));
+        json!({
+            "line": start.line, "column": start.column, "end_line": end.line,
+            "end_column": end.column, "text": it.text,
+        })
+    };
     json!({
         "severity": severity, "file": file, "line": position.line, "column": position.column,
         "message": one.message, "hint": one.hint, "rule": one.rule.name(),
+        "edits": Vec::from_iter(one.edits.iter().map(edit)),
     })
 }

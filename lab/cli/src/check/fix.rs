@@ -1,4 +1,4 @@
-//! `looksalive check --fix`: writes the upgrade of an old lab file into its text.
+//! `looksalive check --fix`: corrects the errors of a lab file, and writes its upgrade into it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -14,6 +14,9 @@ use crate::arguments::built_in;
 use crate::terminal::output;
 use crate::terminal::output::files::{self, Replaces};
 
+/// The most rounds of corrections. One error can hide another.
+const ROUNDS_MAX: usize = 20;
+
 /// Why a lab was left as it is.
 pub(super) struct Refusal {
     pub(super) why: String,
@@ -21,13 +24,15 @@ pub(super) struct Refusal {
     pub(super) changes: String,
 }
 
-/// Upgrades the valid labs among these files, and returns those that had to be left as they are.
+/// Corrects these files, upgrades those that are valid then, and returns those that had to be left
+/// as they are.
 pub(super) fn all(paths: &[PathBuf]) -> anyhow::Result<BTreeMap<&PathBuf, Refusal>> {
     let load = |path: &Path| lab_file::check_path(path).ok().filter(Checked::is_good);
     let files = paths
         .iter()
         .filter_map(|it| Some((it, built_in::file_of(it)?)));
     let mut files = Vec::from_iter(files.filter(|(_, path)| path.is_file()));
+    files.iter().try_for_each(|(_, path)| correct(path))?;
     // A lab goes before those that include it, while they still have its version. Each is loaded
     // again at its turn, because the fixes before it may have changed what it includes.
     if files.len() > 1 {
@@ -40,6 +45,29 @@ pub(super) fn all(paths: &[PathBuf]) -> anyhow::Result<BTreeMap<&PathBuf, Refusa
         }
     }
     Ok(refusals)
+}
+
+/// Applies the edits that the errors of a file carry. A file that cannot be read is reported later.
+fn correct(path: &Path) -> anyhow::Result<()> {
+    let Ok(mut checked) = lab_file::check_path(path) else {
+        return Ok(());
+    };
+    let (name, mut changes, mut new) = (path.display().to_string(), Vec::new(), None);
+    for _ in 0..ROUNDS_MAX {
+        let Some(round) = checked.corrected() else {
+            break;
+        };
+        checked = lab_file::check_at(&name, path, round.text.as_bytes());
+        changes.extend(round.changes);
+        new = Some(round.text);
+    }
+    if let Some(text) = new {
+        let old = fs::read(path).with_context(|| format!("cannot read {name}"))?;
+        let bytes = Cursor::new(encoding::encode_like(&text, &old));
+        files::copy(path, Replaces::Anything, bytes)?;
+        output::error(&format!("{name} is corrected:\n  {}", changes.join("\n  ")));
+    }
+    Ok(())
 }
 
 /// Upgrades all files of a lab, or else none.

@@ -74,6 +74,12 @@ pub(crate) fn diagnostics(checked: &lab_file::Checked) {
         colour_on_error(),
         width,
     ));
+    if checked.corrected().is_some() {
+        let name = checked.source.name();
+        error(&format!(
+            "`looksalive check --fix {name}` makes the changes marked `fix`"
+        ));
+    }
 }
 
 /// Writes a message of the program to standard error.

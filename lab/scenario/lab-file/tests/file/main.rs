@@ -1,6 +1,7 @@
 //! The integration tests of lab files.
 
 mod corpus;
+mod corrections;
 mod drill;
 mod hostile;
 mod include;
