@@ -4,13 +4,15 @@
 //! - [`machines`], [`faults`], [`io_hold`] and [`requests`] are the rules that change that state.
 //! - [`observation`] reads the ground truth, [`serving`] says whether a client gets an answer, and
 //!   [`checkers`] hold the invariants.
-//! - [`log`] is what has happened, and [`words`] says it in English.
+//! - [`log`] is what has happened, and [`words`] says it in English. [`doubts`] are the rules
+//!   without a source.
 //! - [`shell`] and [`crash`] are what only a backend with real programs offers.
 
 mod applications;
 pub mod backend;
 pub mod checkers;
 pub mod crash;
+pub mod doubts;
 pub mod faults;
 pub mod io_hold;
 pub mod log;

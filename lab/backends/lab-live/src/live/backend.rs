@@ -73,7 +73,7 @@ impl Backend for Live {
             self.checks.history.record(now, event);
         }
         tracing::info!("{}", words::world_text(&event, &self.state.plan.names));
-        self.state.log.world(now, event);
+        self.state.log_event(now, event);
     }
 
     fn note_step(&mut self, text: &str) {

@@ -157,7 +157,7 @@ impl Live {
         };
         self.check(&record);
         let at = self.clamp_to_log(at);
-        self.state.log.notice(at, node, notice);
+        self.state.log_service_notice(at, node, notice);
         if let Some(entry) = self
             .state
             .log

@@ -70,7 +70,7 @@ impl Backend for World {
     fn record(&mut self, event: WorldEvent) {
         self.trace.world(self.now, &format!("{event:?}"));
         self.state.changes += 1;
-        self.state.log.world(self.now, event);
+        self.state.log_event(self.now, event);
     }
 
     fn note_step(&mut self, text: &str) {

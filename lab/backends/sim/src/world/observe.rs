@@ -63,7 +63,7 @@ impl World {
             node,
             notice: &notice,
         });
-        self.state.log.notice(self.now, node, notice);
+        self.state.log_service_notice(self.now, node, notice);
     }
 
     pub(super) fn replied(&mut self, node: NodeId, request: RequestId, reply: AdminReply) {

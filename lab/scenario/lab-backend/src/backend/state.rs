@@ -65,6 +65,8 @@ pub struct LabState {
     pub disk_paths: DiskPaths,
     /// The disks whose I/O nodes hold.
     pub io_holds: IoHolds,
+    /// The rules without a source that have acted.
+    pub doubts: crate::doubts::Doubts,
     /// The servers of file share and cloud witnesses.
     pub shares: Shares,
     /// The addresses, names and applications that resources serve.
@@ -110,6 +112,7 @@ impl LabState {
             networks,
             disk_paths: DiskPaths::of(&plan),
             io_holds: IoHolds::default(),
+            doubts: crate::doubts::Doubts::default(),
             shares: Shares::of(&plan),
             outside: Outside::with(names).beside(&plan),
             scripts: Scripts::default(),
