@@ -18,7 +18,6 @@ impl Checked {
         let lines = [
             self.ignored(lab, backend),
             self.needs_commands(lab, backend),
-            self.shared_bind(lab, backend),
             self.vbscript(lab),
         ];
         lines.into_iter().flatten().collect()
@@ -30,26 +29,6 @@ impl Checked {
         (backend == BackendKind::Sim).then(|| {
             format!("{file}: backend `sim` cannot run workload `{name}`, so a run is inconclusive")
         })
-    }
-
-    /// Warns if members share a writable bind mount while a workload verifies data, because data
-    /// stored there survives every power-off. A run notices by itself if a clustered disk is never
-    /// written, but not if that disk holds only the server's log file while the data is in the bind
-    /// mount.
-    fn shared_bind(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
-        let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
-        let is_verified = commands.any(|it| it.read.is_some()) && backend != BackendKind::Sim;
-        let members = lab.cluster.members.iter().filter_map(|it| lab.node(it));
-        let binds = members.flat_map(|it| &it.software.binds);
-        let binds: Vec<_> = binds.filter(|it| is_verified && !it.read_only).collect();
-        let count = |source| binds.iter().filter(|it| &it.source == source).count();
-        let shared = binds.iter().find(|it| count(&it.source) > 1)?;
-        Some(format!(
-            "{}: nodes share the writable bind {}; what is stored there survives a power-off even \
-             if it was never synced, so keep the application's data on a mounted disk",
-            self.source.name(),
-            shared.target.display()
-        ))
     }
 
     fn vbscript(&self, lab: &Lab) -> Option<String> {

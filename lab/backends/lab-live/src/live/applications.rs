@@ -109,6 +109,10 @@ impl Applications for Live {
         &self.own_disks.lost
     }
 
+    fn shared_bind_change(&self) -> Option<(Timestamp, String)> {
+        self.last_change_in_shared_binds()
+    }
+
     fn own_files(&self) -> Result<lab_backend::OwnFiles, String> {
         self.find_own_files()
     }

@@ -165,6 +165,21 @@ impl Live {
         })
     }
 
+    pub(super) fn last_change_in_shared_binds(&self) -> Option<(Timestamp, String)> {
+        let plan = &self.state.plan;
+        let servers = plan
+            .machines()
+            .filter(|it| plan.programs.data_machines.contains(&it.name));
+        let writable =
+            servers.flat_map(|it| binds::of_lab_file(plan, it).filter(|it| !it.read_only));
+        let mut sources = BTreeSet::new();
+        let shared = writable.filter(|it| !sources.insert(it.source.clone()));
+        let roots = BTreeSet::from_iter(shared.map(|it| (it.source, it.target)));
+        let changes = roots.iter().flat_map(own::file_changes);
+        let (at, path) = changes.filter(|it| may_be_data(&it.1)).max()?;
+        Some((self.time_of(at), path.display().to_string()))
+    }
+
     fn last_change_elsewhere(
         &self,
         station: usize,

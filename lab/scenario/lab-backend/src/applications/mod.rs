@@ -35,6 +35,9 @@ pub trait Applications {
     /// The reason why those files cannot lose unsynced writes.
     fn own_files(&self) -> Result<OwnFiles, String>;
 
+    /// Returns the latest change of a file in a bind that several machines share, with its path.
+    fn shared_bind_change(&self) -> Option<(Timestamp, String)>;
+
     /// Returns the output of the programs on each machine, with the machine's name.
     fn logs(&self) -> Vec<(String, Vec<u8>)>;
 

@@ -56,9 +56,23 @@ pub(super) fn doubt(
     }
     let mut roles = failovers.roles();
     let unused = roles.find_map(|role| unused_disk(client, failovers, role, backend));
-    unused.or_else(|| match crash_states {
-        0 => nothing_at_risk(client, failovers, backend),
-        _ => None,
+    unused
+        .or_else(|| match crash_states {
+            0 => nothing_at_risk(client, failovers, backend),
+            _ => None,
+        })
+        .or_else(|| data_in_shared_bind(client, backend))
+}
+
+/// Returns why the data may lie where no fault can lose it. The disk may then hold only a log.
+fn data_in_shared_bind(client: &CommandClient, backend: &dyn Backend) -> Option<String> {
+    let (changed, file) = backend.applications()?.shared_bind_change()?;
+    let mut writes = client.acknowledged_within(Timestamp::ZERO..Timestamp::NEVER);
+    writes.all(|it| changed >= it.start - FILE_TIME_LAG).then(|| {
+        format!(
+            "{file} changed with the last write, and lies in a bind that nodes share, which keeps \
+             what was not synced; keep data on a mounted disk, and logs below /var/log"
+        )
     })
 }
 

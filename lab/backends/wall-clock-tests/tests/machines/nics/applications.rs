@@ -14,6 +14,10 @@ pub(crate) const TESTS: &[Test] = &[
         a_server_that_refuses_writes_between_two_failovers_does_not_pass,
     ),
     (
+        "data_in_a_shared_bind_does_not_pass",
+        data_in_a_shared_bind_does_not_pass,
+    ),
+    (
         "the_exit_code_and_the_output_of_a_program_are_in_every_report",
         the_exit_code_and_the_output_of_a_program_are_in_every_report,
     ),
@@ -89,6 +93,12 @@ fn a_server_that_refuses_writes_between_two_failovers_does_not_pass() {
         code == 0 && text.contains("failovers and restarts 3"),
         "{text}"
     );
+}
+
+fn data_in_a_shared_bind_does_not_pass() {
+    let (code, text) = outcome(&bench(FAIL), &["run", "app"]);
+    let why = "/mnt/rows changed with the last write, and lies in a bind that nodes share";
+    assert!(code == 2 && text.contains(why), "{text}");
 }
 
 fn the_exit_code_and_the_output_of_a_program_are_in_every_report() {
