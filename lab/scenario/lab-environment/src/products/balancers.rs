@@ -16,7 +16,7 @@ use super::product::{Faults, Product, Service};
 use super::warm_up::WarmUps;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Balancers {
+pub struct Balancers {
     probes: Arc<Probes>,
     listeners: BTreeMap<(NodeId, ResourceId), Listener>,
 }
@@ -62,9 +62,17 @@ impl Balancers {
     }
 
     /// Returns whether an address is online, and its load balancer has yet to find it.
-    pub(super) fn awaits_probe(&self, resource: ResourceId) -> bool {
+    #[must_use]
+    pub fn awaits_probe(&self, resource: ResourceId) -> bool {
         let mut listeners = self.listeners.iter();
         listeners.any(|(key, it)| key.1 == resource && it.awaits_probe())
+    }
+
+    /// Returns whether an address is online behind a load balancer that can never find it.
+    #[must_use]
+    pub fn lacks_probe_port(&self, resource: ResourceId) -> bool {
+        let mut listeners = self.listeners.iter();
+        listeners.any(|(key, it)| key.1 == resource && it.state == State::Unreachable)
     }
 
     /// Starts the wait for the probes of each address whose role has finished starting.

@@ -36,6 +36,7 @@ use lab_plan::products::Pool;
 use top::api::AdminCommand;
 
 pub use availability::AvailabilityGroup;
+pub use balancers::Balancers;
 pub use guest::Guest;
 use guests::Guests;
 use health::Health;
@@ -87,7 +88,7 @@ pub struct Effects {
 #[derive(Clone, Debug, Default)]
 pub struct Products {
     faults: Vec<(FaultId, ProductFault)>,
-    balancers: balancers::Balancers,
+    balancers: Balancers,
     sql: sql::Sql,
     warm_ups: warm_up::WarmUps,
     times: AssumedTimes,
@@ -150,6 +151,12 @@ impl Products {
     #[must_use]
     pub fn guest(&self, resource: ResourceId) -> Option<&Guest> {
         self.guests.get(resource)
+    }
+
+    /// Returns the load balancers.
+    #[must_use]
+    pub fn balancers(&self) -> &Balancers {
+        &self.balancers
     }
 
     /// Returns the pools of Storage Spaces Direct.

@@ -6,7 +6,7 @@ mod obstacle;
 use std::time::Duration;
 
 use base::restype::{ResourceKind, Runner};
-use base::{NodeId, ResourceId, Rng, Timestamp};
+use base::{GroupId, NodeId, ResourceId, Rng, Timestamp};
 use lab_backend::backend::{Backend, Look};
 use lab_backend::serving;
 use lab_environment::net::Station;
@@ -33,6 +33,8 @@ pub(super) struct Path {
     station: Station,
     kind: WorkloadKind,
     route: Route,
+    /// The role of its target.
+    role: GroupId,
     /// The resources that have to serve on the node that the route leads to.
     services: Vec<ResourceId>,
     every: Duration,
@@ -52,7 +54,8 @@ impl Path {
         plan: &Plan,
         seed: u64,
     ) -> Option<Self> {
-        let kind = plan.model.resources.get(&target)?.kind();
+        let settings = plan.model.resources.get(&target)?;
+        let kind = settings.kind();
         let services = match workload.kind {
             WorkloadKind::SmbIo | WorkloadKind::SqlWrites => vec![target],
             _ if kind.is_machine() => vec![target],
@@ -63,6 +66,7 @@ impl Path {
             station,
             kind: workload.kind,
             route: route(workload, station, target, plan)?,
+            role: settings.group,
             services,
             every: workload.every,
             next: Timestamp::ZERO,

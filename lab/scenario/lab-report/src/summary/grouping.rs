@@ -27,8 +27,8 @@ const ROLES_MIN: usize = 3;
 const REMOVAL_GAP: Duration = Duration::from_secs(30);
 
 /// The data that the items of one line share: the words before and after the subjects, the kind of
-/// subject, the event id, and whether they are unfinished waits.
-type Key = (String, String, &'static str, Option<u16>, bool);
+/// subject, the event id, whether they are unfinished waits, and the side of a partition.
+type Key = (String, String, &'static str, Option<u16>, bool, usize);
 
 /// Items with the same key, each with its index among all items.
 #[derive(Debug, Default)]
@@ -41,6 +41,19 @@ struct Group {
 }
 
 impl Group {
+    /// Returns whether an item is a detection by the other side of those in this group.
+    fn opposes(&self, item: &Item, form: &Form) -> bool {
+        let is_detector = |it: &(usize, Item)| {
+            let place = it.1.form.as_ref().and_then(|it| it.place);
+            place.map(Subject::Node) == Some(form.subject)
+        };
+        form.place.is_some_and(|by| {
+            item.at.since(self.last_at()) <= ECHO
+                && (self.subjects.contains(&Subject::Node(by))
+                    || self.items.iter().any(is_detector))
+        })
+    }
+
     fn last_at(&self) -> Timestamp {
         self.items.last().map_or(Timestamp::ZERO, |it| it.1.at)
     }
@@ -106,13 +119,20 @@ impl Grouping {
         if let Some(form) = &item.form {
             let noun = form.subject.noun(plan);
             let is_open = matches!(item.source, Source::Wait(it) if it.ending == Ending::Open);
-            let key = (
+            let mut key = (
                 form.before.clone(),
                 form.after.clone(),
                 noun,
                 item.id,
                 is_open,
+                0,
             );
+            let opposes = |place: &usize| self.groups[*place].opposes(item, form);
+            while matches!(form.subject, Subject::Node(_))
+                && self.open.get(&key).is_some_and(opposes)
+            {
+                key.5 += 1;
+            }
             let known = self.open.get(&key).copied();
             if let Some(group) = known.and_then(|it| self.groups.get(it)) {
                 let gap = item.at.since(group.last_at());

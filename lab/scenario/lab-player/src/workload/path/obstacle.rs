@@ -20,6 +20,10 @@ pub(crate) enum Obstacle {
     HeldIo,
     /// The guest is paused or saved.
     GuestNotReady,
+    /// The load balancer cannot find an address that has no ProbePort.
+    NoProbePort,
+    /// The load balancer has not yet found the address on its new node.
+    AwaitsProbe,
     /// DNS has the working address, and the client's cache has not.
     CachedRecord,
     /// The client tries its addresses in turn, and waits for one that is offline.
@@ -45,6 +49,10 @@ impl fmt::Display for Obstacle {
             Self::NotServing => "its service did not work on any node",
             Self::HeldIo => "its server held I/O for a disk that was out of reach",
             Self::GuestNotReady => "its guest was paused, or being saved or restored",
+            Self::NoProbePort => {
+                "its address has no ProbePort, so the load balancer sends no clients"
+            }
+            Self::AwaitsProbe => "the load balancer had not found its address yet (probe-interval)",
             Self::CachedRecord => "its cached DNS record had the old address (HostRecordTTL)",
             Self::OfflineAddress => {
                 "it waited for an offline address from DNS (MultiSubnetFailover)"
@@ -59,12 +67,20 @@ impl fmt::Display for Obstacle {
 impl Path {
     /// Returns why the request that has just been sent got no answer.
     pub(in crate::workload) fn obstacle(&self, backend: &dyn Backend) -> Obstacle {
+        let balancers = backend.outside.products().balancers();
+        let own = || backend.plan.model.of_group(self.role).map(|it| it.0);
+        if own().any(|it| balancers.lacks_probe_port(it)) {
+            return Obstacle::NoProbePort;
+        }
         if !self.has_service(backend) {
             let own = self.services.iter().find_map(|it| of_service(backend, *it));
             return own.unwrap_or(Obstacle::NotServing);
         }
         if self.clone().server(backend).is_some() {
             return Obstacle::NotCompleted;
+        }
+        if own().any(|it| balancers.awaits_probe(it)) {
+            return Obstacle::AwaitsProbe;
         }
         let is_served = |id| backend.awake().iter().any(|it| serves(&[id], backend, it));
         let resolver = match &self.route {
