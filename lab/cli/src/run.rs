@@ -206,7 +206,6 @@ impl Run {
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
         let lab = lab.varied(seed).map_err(anyhow::Error::msg)?;
-        let gaps = lab.emulation_gaps();
         let (report, recording) = match backend {
             Backend::Sim if self.ask => {
                 // The learner's answers do not affect the run, so it is recorded in a separate
@@ -230,7 +229,7 @@ impl Run {
             }
         };
         wanted.page = recording.as_ref().map(page_of).transpose()?;
-        warnings::print(&report, &gaps, self.speed);
+        warnings::print(&report, self.speed);
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {

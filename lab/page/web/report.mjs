@@ -122,6 +122,7 @@ export const RunReport = ({ report, chapters = [], commands = [] }) => useMemo((
     ${part("Exempted overlaps", ["Invariant", "What", "Reason", "#Begun, s", "#Took, s"],
       report.exempted_overlaps.map((it) => [it.invariant, it.what, it.reason, number(it.at), number(it.took)]))}
     ${part("Not checked", ["Invariant", "Why"], report.unchecked_invariants.map((it) => [it.invariant, it.why]))}
+    ${report.closing?.map((it) => html`<p class="closing">${it}</p>`)}
   </section>`, [report]);
 
 /**

@@ -272,6 +272,7 @@ export interface Report {
   lab_errors?: string[];
   overload?: { text: string };
   not_tested?: string;
+  closing?: string[];
   short_timers?: { what: string }[];
   properties_without_effect?: { what: string }[];
   skipped_expectations: number;

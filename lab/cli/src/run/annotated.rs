@@ -66,9 +66,10 @@ fn text(run: &RunReport) -> String {
         .map(|it| format!("finding: {it}\n"))
         .collect();
     format!(
-        "{}{}{findings}{exempted}{passed} of {} passed\n",
+        "{}{}{findings}{exempted}{}{passed} of {} passed\n",
         lines.concat(),
         super::text::writes(run),
+        super::text::closing(run),
         cases.len()
     )
 }

@@ -32,6 +32,7 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
         let _ = writeln!(text, "broken: {}: {}", broken.invariant, broken.what);
     }
     text.push_str(&super::text::caveats(run, false));
+    text.push_str(&super::text::closing(run));
     let verdict = paint(run.verdict.label(), of_verdict(run.verdict), colour);
     let took = run.elapsed.0 / 1_000.0;
     let skipped = super::text::skipped(run);

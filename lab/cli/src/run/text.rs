@@ -39,11 +39,6 @@ pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
             .iter()
             .for_each(|failover| text.push_str(&phases(failover)));
     }
-    if !run.workloads.is_empty() {
-        text.push_str("\nworkloads, seconds without an answer\n");
-        let lines = run.workloads.iter().map(workload);
-        lines.for_each(|line| text.push_str(&line));
-    }
     let caveats = causes(run) + &writes(run) + &caveats(run, all_overlaps);
     if !caveats.is_empty() {
         let _ = write!(text, "\n{caveats}");
@@ -55,6 +50,9 @@ pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
             "\ninvariant {} broken at {at} ms: {} ({})",
             broken.invariant, broken.what, broken.clause
         );
+    }
+    if !run.closing.is_empty() {
+        let _ = write!(text, "\n{}", closing(run));
     }
     let _ = writeln!(
         text,
@@ -128,6 +126,11 @@ pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
         .collect()
 }
 
+/// Formats the lines on clients, limits and doubts.
+pub(super) fn closing(run: &RunReport) -> String {
+    run.closing.iter().map(|it| format!("{it}\n")).collect()
+}
+
 /// Indents all lines of a text but the first.
 pub(super) fn indented(text: &str) -> String {
     text.replace('\n', "\n  ")
@@ -157,31 +160,6 @@ fn waits(run: &RunReport) -> String {
             }
             let _ = writeln!(text, "{:>12.3}  {}", line.at.0, line.sentence.say);
         }
-    }
-    text
-}
-
-fn workload(seen: &WorkloadSeen) -> String {
-    let WorkloadSeen {
-        name,
-        from,
-        kind,
-        target,
-        ..
-    } = seen;
-    let mut text = format!("  {name}: {from} -> {target} ({kind})");
-    if seen.answered {
-        let (count, longest) = (seen.outages.len(), seen.longest_outage_s);
-        let _ = write!(text, ", outages {count}, longest {longest:.3}");
-        let longest = seen.outages.iter().max_by_key(|it| it.took.duration());
-        let assumed = longest
-            .and_then(|it| it.assumed)
-            .map(|it| it.duration().as_secs_f64());
-        text.extend(assumed.map(|it| format!(", of which {it:.3} assumed by `times`")));
-        text.extend(longest.and_then(|it| Some(format!(": {}", it.cause.as_ref()?))));
-        text.push('\n');
-    } else {
-        text.push_str(", never answered\n");
     }
     text
 }

@@ -1,16 +1,12 @@
 //! The warnings about a finished run, on standard error.
 
-use std::collections::BTreeSet;
-
-use lab_file::model::EmulationGap;
 use lab_report::report::{RunReport, Verdict};
 
 use crate::terminal::output;
 
 /// Prints all warnings. `speed` is the value of `--speed`.
-pub(super) fn print(report: &RunReport, gaps: &BTreeSet<EmulationGap>, speed: Option<u32>) {
+pub(super) fn print(report: &RunReport, speed: Option<u32>) {
     warn_of_steps(report);
-    warn_of_gaps(gaps, report.verdict);
     if let Some(speed @ 2..) = speed {
         warn_of_speed(report, speed);
     }
@@ -23,18 +19,6 @@ fn warn_of_speed(report: &RunReport, speed: u32) {
         output::error(&format!(
             "at --speed {speed} every delay of a program or of this computer counts {speed} times; \
              run the lab without --speed before you act on this verdict"
-        ));
-    }
-}
-
-fn warn_of_gaps(gaps: &BTreeSet<EmulationGap>, verdict: Verdict) {
-    for gap in gaps
-        .iter()
-        .filter(|it| it.can_fail == (verdict == Verdict::Failed))
-    {
-        output::error(&format!(
-            "Windows Server may differ: in the emulator, {}",
-            gap.behaviour
         ));
     }
 }

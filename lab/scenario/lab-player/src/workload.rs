@@ -88,6 +88,8 @@ pub(crate) struct Record {
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
+    /// The last unanswered request of each of `outages`.
+    last_failures: Vec<Timestamp>,
     /// Each change of the reason for which its requests got no answer.
     obstacles: Vec<(Timestamp, Obstacle)>,
     obstacle_found_at: Timestamp,
@@ -145,6 +147,7 @@ impl Record {
             tried_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
+            last_failures: Vec::new(),
             obstacles: Vec::new(),
             obstacle_found_at: Timestamp::ZERO,
             last: Timestamp::ZERO,

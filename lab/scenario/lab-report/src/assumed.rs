@@ -14,20 +14,34 @@ use lab_plan::Plan;
 pub fn assumed_part(log: &Log, plan: &Plan, role: GroupId, outage: Range<Timestamp>) -> Duration {
     let entries = log.entries();
     let first = entries.partition_point(|it| it.at < outage.start);
-    among(&entries[first..], plan, role, outage)
+    among(&entries[first..], plan, Some(role), outage)
 }
 
-/// Like [`assumed_part`], from entries in their order that begin with the outage.
+/// Like [`assumed_part`], for all roles and for the boots of the nodes that join.
+#[must_use]
+pub fn assumed_of_all(log: &Log, plan: &Plan, period: Range<Timestamp>) -> Duration {
+    let entries = log.entries();
+    let first = entries.partition_point(|it| it.at < period.start);
+    among(&entries[first..], plan, None, period)
+}
+
+/// Like [`assumed_part`], from entries in their order that begin with the outage. Without a role,
+/// like [`assumed_of_all`].
 pub fn among<'e>(
     entries: impl IntoIterator<Item = &'e Entry>,
     plan: &Plan,
-    role: GroupId,
+    role: Option<GroupId>,
     outage: Range<Timestamp>,
 ) -> Duration {
     let (times, mut periods) = (plan.times, Vec::new());
     let mut boots: BTreeMap<NodeId, Timestamp> = BTreeMap::new();
     let mut starting = BTreeMap::new();
-    let own = |id| plan.model.resources.get(id).filter(|it| it.group == role);
+    let own = |id| {
+        plan.model
+            .resources
+            .get(id)
+            .filter(|it| role.is_none_or(|role| it.group == role))
+    };
     for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
         if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
             match to {
@@ -35,9 +49,14 @@ pub fn among<'e>(
                 _ => starting.remove(resource),
             };
         }
+        let boot = |at: Timestamp| (at, entry.at.min(at + times.boot));
         let took = match &entry.what {
             What::World(WorldEvent::PowerOn(node)) => {
                 boots.insert(*node, entry.at);
+                continue;
+            }
+            What::Notice(node, Notice::Joined { .. }) if role.is_none() => {
+                periods.extend(boots.remove(node).map(boot));
                 continue;
             }
             What::Notice(
@@ -48,11 +67,7 @@ pub fn among<'e>(
                     ..
                 },
             ) if let Some(it) = own(resource) => {
-                periods.extend(
-                    boots
-                        .remove(node)
-                        .map(|at| (at, entry.at.min(at + times.boot))),
-                );
+                periods.extend(boots.remove(node).map(boot));
                 times.online(it.kind())
             }
             What::Notice(_, Notice::OfProduct { resource, event }) if own(resource).is_some() => {

@@ -3,6 +3,7 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+mod closing;
 pub mod crash;
 mod exempted;
 mod findings;
@@ -18,6 +19,7 @@ use lab_backend::backend::Overload;
 use lab_backend::millis::Millis;
 use serde::{Deserialize, Serialize};
 
+pub use closing::{DoubtSeen, LimitKind, MeasuredLimit};
 pub use exempted::Exempted;
 pub use findings::Finding;
 pub use run_log::RunLog;
@@ -126,6 +128,8 @@ pub struct ClientOutage {
     pub at: Millis,
     /// The time until the next answered probe, or until the end of the run.
     pub took: Millis,
+    /// Whether the client has had an answer since.
+    pub ended: bool,
     /// The part of `took` that rests on assumed start times; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assumed: Option<Millis>,
@@ -147,6 +151,9 @@ pub struct WorkloadSeen {
     pub target: String,
     /// Whether there ever was an answer.
     pub answered: bool,
+    /// Why a modelled client has never had an answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
     /// The longest time without an answer since the first one, in seconds.
     pub longest_outage_s: f64,
     /// All of its outages.
@@ -157,6 +164,10 @@ pub struct WorkloadSeen {
 }
 
 impl WorkloadSeen {
+    fn longest_outage(&self) -> Option<&ClientOutage> {
+        self.outages.iter().max_by_key(|it| it.took.duration())
+    }
+
     /// Returns why its writes are inconclusive, if they are.
     #[must_use]
     pub fn inconclusive(&self) -> Option<String> {
@@ -174,6 +185,9 @@ impl WorkloadSeen {
         let mut first = writes.to_string();
         if self.answered {
             first += &format!(", longest outage {:.3} s", self.longest_outage_s);
+        }
+        if self.answered && self.longest_outage().is_some_and(|it| !it.ended) {
+            first += " (not ended)";
         }
         if writes.failovers > 0 {
             first += &format!(", failovers and restarts {}", writes.failovers);
@@ -325,6 +339,14 @@ pub struct RunReport {
     /// Periods in which several nodes owned one resource or address as a consequence of the
     /// cluster's settings, in the order in which they began.
     pub findings: Vec<Finding>,
+    /// The limits on times, each with what was measured.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub limits: Vec<MeasuredLimit>,
+    /// The rules without a source that could have changed the verdict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub doubts: Vec<DoubtSeen>,
+    /// The lines with which every output ends: on clients, limits and doubts.
+    pub closing: Vec<String>,
 }
 
 impl RunReport {

@@ -13,7 +13,6 @@ pub mod core;
 mod directory;
 mod drill;
 mod fault;
-mod gaps;
 mod io_hold;
 mod machines;
 mod nics;
@@ -53,7 +52,6 @@ pub use fault::{
     NodeFault, Partition, PartitionShape, PathEnds, Probability, ResourceFault, Sides, UpDown,
     Ways,
 };
-pub use gaps::EmulationGap;
 pub use io_hold::{HoldTimer, IoHold};
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,

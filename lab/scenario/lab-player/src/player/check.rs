@@ -4,7 +4,7 @@ use base::Timestamp;
 use lab_file::model::{ClockStart, Expectation, Mode, Timing};
 use lab_file::span_text;
 use lab_report::report::{StepType, Verdict};
-use lab_session::claims::Truth;
+use lab_session::claims::{Mismatch, Truth};
 
 use super::Player;
 use super::caveat::Caveat;
@@ -139,6 +139,9 @@ impl Check {
             if caveat == Caveat::HeavyLoss {
                 return;
             }
+        }
+        if !self.is_condition && !matches!(found, Err(Mismatch::Unknown(_))) {
+            player.note_deadline(self.row, &self.watch, found.is_ok());
         }
         match found {
             Ok(()) => {

@@ -1,7 +1,7 @@
 //! Checks the limits on a client's outages.
 //!
 //! A limit covers the outages of its step. Standing alone it covers those so far, and before any
-//! fault or with `always` those up to the end of the run. An outage counts to its end.
+//! fault or with `always` those up to the end of the run. An outage counts as a whole.
 
 mod aftermath;
 
@@ -149,7 +149,6 @@ impl Player<'_> {
                 Ok(()) => {
                     self.decide(limit.row, Verdict::Passed, None);
                     self.note_check(true);
-                    self.warn_of_earlier_outage(limit);
                 }
                 Err(why) => self.decide(limit.row, Verdict::Failed, Some(why)),
             }
@@ -167,20 +166,6 @@ impl Player<'_> {
         self.client_limits
             .iter()
             .any(|it| it.next_check.is_some() && rows.contains(&it.row))
-    }
-
-    /// Warns if a limit has held only because a part of an outage lies before its step.
-    fn warn_of_earlier_outage(&mut self, limit: &ClientLimit) {
-        let whole = self.clients[limit.client].outage_around(limit.period.start);
-        if let Some(whole) = whole.filter(|it| limit.most.is_some_and(|most| *it > most))
-            && let Some(row) = self.rows.get_mut(limit.row)
-        {
-            row.warning = Some(format!(
-                "an outage of {:.1} s counts only from this step on; to limit all of it, make the \
-                 expectation a step of its own",
-                whole.as_secs_f64()
-            ));
-        }
     }
 
     pub(super) fn client_limit_deadline(&self) -> Option<Timestamp> {

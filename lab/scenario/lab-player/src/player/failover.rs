@@ -164,7 +164,7 @@ impl Move<'_> {
                 Millis::nonzero(assumed::among(
                     self.entries[began..].iter().copied(),
                     self.plan,
-                    self.group,
+                    Some(self.group),
                     start..end,
                 ))
             }),

@@ -3,7 +3,7 @@
 use lab_backend::backend::Backend;
 use lab_backend::millis::Millis;
 use lab_file::model::Lab;
-use lab_report::report::{Broken, Failover, Unchecked};
+use lab_report::report::{Broken, Failover, LimitKind, MeasuredLimit, Unchecked};
 use lab_report::statistics::percentile;
 
 use super::downtime::{RESOLUTION, RoleOutage};
@@ -37,6 +37,27 @@ pub(super) fn unchecked(
     (lab.invariants.failover_max.is_some() && !is_measured).then(|| Unchecked {
         invariant: "failover-p99",
         why: "no group failed over".to_owned(),
+    })
+}
+
+/// Returns the limit on failovers with its measurement, if there is one.
+pub(super) fn measured(
+    lab: &Lab,
+    failovers: &[Failover],
+    outages: &[RoleOutage],
+    now: base::Timestamp,
+) -> Option<MeasuredLimit> {
+    let limit = lab.invariants.failover_max?;
+    let took = percentile_99(failovers, outages, now.into())?;
+    let assumed = failovers.iter().filter_map(|it| it.assumed);
+    Some(MeasuredLimit {
+        assumed: assumed.max_by_key(|it| it.duration()),
+        ..MeasuredLimit::new(
+            LimitKind::FailoverP99,
+            limit,
+            Some(took.duration()),
+            base::Timestamp::ZERO..now,
+        )
     })
 }
 

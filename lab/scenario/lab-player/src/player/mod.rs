@@ -36,6 +36,7 @@ mod faults;
 mod grading;
 mod lesson;
 mod limits;
+mod margins;
 
 mod sequence;
 mod shutdown;
@@ -50,7 +51,7 @@ use base::Timestamp;
 use lab_backend::backend::{Backend, Stop, Unable};
 use lab_file::model::{Claim, Lab, Start};
 use lab_report::report::crash::CrashState;
-use lab_report::report::{RunReport, Step};
+use lab_report::report::{MeasuredLimit, RunReport, Step};
 use lab_session::ClusterUnderTest;
 use lab_session::claims::Emulated;
 use lab_session::operation::Underway;
@@ -181,6 +182,8 @@ struct Player<'p> {
     always: Vec<Check>,
     client_limits: Vec<client_limit::ClientLimit>,
     decided_limits: Vec<client_limit::ClientLimit>,
+    /// The deadlines of the expectations that are decided.
+    limits: Vec<MeasuredLimit>,
     /// The row of the latest fault, until a check has seen what came of it.
     unchecked_fault: Option<usize>,
     /// Set while the faults and actions of parallel steps begin, before their expectations.
@@ -226,6 +229,7 @@ impl<'p> Player<'p> {
             always: Vec::new(),
             client_limits: Vec::new(),
             decided_limits: Vec::new(),
+            limits: Vec::new(),
             unchecked_fault: None,
             defers_checks: false,
             early: Vec::new(),

@@ -9,8 +9,8 @@ use lab_report::database_text;
 use lab_report::report::crash::CrashState;
 use lab_report::report::writes::StepRef;
 use lab_report::report::{
-    Broken, Exempted, Failover, FailureKind, Finding, RunLog, RunReport, Step, StepType, Unchecked,
-    VERSION, Verdict, WorkloadSeen,
+    Broken, Exempted, Failover, FailureKind, Finding, MeasuredLimit, RunLog, RunReport, Step,
+    StepType, Unchecked, VERSION, Verdict, WorkloadSeen,
 };
 use lab_session::Session;
 
@@ -49,12 +49,14 @@ pub struct Played {
     disruptions: Vec<(usize, Timestamp)>,
     unchecked_fault: Option<usize>,
     crash_state: Option<CrashState>,
+    limits: Vec<MeasuredLimit>,
     log: Option<StepLog>,
 }
 
 impl Played {
     pub(super) fn of(player: Player<'_>) -> Self {
         let downtime = player.downtime.iter().zip(player.target.world());
+        let pauses = Vec::from_iter(player.measured_pauses());
         Self {
             outages: downtime
                 .flat_map(|(it, world)| it.too_long(world))
@@ -65,6 +67,7 @@ impl Played {
             disruptions: player.disruptions,
             unchecked_fault: player.unchecked_fault,
             crash_state: player.crash_state,
+            limits: [player.limits, pauses].concat(),
             log: player.log,
         }
     }
@@ -132,6 +135,7 @@ impl Played {
             log.verdict(report.verdict, broken.or(report.why.as_ref()));
         }
         report.steps = self.steps;
+        report.close(&session.world().doubts);
         report
     }
 
@@ -242,6 +246,7 @@ impl Played {
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, &self.outages, world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
+        let of_failovers = limits::measured(lab, &failovers, &self.outages, world.now());
         let applications = world.applications();
         let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);
         let programs = Some(plan.program_names()).filter(|it| !it.is_empty());
@@ -274,6 +279,9 @@ impl Played {
             unchecked_invariants: self.unchecked(world, lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
             findings: Finding::all(world),
+            limits: Vec::from_iter(self.limits.iter().cloned().chain(of_failovers)),
+            doubts: Vec::new(),
+            closing: Vec::new(),
             failovers,
             workloads: self.clients.iter().map(|it| it.seen_in(world)).collect(),
             crash_state: self.crash_state.clone(),

@@ -129,6 +129,11 @@ impl Watch {
             .checked_sub(self.first_by().since(since))
     }
 
+    /// Returns the time from which its `within` counts.
+    pub(super) fn deadline_began(&self) -> Timestamp {
+        self.first_by() - self.expectation.timing.within.unwrap_or_default()
+    }
+
     /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
     pub(super) fn is_recovery(&self) -> bool {
         self.expectation.timing.mode == Mode::Recovery

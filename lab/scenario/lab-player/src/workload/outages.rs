@@ -19,9 +19,11 @@ const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
 impl Record {
     pub(super) fn see(&mut self, (at, answers): Look) {
         self.last = self.last.max(at);
-        self.tried_at = self.tried_at.max(at);
+        let tried_before = self.tried_at;
+        self.tried_at = tried_before.max(at);
         match (answers, self.silent_since) {
             (true, Some(since)) => {
+                self.last_failures.push(tried_before);
                 self.outages.push((since, at.since(since)));
                 self.silent_since = None;
             }
@@ -53,8 +55,13 @@ impl Record {
         }
     }
 
-    /// Returns the reason for the largest part of an outage, if the client is modelled.
+    /// Returns the reason for the largest part of an outage, or the one that keeps it from ending.
+    /// Only a modelled client knows it.
     pub(crate) fn cause_of(&self, outage: Range<Timestamp>) -> Option<Obstacle> {
+        let latest = self.obstacles.last().map(|it| it.1);
+        if latest == Some(Obstacle::NoProbePort) && outage.end >= self.last {
+            return latest;
+        }
         let (mut parts, mut end) = (BTreeMap::<_, Duration>::new(), outage.end);
         let before = &self.obstacles[..self.obstacles.partition_point(|it| it.0 < end)];
         for &(at, obstacle) in before.iter().rev() {
@@ -123,24 +130,32 @@ impl Record {
         self.longest_in(Timestamp::ZERO..Timestamp::NEVER)
     }
 
-    /// Like [`Self::longest`], of the outages that begin in a period. One that began earlier counts
-    /// from the start of the period.
+    /// Like [`Self::longest`], of the outages that [`Self::outages_in`] returns.
     pub(crate) fn longest_in(&self, period: Range<Timestamp>) -> Option<Duration> {
-        let own = self
-            .all_outages()
-            .filter(|it| it.start < period.end && it.end > period.start);
-        let lengths = own.map(|it| it.end.since(it.start.max(period.start)));
         let wait = self
             .command_client()
             .map(|it| it.longest_wait(period.start, self.last));
+        let lengths = self.outages_in(period).map(|it| it.end.since(it.start));
         self.answered
             .then(|| lengths.chain(wait).max().unwrap_or_default())
     }
 
-    /// Returns the whole length of the outage that was under way at a time.
-    pub(crate) fn outage_around(&self, at: Timestamp) -> Option<Duration> {
-        let outage = self.all_outages().find(|it| it.start < at && at < it.end)?;
-        Some(outage.end.since(outage.start))
+    /// Returns the whole of each outage that reaches into a period. An earlier one that the
+    /// client's next request has ended counts only from the start of the period.
+    pub(crate) fn outages_in(
+        &self,
+        period: Range<Timestamp>,
+    ) -> impl Iterator<Item = Range<Timestamp>> {
+        let last_failures = self.last_failures.iter().chain([&Timestamp::NEVER]);
+        self.all_outages()
+            .zip(last_failures)
+            .filter(move |(it, _)| it.start < period.end && it.end > period.start)
+            .map(
+                move |(it, last_failure)| match *last_failure < period.start {
+                    true => period.start..it.end,
+                    false => it,
+                },
+            )
     }
 
     pub(crate) fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
@@ -150,17 +165,17 @@ impl Record {
 
     /// Returns [`Self::seen`] with the assumed part of each outage.
     pub(crate) fn seen_in(&self, backend: &dyn Backend) -> WorkloadSeen {
-        let (mut seen, plan) = (self.seen(), &backend.plan);
-        let role = self
-            .workload
-            .target
-            .as_ref()
-            .and_then(|it| plan.names.group(&it.0));
+        let mut seen = self.seen();
         for (outage, time) in seen.outages.iter_mut().zip(self.all_outages()) {
-            outage.assumed =
-                role.and_then(|it| Millis::nonzero(assumed_part(&backend.log, plan, it, time)));
+            outage.assumed = self.assumed_of(time, backend);
         }
         seen
+    }
+
+    /// Returns the part of an outage that rests on assumed start times.
+    pub(crate) fn assumed_of(&self, outage: Range<Timestamp>, of: &dyn Backend) -> Option<Millis> {
+        let role = of.plan.names.group(&self.workload.target.as_ref()?.0)?;
+        Millis::nonzero(assumed_part(&of.log, &of.plan, role, outage))
     }
 
     pub(crate) fn seen(&self) -> WorkloadSeen {
@@ -186,11 +201,16 @@ impl Record {
             target,
             writes: self.writes.clone(),
             answered: self.answered,
+            cause: (!self.answered)
+                .then(|| self.cause_of(Timestamp::ZERO..self.last))
+                .flatten()
+                .map(|it| it.to_string()),
             longest_outage_s: Millis::from(self.longest().unwrap_or_default()).seconds(),
             outages: outages
                 .map(|(at, took)| ClientOutage {
                     at: at.into(),
                     took: took.into(),
+                    ended: self.silent_since != Some(at),
                     assumed: None,
                     cause: self.cause_of(at..at + took).map(|it| it.to_string()),
                 })

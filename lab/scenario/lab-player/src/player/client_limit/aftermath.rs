@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::{ResourceState, Timestamp};
 use lab_backend::observation::Observer;
-use lab_report::report::Verdict;
+use lab_report::report::{LimitKind, MeasuredLimit, Verdict};
 use lab_session::settling::Rest;
 
 use super::{ClientLimit, Player, check_pause};
@@ -53,6 +53,23 @@ impl Player<'_> {
                 self.rows[limit.row].detail = Some(why);
             }
         }
+    }
+
+    /// Returns the upper limits on the clients' outages, each with the longest that it covers.
+    pub(in crate::player) fn measured_pauses(&self) -> impl Iterator<Item = MeasuredLimit> {
+        self.decided_limits.iter().filter_map(|limit| {
+            let client = &self.clients[limit.client];
+            let longest = client.outages_in(limit.period.clone()).max_by_key(length);
+            let assumed = longest.clone().zip(self.target.world());
+            let measured = client.longest_in(limit.period.clone())?;
+            let period = longest.unwrap_or(Timestamp::ZERO..Timestamp::ZERO);
+            Some(MeasuredLimit {
+                place: Some(self.rows[limit.row].place()),
+                column: self.rows[limit.row].column,
+                assumed: assumed.and_then(|(outage, world)| client.assumed_of(outage, world)),
+                ..MeasuredLimit::new(LimitKind::Pause, limit.most?, Some(measured), period)
+            })
+        })
     }
 
     fn await_end_of_outage(&mut self, limit: &ClientLimit) {

@@ -138,10 +138,18 @@ impl Expected<'_> {
         // A client sees each end of an outage up to one request late.
         let error = 3 * workload.every + TICK;
         let (places, is_lasting) = self.covered(ended);
-        let longest = |reading| {
-            let all = super::periods(&self.record.samples, places.clone(), reading, |it| {
-                self.answers[it]
-            });
+        let longest = |reading: Reading| {
+            // An outage counts whole, if the client is sure to notice it after the limit's start.
+            let (samples, mut first) = (&self.record.samples, places.start);
+            let is_out = |place: usize| reading.denial(self.answers[place]).is_some();
+            let noticed = samples[first].at + error;
+            let mut soon = (first..places.end).take_while(|it| samples[*it].at <= noticed);
+            if is_out(first) && (reading == Reading::Strict || soon.all(is_out)) {
+                while first > self.record.first_sample(0) && is_out(first - 1) {
+                    first -= 1;
+                }
+            }
+            let all = super::periods(samples, first..places.end, reading, |it| self.answers[it]);
             let outages = all
                 .into_iter()
                 .filter(|it| it.denial.is_some() && (is_lasting || !self.has_own_cause(it, ended)));
