@@ -3,6 +3,7 @@
 mod administrators;
 mod assumed_times;
 mod attempts;
+mod closing;
 mod cluster_log;
 mod entry_points;
 mod events;
@@ -21,6 +22,7 @@ mod replicated_disks;
 mod secondaries;
 mod settings;
 mod sides;
+mod sourced;
 mod spelling;
 mod state_dump;
 mod steps;

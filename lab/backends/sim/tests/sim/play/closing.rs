@@ -1,0 +1,74 @@
+//! The last lines of a report: outages, margins and doubts.
+
+use lab_backend::doubts::Doubt;
+use lab_report::report::{RunReport, Verdict};
+
+use super::sourced::{FILES, ends};
+
+fn doubts(report: &RunReport) -> Vec<&str> {
+    report.doubts.iter().map(|it| it.name).collect()
+}
+
+fn limited(fault: &str, limit: &str) -> String {
+    format!("{{ fault: {fault}, expect: {{ workload: user, pause: {{ at-most: {limit} }} }} }}")
+}
+
+#[test]
+fn a_limit_counts_the_part_of_an_outage_before_its_step() {
+    let steps = limited("{ node: n1, do: power-on }", "20s");
+    let steps = format!("{{ fault: {{ node: n1, do: power-off }}, run: 20s }}, {steps}");
+    let report = ends(Verdict::Failed, FILES, &steps);
+    let outage = &report.workloads[0].outages[0];
+    assert_eq!(report.limits[0].measured, Some(outage.took));
+    assert!(report.closing[1].contains(" of 20.0 s, over by "));
+}
+
+#[test]
+fn an_outage_that_goes_on_says_so() {
+    let steps = "fault: { node: all, do: power-off }, run: 1m, expect: { cluster: not-quorate }";
+    let report = ends(Verdict::Passed, FILES, steps);
+    assert!(report.closing[0].contains(", not ended"), "{report:?}");
+}
+
+#[test]
+fn a_doubt_is_named_only_if_it_could_have_changed_the_verdict() {
+    let (kill, off) = (
+        "{ node: n1, do: kill-service }",
+        "{ node: n1, do: power-off }",
+    );
+    let cable = "{ nic: n1/lan, do: down, for: 8s }";
+    for (fault, limit, verdict, named) in [
+        (kill, "10s", Verdict::Failed, &["killed-service"][..]),
+        (kill, "35s", Verdict::Passed, &["killed-service"]),
+        (kill, "5m", Verdict::Passed, &[]),
+        (off, "10s", Verdict::Failed, &[]),
+        (cable, "3m", Verdict::Failed, &["witness-without-network"]),
+    ] {
+        let report = ends(verdict, FILES, &limited(fault, limit));
+        assert_eq!(doubts(&report), named, "{fault} {limit}");
+    }
+    let slow_start = format!("{FILES}times: {{ address-start: 20s }}\n");
+    let steps = "{ do: move, role: fs2, to: n2,
+        expect: { workload: user, pause: { at-most: 30s } } }";
+    assert_eq!(
+        doubts(&ends(Verdict::Passed, &slow_start, steps)),
+        ["start-times"]
+    );
+}
+
+/// `UPDATE_GOLDEN=1` writes the table anew.
+#[test]
+fn the_manual_has_the_table_of_doubts() {
+    const HEAD: &str = "| doubt | how Windows may differ |\n| --- | --- |\n";
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/coverage.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let (before, rest) = page.split_once(HEAD).unwrap();
+    let (table, after) = rest.split_once("\n\n").unwrap();
+    let rows = Doubt::ALL.iter().map(|it| it.words());
+    let rows = Vec::from_iter(rows.map(|(name, text)| format!("| `{name}` | {text} |"))).join("\n");
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(path, format!("{before}{HEAD}{rows}\n\n{after}")).unwrap();
+    } else {
+        assert_eq!(table, rows);
+    }
+}
