@@ -9,10 +9,16 @@ use base::{NodeId, NodeSet};
 use super::Gossip;
 
 /// Returns the gossip of the nodes that may be in a view. While no node is active, nodes that may
-/// only join are excluded, because there is no cluster to join.
+/// only join are excluded, because there is no cluster to join. One whose database descends from a
+/// later forced start is not: it would end each cluster that the others form without it.
 pub(super) fn eligible(gossip: &BTreeMap<NodeId, Gossip>) -> BTreeMap<NodeId, Gossip> {
     let running = gossip.values().any(|row| row.active);
-    let rows = gossip.iter().filter(|(_, row)| running || !row.joins_only);
+    let forming = gossip.values().filter(|row| !row.joins_only);
+    let latest = forming.map(|row| row.authority).max();
+    let is_needed = |row: &Gossip| latest.is_some_and(|it| row.authority > it);
+    let rows = gossip
+        .iter()
+        .filter(|(_, row)| running || !row.joins_only || is_needed(row));
     rows.map(|(node, row)| (*node, *row)).collect()
 }
 

@@ -111,7 +111,8 @@ impl Quorum {
     pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
         let settings = &cx.facts.settings;
         let is_out = if forming {
-            settings.witness_failed && settings.witness.is_file() && !is_restart_due(cx)
+            let since = self.first_view_at.unwrap_or(cx.now.mono);
+            settings.witness_failed && settings.witness.is_file() && !is_restart_due(cx, since)
         } else {
             self.witness_is_out && !self.witness_known_held(cx)
         };
@@ -303,10 +304,11 @@ impl Quorum {
 /// Returns whether nodes that form a cluster may try a witness share that is marked as failed.
 ///
 /// No running cluster restarts the share, so they try it when all configured nodes are present, or
-/// after WitnessRestartInterval. A node that has never been a member is not awaited.
-fn is_restart_due(cx: &Context<'_>) -> bool {
+/// after WitnessRestartInterval. A node that has never been a member is not awaited. The interval
+/// counts from the first view, because a node that only joins causes a new one every few seconds.
+fn is_restart_due(cx: &Context<'_>, since: Timestamp) -> bool {
     let settings = &cx.facts.settings;
     let interval = settings.generation.defaults().witness_restart_interval;
     let not_awaited = cx.facts.members().union(settings.newcomers);
-    settings.configured().is_subset(not_awaited) || cx.now.mono.since(cx.facts.view_at) >= interval
+    settings.configured().is_subset(not_awaited) || cx.now.mono.since(since) >= interval
 }

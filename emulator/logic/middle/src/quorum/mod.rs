@@ -94,6 +94,8 @@ pub struct Quorum {
     tally: Option<Tally>,
     /// The last logged tally with which no cluster could form.
     unformed: Option<Tally>,
+    /// When this incarnation got its first view.
+    first_view_at: Option<Timestamp>,
     /// The witness of the settings as last seen, to notice a change.
     last_witness: Option<WitnessId>,
     /// Whether votes changed since the weights were last checked. Two nodes that stop at the same
@@ -199,6 +201,7 @@ impl Quorum {
     /// Starts or restarts the decision for the current view. The known holders of the witness are
     /// kept.
     fn consider(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        self.first_view_at.get_or_insert(cx.now.mono);
         self.timers = Timers::default();
         self.left(out);
         self.arbitration = None;
