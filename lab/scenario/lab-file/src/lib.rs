@@ -179,7 +179,10 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
     let mut sink = diagnostic::Sink::default();
     let whole = match root {
         Ok(root) => include::merge_includes(&mut source, root, home, &mut sink),
-        Err(problem) => {
+        Err(mut problem) => {
+            if problem.rule == Rule::Syntax {
+                problem.edits = correct::braces::opened(&source);
+            }
             sink.report(problem);
             None
         }

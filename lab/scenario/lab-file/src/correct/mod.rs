@@ -4,6 +4,7 @@
 //! turns the difference into edits. A rewrite keeps the author's target and meaning, or is left
 //! out; in particular none guesses which node or role is meant.
 
+pub(crate) mod braces;
 mod design;
 mod steps;
 mod text;

@@ -39,6 +39,9 @@ pub(super) fn step(step: &mut Node, names: &Names<'_>) {
     if step.child("do").is_none() && step.child("fault").is_none() {
         verb_as_key(step, names);
     }
+    if ends_the_only_fault(step, names) {
+        step.replace("fault", "do: heal");
+    }
     if let Some(fault) = step.child_mut("fault") {
         self::fault(fault, names);
     }
@@ -71,6 +74,32 @@ fn duration(text: &str) -> Option<String> {
     });
     let text = short.unwrap_or_else(|| text.to_owned());
     crate::parse_duration(&text).is_ok().then_some(text)
+}
+
+/// Returns whether a step is meant to undo the fault of an array, witness or path, and no other
+/// fault can be in force, so that `heal` does the same.
+fn ends_the_only_fault(step: &Node, names: &Names<'_>) -> bool {
+    const UNDOES: [&str; 6] = ["poweron", "restore", "reachable", "online", "up", "heal"];
+    let target = |step: &Node| {
+        let keys = ["array", "witness", "path"].into_iter();
+        keys.filter_map(|key| Some((key, step.child("fault")?.yaml_of(key)?)))
+            .next()
+    };
+    let undoes = |it: &Node| UNDOES.contains(&&*it.word_of("do"));
+    let is_harmless = |other: &Node| match other.child("fault") {
+        Some(_) => target(other) == target(step),
+        None => {
+            let mut keys = other.entries().iter();
+            keys.all(|it| ["run", "expect", "name"].contains(&it.0.text.as_str()))
+        }
+    };
+    let all = names.root.child("scenario").map_or(&[][..], Node::items);
+    let earlier = all
+        .iter()
+        .rev()
+        .filter(|it| it.span.start < step.span.start);
+    let mut open = earlier.take_while(|it| it.word_of("do") != "heal");
+    step.child("fault").is_some_and(undoes) && target(step).is_some() && open.all(is_harmless)
 }
 
 /// Corrects `drain: n1` and `move: { role: web }`.

@@ -40,6 +40,14 @@ fn assert_becomes(wrong: &str, right: &str) {
 fn a_step_keeps_its_target_and_its_layout() {
     for (wrong, right) in [
         ("wait: 2 minutes # why", "run: 2m # why"),
+        (
+            "{ do: move, role: g } # why\n    run: 1s\n  - { do: heal }\n    run: 2s",
+            "do: move\n    role: g # why\n    run: 1s\n  - do: heal\n    run: 2s",
+        ),
+        (
+            "fault: { array: san, do: power-off }\n  - fault: { array: san, do: power-on }",
+            "fault: { array: san, do: power-off }\n  - do: heal",
+        ),
         ("{ drain: n1 }", "{ do: drain, node: n1 }"),
         (
             "fault: { node: n1, do: drain }\n    expect: { role: g, node: same }",
@@ -106,6 +114,7 @@ fn nothing_is_offered_where_the_meaning_is_open_or_a_comment_would_go() {
         "fault: { node: n1, do: start }",
         "fault: { role: g, do: crash }",
         "wait: for the disk",
+        "fault: { node: n1, do: freeze }\n  - fault: { array: san, do: power-on }",
         "fault:\n      node: n1 # the first\n      do: drain",
     ] {
         let checked = check("x", format!("{LAB}  - {step}\n").as_bytes());
