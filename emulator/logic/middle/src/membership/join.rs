@@ -370,13 +370,14 @@ impl Membership {
     /// Looks for a cluster, or for others to form one with.
     pub(super) fn join_again(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         // A node that may only join can leave a regroup without a new view. The members of its old
-        // view may then form a cluster without it.
+        // view may then form a cluster without it, even if that view had quorum.
         let view = cx.facts.view.as_ref();
-        let others = match view.is_some_and(|view| view.id.epoch < self.epoch) {
+        let is_left = view.is_some_and(|view| view.id.epoch < self.epoch);
+        let others = match is_left {
             true => cx.bottom.reachable.without(cx.facts.me),
             false => cx.bottom.reachable.difference(cx.facts.members()),
         };
-        let waiting = cx.facts.quorum == base::QuorumState::Absent;
+        let waiting = is_left || cx.facts.quorum == base::QuorumState::Absent;
         if self.state == State::Stable && !self.active && waiting && !others.is_empty() {
             self.remove(cx, Self::useless(cx), out);
         } else {
