@@ -85,6 +85,8 @@ pub(super) fn resource(resource: &mut Node, name: &Key) {
     let kind = resource.word_of("type");
     if kind == "genericservice" {
         resource.rename("name", "service");
+    } else if kind == "fileshare" {
+        resource.rename("name", "share");
     }
     // The simulator does not look for the service or the folder.
     let needed = match &*kind {

@@ -221,6 +221,9 @@ fn keyword(
     let is_of_node = words.contains(&"reboot") || words.contains(&"drain");
     let hint = match meant(&keyword, &words) {
         _ if let Some(step) = instead_of_cmdlet(&keyword) => step,
+        Some("power-off") if keyword == "power-on" => {
+            "give `power-off` a `for`, or end all faults with the step `do: heal`".to_owned()
+        }
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
         _ if let Some(step) = instead_of_verb(&keyword).filter(|_| is_of_node) => {
             format!("{step}; allowed: {allowed}")

@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 use super::macros::record;
 use super::schemas::keywords_schema;
 use super::{At, Decode, Decoder, Pairs, Plain, PollSpec, Problem, Scalar, Text};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, TextEdit};
 use crate::source::Span;
 use crate::spelling::{AGENT, VALUES, by_initials};
 use crate::yaml::{Node, Value};
@@ -187,7 +187,13 @@ impl Decode for TypeName {
             return Self::decode(&node.with_text(word), decoder);
         }
         let problem = Problem::unknown_keyword(&name, &allowed);
-        let error = Diagnostic::error(problem.rule, span, problem.message);
+        let mut error = Diagnostic::error(problem.rule, span, problem.message);
+        let meant = super::unknown_key::only_slip(&keyword(&name), &known);
+        let meant = meant.filter(|_| decoder.source.slice(span) == name);
+        error.edits.extend(meant.map(|it| TextEdit {
+            span,
+            text: it.to_owned(),
+        }));
         decoder.sink.report(error.maybe_hint(problem.hint));
         None
     }

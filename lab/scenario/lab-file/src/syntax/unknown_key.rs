@@ -71,11 +71,11 @@ impl Known<'_> {
     }
 }
 
-/// Returns the one key from which a word differs by a single typing error. A plural, a singular or
-/// a short word is likely to mean something else.
-fn only_slip<'w>(text: &str, words: &'w [String]) -> Option<&'w str> {
-    let is_near = |it: &&String| crate::nearest::nearest_within(1, text, [it.as_str()]).is_some();
-    let mut near = words.iter().filter(is_near);
+/// Returns the one known word from which a word differs by a single typing error. A plural, a
+/// singular or a short word is likely to mean something else.
+pub(super) fn only_slip<'w>(text: &str, words: &[&'w str]) -> Option<&'w str> {
+    let is_near = |it: &&str| crate::nearest::nearest_within(1, text, [*it]).is_some();
+    let mut near = words.iter().copied().filter(is_near);
     let only = near.next().filter(|_| near.next().is_none())?;
     let is_number = only.trim_end_matches('s') == text.trim_end_matches('s');
     (only.len() >= SLIP_LETTERS_MIN && !is_number).then_some(only)
@@ -115,7 +115,7 @@ impl Decoder<'_> {
         let mut problem = Diagnostic::error(Rule::UnknownKey, key.span, message).hint(hint);
         let is_written = self.source.slice(key.span) == text;
         problem.edits.extend(
-            only_slip(text, &words)
+            only_slip(text, &Vec::from_iter(words.iter().map(String::as_str)))
                 .filter(|_| is_written)
                 .map(|it| TextEdit {
                     span: key.span,

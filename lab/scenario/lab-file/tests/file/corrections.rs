@@ -15,7 +15,7 @@ cluster:
     g:
       resources:
         p: { type: IP Address, address: 10.1.1.101 }
-        s: { service: s, type: Generic Service }
+        s: { service: s, type: generic-service }
 scenario:
 "#;
 
@@ -92,6 +92,7 @@ fn a_design_gets_what_it_lacks() {
         ("{ cloud: account }", "cloud"),
         ("service: s, type", "type"),
         ("resources:", "resorces:"),
+        ("generic-service", "Generic Servce"),
     ] {
         assert_becomes(&lab.replace(right, wrong), &lab);
     }
