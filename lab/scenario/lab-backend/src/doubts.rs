@@ -73,6 +73,8 @@ pub struct Doubts {
     pub acted: BTreeMap<Doubt, Vec<Acted>>,
     /// When each cluster service was killed that nobody has missed yet.
     killed: BTreeMap<NodeId, Timestamp>,
+    /// When a call of a resource last timed out on each node.
+    timed_out: BTreeMap<NodeId, Timestamp>,
     /// The nodes that have thawed since the last start of their cluster service.
     thawed: NodeSet,
 }
@@ -128,9 +130,13 @@ impl LabState {
             } if witness.is_file() && doubts.thawed.contains(node) => {
                 doubts.note(Doubt::OutdatedOwners, at, Duration::ZERO);
             }
+            Notice::EntryPointTimedOut { .. } => drop(doubts.timed_out.insert(node, at)),
             Notice::Halted {
                 reason: HaltReason::HostNotEnded,
-            } => doubts.note(Doubt::HostWatchdog, at, Duration::ZERO),
+            } => {
+                let since = doubts.timed_out.remove(&node).unwrap_or(at);
+                doubts.note(Doubt::HostWatchdog, at, at.since(since));
+            }
             _ => {}
         }
         self.log.notice(at, node, notice);

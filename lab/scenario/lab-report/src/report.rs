@@ -340,10 +340,8 @@ pub struct RunReport {
     /// cluster's settings, in the order in which they began.
     pub findings: Vec<Finding>,
     /// The limits on times, each with what was measured.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<MeasuredLimit>,
     /// The rules without a source that could have changed the verdict.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<DoubtSeen>,
     /// The lines with which every output ends: on clients, limits and doubts.
     pub closing: Vec<String>,

@@ -340,7 +340,9 @@ impl Products {
     }
 
     fn warm_up(&self, of: &Service<'_>) -> Option<(String, Option<&'static str>)> {
-        self.warm_ups.has(of.resource).then(|| {
+        // In a split brain the other side's primary may be the one that recovers.
+        let is_here = self.sql_host(of.resource).is_none_or(|it| it == of.node);
+        (is_here && self.warm_ups.has(of.resource)).then(|| {
             let name = of.name();
             match self.guest(of.resource) {
                 Some(_) => (

@@ -19,6 +19,8 @@ use super::{RunReport, Verdict, WorkloadSeen};
 pub enum LimitKind {
     /// The outages of a client.
     Pause,
+    /// The least length of a client's longest outage.
+    LeastPause,
     /// The time until an expectation is true.
     Within,
     /// The time of 99 of 100 failovers.
@@ -41,7 +43,7 @@ pub struct MeasuredLimit {
     /// The measured time; absent if the awaited state has not come.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measured: Option<Millis>,
-    /// The limit minus the measured time.
+    /// How far the measured time is within the limit; negative if it is beyond it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub margin: Option<Millis>,
     /// The part of that time which rests on assumed start times.
@@ -61,9 +63,13 @@ impl MeasuredLimit {
         measured: Option<Duration>,
         period: Range<Timestamp>,
     ) -> Self {
-        let margin = |it: Duration| match limit.checked_sub(it) {
-            Some(rest) => Millis::from(rest),
-            None => Millis(-Millis::from(it.saturating_sub(limit)).0),
+        let margin = |measured: Duration| {
+            let (high, low) = match kind {
+                LimitKind::LeastPause => (measured, limit),
+                _ => (limit, measured),
+            };
+            let size = Millis::from(high.abs_diff(low));
+            if high < low { Millis(-size.0) } else { size }
         };
         Self {
             kind,
@@ -91,6 +97,7 @@ impl fmt::Display for MeasuredLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.kind {
             LimitKind::Pause => "limit of `pause`",
+            LimitKind::LeastPause => "lower limit of `pause`",
             LimitKind::Within => "closest `within`",
             LimitKind::FailoverP99 => "limit `failover-p99`",
         })?;
@@ -99,7 +106,7 @@ impl fmt::Display for MeasuredLimit {
         let (Some(measured), Some(margin)) = (self.measured, self.margin) else {
             return write!(f, ": not met in {limit:.1} s");
         };
-        let word = if self.is_met() { "margin" } else { "over by" };
+        let word = if self.is_met() { "margin" } else { "missed by" };
         let (measured, margin) = (measured.seconds(), margin.seconds().abs());
         write!(f, ": {measured:.1} s of {limit:.1} s, {word} {margin:.1} s")
     }

@@ -20,7 +20,7 @@ fn a_limit_counts_the_part_of_an_outage_before_its_step() {
     let report = ends(Verdict::Failed, FILES, &steps);
     let outage = &report.workloads[0].outages[0];
     assert_eq!(report.limits[0].measured, Some(outage.took));
-    assert!(report.closing[1].contains(" of 20.0 s, over by "));
+    assert!(report.closing[1].contains(" of 20.0 s, missed by "));
 }
 
 #[test]
@@ -54,6 +54,23 @@ fn a_doubt_is_named_only_if_it_could_have_changed_the_verdict() {
         doubts(&ends(Verdict::Passed, &slow_start, steps)),
         ["start-times"]
     );
+}
+
+#[test]
+fn a_lower_limit_has_a_margin_too() {
+    let steps = limited("{ node: n1, do: power-off }", "5m, at-least: 20s");
+    let report = ends(Verdict::Passed, FILES, &steps);
+    let [least, most] = [0, 1].map(|it| report.limits[it].margin.unwrap().seconds());
+    assert!(least < 10.0 && (least + most - 280.0).abs() < 0.01);
+    assert!(report.closing[1].starts_with("lower limit of `pause`"));
+}
+
+#[test]
+fn a_pass_that_rests_on_the_watchdog_of_a_resource_host_says_so() {
+    let steps = "{ fault: { resource: fs2/disk, do: stuck-io, on: n1 },
+        expect: { role: fs2, is: online, node: n2, within: 30m } }";
+    let report = ends(Verdict::Passed, FILES, steps);
+    assert_eq!(doubts(&report), ["host-watchdog"]);
 }
 
 /// `UPDATE_GOLDEN=1` writes the table anew.

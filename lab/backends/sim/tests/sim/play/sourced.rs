@@ -173,7 +173,7 @@ fn the_old_primary_of_a_split_brain_discards_its_writes() {
             ),
         );
         let lost = report.workloads[0].writes.as_ref().unwrap().lost;
-        // One write a second of the split, except those that waited for the regroup.
-        assert!(lost.is_some_and(|it| (150..=163).contains(&it)), "{lost:?}");
+        // One write for each second of the split.
+        assert!(lost.is_some_and(|it| (159..=163).contains(&it)), "{lost:?}");
     }
 }

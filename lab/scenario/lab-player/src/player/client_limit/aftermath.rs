@@ -55,9 +55,14 @@ impl Player<'_> {
         }
     }
 
-    /// Returns the upper limits on the clients' outages, each with the longest that it covers.
+    /// Returns the limits on the clients' outages, each with the longest that it covers.
     pub(in crate::player) fn measured_pauses(&self) -> impl Iterator<Item = MeasuredLimit> {
-        self.decided_limits.iter().filter_map(|limit| {
+        let bounds = self.decided_limits.iter().flat_map(|it| {
+            let least = (!it.least.is_zero()).then_some((it, LimitKind::LeastPause, it.least));
+            let most = it.most.map(|most| (it, LimitKind::Pause, most));
+            least.into_iter().chain(most)
+        });
+        bounds.filter_map(|(limit, kind, bound)| {
             let client = &self.clients[limit.client];
             let longest = client.outages_in(limit.period.clone()).max_by_key(length);
             let assumed = longest.clone().zip(self.target.world());
@@ -67,7 +72,7 @@ impl Player<'_> {
                 place: Some(self.rows[limit.row].place()),
                 column: self.rows[limit.row].column,
                 assumed: assumed.and_then(|(outage, world)| client.assumed_of(outage, world)),
-                ..MeasuredLimit::new(LimitKind::Pause, limit.most?, Some(measured), period)
+                ..MeasuredLimit::new(kind, bound, Some(measured), period)
             })
         })
     }
