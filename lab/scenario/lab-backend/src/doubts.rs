@@ -50,8 +50,8 @@ doubts! {
         "Here a node that thaws and wins a share or cloud witness goes on with the owners that it \
          knew; Windows may refuse it.";
     SlowDisk: "slow-disk",
-        "Here a disk that needs 5 s or more for each answer fails after DiskTimeoutValue; Windows \
-         may go on slowly.";
+        "Here a disk that needs 5 s or more for each answer serves nobody, and fails after \
+         DiskTimeoutValue; Windows may go on slowly.";
     HostWatchdog: "host-watchdog",
         "Here a resource host that cannot be ended stops its machine after four times \
          DeadlockTimeout; Windows may wait for another time, or follow HangRecoveryAction.";
@@ -96,7 +96,7 @@ impl LabState {
             WorldEvent::ServiceKilled(node) => drop(self.doubts.killed.insert(node, now)),
             WorldEvent::Thawed(node) => self.doubts.thawed.insert(node),
             WorldEvent::ServiceStarted(node) => self.doubts.thawed.remove(node),
-            WorldEvent::IoHold(node, disk, HoldEvent::Expired)
+            WorldEvent::IoHold(node, disk, HoldEvent::Began(_))
                 if self.disk_paths.reaches(node, disk, &self.networks)
                     && self.disk_paths.latency(disk) >= ANSWER_DEADLINE
                     && !self.disk_paths.has(Rule::Silent(disk)) =>

@@ -234,11 +234,11 @@ fn lost_disk(world: &dyn Backend, node: NodeId, resource: ResourceId) -> Option<
         .machines
         .get(&resource)
         .and_then(|it| it.volume);
+    // A slow disk is reached and healthy, but its I/O fails once the hold has expired.
+    let serves = |node, disk| world.serves(node, disk) && !world.io_holds.has_expired(node, disk);
     data_disks(plan, resource).find(|disk| match volume == Some(*disk) {
-        true => {
-            is_gone(world, node, *disk) || !world.awake().iter().any(|it| world.serves(it, *disk))
-        }
-        false => !world.serves(node, *disk),
+        true => is_gone(world, node, *disk) || !world.awake().iter().any(|it| serves(it, *disk)),
+        false => !serves(node, *disk),
     })
 }
 

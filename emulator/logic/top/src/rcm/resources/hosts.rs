@@ -247,12 +247,13 @@ impl Resources {
             Place::Disk(_) | Place::Share => (device_host(turn, id, resource), true),
         };
         resource.isolated |= isolates && is_culprit;
+        let is_blocked = is_device && self.blocks_host(turn, id);
         if !is_device {
             self.kill_host(turn, host);
-        } else if !self.blocks_host(turn, id) {
+        } else if !is_blocked {
             self.abandon_device_call(turn, groups, id);
         }
-        if is_deadlock {
+        if is_deadlock && !is_blocked {
             self.end_deadlocked_host(turn, groups, host, id);
         }
         self.await_status(turn, id);

@@ -71,6 +71,19 @@ fn a_pass_that_rests_on_the_watchdog_of_a_resource_host_says_so() {
         expect: { role: fs2, is: online, node: n2, within: 30m } }";
     let report = ends(Verdict::Passed, FILES, steps);
     assert_eq!(doubts(&report), ["host-watchdog"]);
+    let says = |it: &lab_report::summary::Line| it.ids.contains(&1146);
+    assert!(!report.summary().iter().any(says), "no host has ended");
+}
+
+#[test]
+fn the_outage_of_a_slow_disk_goes_on_when_its_hold_expires() {
+    let server = "disk }\n        server: { type: File Server, depends: name and disk }\n";
+    let lab = FILES.replace("disk }\n", server);
+    // The hold expires at the very moment of a request.
+    let steps = limited("{ lun: san/d2, do: slow, latency: 5s, for: 90s }", "20s");
+    let report = ends(Verdict::Failed, &lab, &format!("run: 5s, {steps}"));
+    assert!(report.workloads[0].outages[0].took.seconds() > 600.0);
+    assert_eq!(doubts(&report), ["slow-disk"]);
 }
 
 /// `UPDATE_GOLDEN=1` writes the table anew.

@@ -47,7 +47,7 @@ impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::NotServing => "its service did not work on any node",
-            Self::HeldIo => "its server held I/O for a disk that was out of reach",
+            Self::HeldIo => "its server held I/O for a disk that did not answer",
             Self::GuestNotReady => "its guest was paused, or being saved or restored",
             Self::NoProbePort => {
                 "its address has no ProbePort, so the load balancer sends no clients"
