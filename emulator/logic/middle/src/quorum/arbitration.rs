@@ -13,7 +13,7 @@ use base::{Feature, NodeId, NodeSet, Notice, Outbox, QuorumModel, Timestamp, Wit
 
 use super::{Configuration, Message, Output, Quorum, State, Tally, Timer};
 use crate::Context;
-use crate::witness::{Claim, Event, Input as WitnessInput};
+use crate::witness::{Claim, Event, Input as WitnessInput, State as WitnessState};
 
 /// The time within which another member must acquire a released witness that the view needs.
 const VACANCY: Duration = Duration::from_secs(1);
@@ -205,7 +205,8 @@ impl Quorum {
                 }
                 self.publish(cx, out);
             }
-            Event::ReservationLost | Event::Failed => {}
+            Event::Releasing if self.rests_on_witness(cx) => self.await_holder(cx),
+            Event::ReservationLost | Event::Failed | Event::Releasing => {}
             // If the view needs the witness and no other member acquires it soon, this one retries.
             Event::Released => {
                 if self.arbitration.is_some() || self.rests_on_witness(cx) {
@@ -288,6 +289,10 @@ impl Quorum {
     /// Retries the arbitration after no member has acquired the released witness in time.
     pub(super) fn still_vacant(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if self.arbitration.is_none() {
+            // While the disk does not confirm the release, a node outside the view can take it.
+            if cx.facts.witness.state == WitnessState::Releasing {
+                self.set_holding(cx, false, out);
+            }
             if self.is_vacant(cx) {
                 self.retry(cx, out);
                 self.publish(cx, out);

@@ -90,6 +90,8 @@ pub enum Event {
     ReservationLost,
     /// The lock on the share is gone, or the copy on the disk cannot be read or written.
     Failed,
+    /// The release of the disk has begun. This node no longer defends its reservation.
+    Releasing,
     /// The witness was released.
     Released,
 }

@@ -72,6 +72,8 @@ impl WitnessManager {
         self.give_up(if waits { State::Releasing } else { State::Free }, out);
         if is_file {
             out.push(Output::Event(Event::Released));
+        } else if waits {
+            out.push(Output::Event(Event::Releasing));
         }
     }
 
