@@ -143,7 +143,12 @@ impl Facts {
     /// Returns the voters according to both the committed settings and the prepared update.
     #[must_use]
     pub fn configuration(&self) -> Configuration {
-        let committed = Configuration::of(&self.settings);
+        Configuration::of(&self.settings).with_prepared(self.prepared_hive().as_ref())
+    }
+
+    /// Returns the database as it would be after the prepared update, if that changes settings.
+    #[must_use]
+    pub fn prepared_hive(&self) -> Option<database::Hive> {
         let mut hive = Cow::Borrowed(&*self.hive);
         for change in self
             .prepared
@@ -157,8 +162,8 @@ impl Facts {
             }
         }
         match hive {
-            Cow::Borrowed(_) => committed,
-            Cow::Owned(next) => committed.with_pending(&settings::Settings::read(&next)),
+            Cow::Borrowed(_) => None,
+            Cow::Owned(next) => Some(next),
         }
     }
 

@@ -267,6 +267,7 @@ impl Node {
             tag: facts.tag,
             applied: facts.applied,
             hive: Arc::clone(&facts.hive),
+            prepared_hive: facts.prepared_hive().map(Arc::new),
             groups: facts.objects.groups.clone(),
             running: self.top.running.clone(),
             events: Arc::clone(&self.top.events),

@@ -46,6 +46,8 @@ pub struct NodeSnapshot {
     pub applied: u64,
     /// The committed content of the cluster database.
     pub hive: Arc<Hive>,
+    /// That content after the prepared update, if that changes settings. Its voters count too.
+    pub prepared_hive: Option<Arc<Hive>>,
     /// The committed owner and state of each group.
     pub groups: SharedMap<GroupId, GroupRow>,
     /// The states of the resources that this node runs.

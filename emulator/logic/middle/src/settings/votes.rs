@@ -116,6 +116,12 @@ impl Configuration {
         Self { pending, ..self }
     }
 
+    /// Adds the change of a prepared update, after which the database would be `next`.
+    #[must_use]
+    pub fn with_prepared(self, next: Option<&crate::database::Hive>) -> Self {
+        next.map_or(self, |next| self.with_pending(&Settings::read(next)))
+    }
+
     /// Returns the nodes with a committed vote, and whether the witness has one.
     #[must_use]
     pub fn voters(&self) -> (NodeSet, bool) {

@@ -25,5 +25,5 @@ wire::codec!(enum Payload {
 wire::codec!(struct NodeSnapshot {
     node, incarnation, version, state, standings, view, quorum, tally, ready, lock_owner, tag,
     applied, hive, groups, running, events, disks, witness_held, witness_hive, reachable, networks,
-    interfaces, volumes,
+    interfaces, volumes, prepared_hive,
 });

@@ -138,6 +138,7 @@ impl Service for Beater {
             interfaces: BTreeMap::new(),
             volumes: BTreeMap::new(),
             witness_hive: false,
+            prepared_hive: None,
             reachable: NodeSet::EMPTY,
         }
     }

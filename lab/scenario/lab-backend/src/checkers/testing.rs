@@ -106,6 +106,7 @@ pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
         disks: Vec::new(),
         tally: None,
         witness_held: false,
+        prepared_hive: None,
         networks: BTreeMap::new(),
         interfaces: BTreeMap::new(),
         volumes: BTreeMap::new(),

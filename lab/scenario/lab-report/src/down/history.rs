@@ -40,11 +40,10 @@ pub struct History {
     pub(super) quarantines: BTreeMap<(NodeId, NodeId), Timestamp>,
     /// The version of each node's database.
     pub(super) tags: BTreeMap<NodeId, PaxosTag>,
-    /// Each node's latest view, and whether that view has won the witness.
-    views: BTreeMap<NodeId, (NodeSet, bool)>,
-    /// The latest view of each node that lacked votes even with the witness, or that the witness
-    /// has refused as outdated, since the last join.
-    pub(super) short_with_witness: BTreeMap<NodeId, NodeSet>,
+    /// Each node's latest view.
+    views: BTreeMap<NodeId, NodeSet>,
+    /// The latest view of each node that the witness has refused as outdated, since the last join.
+    pub(super) refused: BTreeMap<NodeId, NodeSet>,
     pub(super) failures: BTreeMap<(NodeId, ResourceId), Failures>,
     /// The roles that needed a manual start when they came to a node.
     pub(super) manual: BTreeSet<(NodeId, GroupId)>,
@@ -106,27 +105,15 @@ impl History {
     fn of_votes(&mut self, node: NodeId, notice: &Notice) {
         match *notice {
             Notice::ViewInstalled { members, .. } => {
-                self.views.insert(node, (members, false));
-            }
-            Notice::WitnessArbitrated { verdict } => {
-                self.views.entry(node).or_default().1 = verdict == base::WitnessVerdict::Won;
-            }
-            Notice::QuorumCounted {
-                held: false,
-                have,
-                needed,
-                ..
-            } => {
-                let short = self.views.get(&node).filter(|it| it.1 || have + 1 < needed);
-                self.short_with_witness.extend(short.map(|it| (node, it.0)));
+                self.views.insert(node, members);
             }
             Notice::OfService {
                 event: base::ServiceEvent::ConfigurationOutdated,
             } => {
                 let view = self.views.get(&node);
-                self.short_with_witness.extend(view.map(|it| (node, it.0)));
+                self.refused.extend(view.map(|it| (node, *it)));
             }
-            Notice::Joined { .. } => self.short_with_witness.clear(),
+            Notice::Joined { .. } => self.refused.clear(),
             _ => {}
         }
     }

@@ -145,8 +145,8 @@ impl Nodes<'_> {
 
     /// Returns whether nodes have enough votes by the newest of their databases.
     fn can_form(&self, nodes: NodeSet) -> bool {
-        let snapshots = nodes.iter().filter_map(|node| self.world.snapshot(node));
-        let Some(newest) = snapshots.max_by_key(|snapshot| snapshot.tag) else {
+        let snapshots = || nodes.iter().filter_map(|node| self.world.snapshot(node));
+        let Some(newest) = snapshots().max_by_key(|snapshot| snapshot.tag) else {
             return false;
         };
         // The witness may refuse them if another node has a newer database.
@@ -155,10 +155,16 @@ impl Nodes<'_> {
             .tags
             .iter()
             .any(|(node, tag)| !nodes.contains(*node) && *tag > newest.tag);
-        // During a change of witness its vote is not enough, which only the log shows.
-        let mut short_views = self.history.short_with_witness.values();
-        let fell_short = nodes != self.world.plan.all() && short_views.any(|view| *view == nodes);
+        let mut refused = self.history.refused.values();
+        let is_refused = nodes != self.world.plan.all() && refused.any(|view| *view == nodes);
+        // An update that one of them has prepared may be committed elsewhere, so its voters count.
         let votes = self.settings.get(&newest.node).map(Configuration::of);
-        votes.is_some_and(|votes| votes.has_quorum(nodes, !is_outdated && !fell_short))
+        let mut current = snapshots().filter(|it| it.tag == newest.tag);
+        votes.is_some_and(|votes| {
+            current.all(|it| {
+                let votes = votes.with_prepared(it.prepared_hive.as_deref());
+                votes.has_quorum(nodes, !is_outdated && !is_refused)
+            })
+        })
     }
 }
