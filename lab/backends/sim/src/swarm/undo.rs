@@ -37,8 +37,11 @@ impl Undo {
             }
             _ => {}
         }
-        let inverse = inverse(operation, lab).filter(|it| !self.operations.contains(it));
-        self.operations.extend(inverse);
+        for inverse in inverse(operation, lab) {
+            if !self.operations.contains(&inverse) {
+                self.operations.push(inverse);
+            }
+        }
     }
 
     /// Returns whether the run has asked the cluster to change its quorum configuration.
@@ -48,19 +51,34 @@ impl Undo {
     }
 }
 
-fn inverse(operation: &Operation, lab: &Lab) -> Option<Operation> {
+fn inverse(operation: &Operation, lab: &Lab) -> Vec<Operation> {
     let mut inverse = operation.clone();
     match &mut inverse {
         Operation::SetProperty { name, value, .. } => {
-            let (_, harmless) = PROPERTIES.iter().find(|it| it.0 == name)?;
+            let Some((_, harmless)) = PROPERTIES.iter().find(|it| it.0 == name) else {
+                return Vec::new();
+            };
             *value = PropertyValue::Text((*harmless).to_owned());
         }
-        Operation::SetPossibleOwners { remove, .. } if *remove => *remove = false,
+        // The first removal makes a list of owners, which lacks the nodes that are evicted then or
+        // later. So every node is added, each by an operation that can be refused on its own.
+        Operation::SetPossibleOwners {
+            resource,
+            nodes,
+            remove: true,
+        } => {
+            let add = |node: &String| Operation::SetPossibleOwners {
+                resource: resource.clone(),
+                nodes: vec![node.clone()],
+                remove: false,
+            };
+            return lab.cluster.members.iter().chain(&*nodes).map(add).collect();
+        }
         Operation::SetQuorum { witness, disk_only } => {
             *witness = lab.cluster.witness.clone().into();
             *disk_only = lab.cluster.quorum.model == base::QuorumModel::DiskOnly;
         }
-        _ => return None,
+        _ => return Vec::new(),
     }
-    Some(inverse)
+    vec![inverse]
 }

@@ -105,7 +105,7 @@ pub(super) fn flag(is_set: bool) -> Option<Yaml> {
 }
 
 pub(super) fn time(span: Duration) -> Yaml {
-    let fraction = format!("{:06}", span.subsec_nanos() % 1_000_000);
+    let fraction = format!("{:03}", span.subsec_micros() % 1_000);
     match fraction.trim_end_matches('0') {
         "" => raw(crate::span_text(span)),
         digits => raw(format!("{}.{digits}ms", span.as_millis())),
