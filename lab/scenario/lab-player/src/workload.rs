@@ -26,8 +26,6 @@ mod sql;
 #[cfg(test)]
 mod tests;
 
-use std::time::Duration;
-
 use base::{ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
@@ -87,9 +85,7 @@ pub(crate) struct Record {
     tried_at: Timestamp,
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
-    outages: Vec<(Timestamp, Duration)>,
-    /// The last unanswered request of each of `outages`.
-    last_failures: Vec<Timestamp>,
+    outages: Vec<outages::Outage>,
     /// Each change of the reason for which its requests got no answer.
     obstacles: Vec<(Timestamp, Obstacle)>,
     obstacle_found_at: Timestamp,
@@ -147,7 +143,6 @@ impl Record {
             tried_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
-            last_failures: Vec::new(),
             obstacles: Vec::new(),
             obstacle_found_at: Timestamp::ZERO,
             last: Timestamp::ZERO,

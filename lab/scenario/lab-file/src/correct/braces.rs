@@ -1,10 +1,10 @@
 //! Corrects steps in braces that go on in the next line, which is not valid YAML.
 
+use super::text::written;
 use crate::diagnostic::TextEdit;
-use crate::edit::text::{end, flow};
+use crate::edit::text::end;
 use crate::source::{Source, Span};
-use crate::write::word;
-use crate::yaml::{self, Key, Node};
+use crate::yaml;
 
 /// Returns the edits that write each such step without its braces.
 pub(crate) fn opened(source: &Source) -> Vec<TextEdit> {
@@ -28,8 +28,7 @@ pub(crate) fn opened(source: &Source) -> Vec<TextEdit> {
 fn without_braces(start: usize, rest: &str, indent: usize) -> Option<TextEdit> {
     let step = yaml::parse(&Source::new("", rest)).ok()?;
     let newline = if rest.ends_with("\r\n") { "\r\n" } else { "\n" };
-    let entry = |(key, value): &(Key, Node)| format!("{}: {}", word(key), flow(value));
-    let entries = Vec::from_iter(step.entries().iter().map(entry));
+    let entries = Vec::from_iter(step.entries().iter().map(written));
     Some(TextEdit {
         span: Span {
             start,

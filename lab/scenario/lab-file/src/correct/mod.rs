@@ -150,10 +150,7 @@ impl Node {
 
     /// Returns the entries of a mapping as YAML, without braces.
     fn inner(&self) -> String {
-        let entries = self.entries().iter();
-        let entry =
-            |(key, value): &(Key, Self)| format!("{}: {}", crate::write::word(key), flow(value));
-        Vec::from_iter(entries.map(entry)).join(", ")
+        Vec::from_iter(self.entries().iter().map(text::written)).join(", ")
     }
 
     /// Puts these entries, given as YAML, in the place of a key. Does nothing if the mapping has

@@ -39,7 +39,6 @@ fn compare_entries(
         span: Span { start, end },
         text,
     };
-    let written = |(key, value): &(Key, Node)| format!("{}: {}", word(key), flow(value));
     // The end of the last entry that stays.
     let mut kept_until = None;
     for (at, (key, value)) in before.iter().enumerate() {
@@ -86,4 +85,9 @@ fn separator(source: &Source, mapping: &Node) -> Option<String> {
     let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
     let is_block = indent.chars().all(|it| it == ' ' || it == '-');
     is_block.then(|| format!("{newline}{}", " ".repeat(indent.len())))
+}
+
+/// Returns an entry of a mapping as YAML on one line.
+pub(super) fn written((key, value): &(Key, Node)) -> String {
+    format!("{}: {}", word(key), flow(value))
 }

@@ -16,6 +16,14 @@ use super::{Obstacle, Record, Worker};
 /// How often the reason for an outage is looked up, which costs more than a request.
 const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
 
+/// A time without an answer.
+#[derive(Clone, Debug)]
+pub(super) struct Outage {
+    time: Range<Timestamp>,
+    /// The last unanswered request.
+    last_failure: Timestamp,
+}
+
 impl Record {
     pub(super) fn see(&mut self, (at, answers): Look) {
         self.last = self.last.max(at);
@@ -23,8 +31,10 @@ impl Record {
         self.tried_at = tried_before.max(at);
         match (answers, self.silent_since) {
             (true, Some(since)) => {
-                self.last_failures.push(tried_before);
-                self.outages.push((since, at.since(since)));
+                self.outages.push(Outage {
+                    time: since..at.max(since),
+                    last_failure: tried_before,
+                });
                 self.silent_since = None;
             }
             (false, None) if self.answered => self.silent_since = Some(at),
@@ -146,21 +156,24 @@ impl Record {
         &self,
         period: Range<Timestamp>,
     ) -> impl Iterator<Item = Range<Timestamp>> {
-        let last_failures = self.last_failures.iter().chain([&Timestamp::NEVER]);
-        self.all_outages()
-            .zip(last_failures)
-            .filter(move |(it, _)| it.start < period.end && it.end > period.start)
-            .map(
-                move |(it, last_failure)| match *last_failure < period.start {
-                    true => period.start..it.end,
-                    false => it,
-                },
-            )
+        self.outages_so_far()
+            .filter(move |it| it.time.start < period.end && it.time.end > period.start)
+            .map(move |it| match it.last_failure < period.start {
+                true => period.start..it.time.end,
+                false => it.time,
+            })
     }
 
     pub(crate) fn all_outages(&self) -> impl Iterator<Item = Range<Timestamp>> {
-        let over = self.outages.iter().map(|(at, took)| *at..*at + *took);
-        over.chain(self.silent_since.map(|since| since..self.last))
+        self.outages_so_far().map(|it| it.time)
+    }
+
+    fn outages_so_far(&self) -> impl Iterator<Item = Outage> {
+        let ongoing = self.silent_since.map(|since| Outage {
+            time: since..self.last,
+            last_failure: Timestamp::NEVER,
+        });
+        self.outages.iter().cloned().chain(ongoing)
     }
 
     /// Returns [`Self::seen`] with the assumed part of each outage.

@@ -1,5 +1,7 @@
 //! Tests how a client's probes add up to outages.
 
+use std::time::Duration;
+
 use super::*;
 
 fn at(millis: u64) -> Timestamp {
@@ -38,7 +40,7 @@ fn an_outage_lasts_from_the_first_look_without_an_answer_to_the_next_with_one() 
         (300, true),
         (400, true),
     ]);
-    assert_eq!(record.outages, [(at(100), Duration::from_millis(200))]);
+    assert_eq!(record.all_outages().next(), Some(at(100)..at(300)));
     assert_eq!(record.longest(), Some(Duration::from_millis(200)));
 }
 
