@@ -90,6 +90,10 @@ impl<'d, 's> Validator<'d, 's> {
     /// Warns about a property that this emulator does not act on, and records it, because setting
     /// such a property can make the run inconclusive.
     pub(super) fn without_effect(&mut self, name: &str, span: Span, advice: &str) {
+        // Windows does not act on it either.
+        if name == "Description" {
+            return;
+        }
         let hint = format!("a run that sets it is inconclusive; {advice}");
         let message = format!("this version does not act on `{name}`");
         let warning = Diagnostic::warning(Rule::NoEffect, span, message);
