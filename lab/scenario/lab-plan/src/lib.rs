@@ -358,7 +358,7 @@ impl Plan {
         own.map_or(Cow::Borrowed(&self.model), Cow::Owned)
     }
 
-    /// Updates the settings that can change at run time: the witness, network roles, added spare
+    /// Updates the settings that can change at run time: the witness, networks, added spare
     /// servers, and the longest detection time.
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
@@ -367,7 +367,10 @@ impl Plan {
         self.defaults.quorum_arbitration_time_max = now.quorum_arbitration_time_max;
         self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
         for (id, network) in &mut settings.networks {
-            network.role = now.networks.get(id).map_or(network.role, |it| it.role);
+            if let Some(now) = now.networks.get(id) {
+                network.role = now.role;
+                network.name.clone_from(&now.name);
+            }
         }
         for member in &mut self.members {
             let added = member.spare.take_if(|_| now.nodes.contains_key(&member.id));

@@ -262,6 +262,12 @@ impl Session {
     /// There is no such object.
     pub fn object(&self, of: &Of) -> Result<Object, Unfit> {
         let names = &self.world.plan.names;
+        // The cluster may have renamed a network of the lab.
+        let network_named = |name: &String| {
+            let mut present = self.world.plan.settings.networks.iter();
+            let present = present.find(|it| it.1.name == *name).map(|it| *it.0);
+            present.or_else(|| names.network(name))
+        };
         let found = match of {
             Of::Cluster => Some(Object::Cluster),
             Of::Node(node) => names.node(node).map(|node| Object::Node { node }),
@@ -274,11 +280,11 @@ impl Session {
                 label: label.clone(),
             }),
             Of::Network(network) => {
-                let network = names.network(network);
+                let network = network_named(network);
                 network.map(|network| Object::Network { network })
             }
             Of::Interface(node, network) => {
-                let both = names.node(node).zip(names.network(network));
+                let both = names.node(node).zip(network_named(network));
                 both.map(|(node, network)| Object::Interface { node, network })
             }
         };
