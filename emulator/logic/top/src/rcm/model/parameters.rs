@@ -69,7 +69,10 @@ fn read_hosted(hive: &Hive, key: &str, type_name: &str) -> Hosted {
         _ => key,
     };
     for (name, value) in &mut hosted.values {
-        match hive.value(source, name) {
+        // A guest that an administrator has created gets its volume as a property of its own.
+        let created = || hive.value(&format!("{key}\\Properties"), name);
+        let own = hive.value(source, name);
+        match own.or_else(|| (name == Hosted::VOLUME).then(created).flatten()) {
             Some(Value::Text(text)) => value.clone_from(text),
             Some(Value::Dword(number)) => *value = number.to_string(),
             _ => {}
