@@ -297,6 +297,14 @@ pub fn start_with(lab: &mut dyn Backend, node: NodeId, mode: StartMode) {
     start(lab, node);
 }
 
+/// Removes the cluster database of a node whose service has ended, as an eviction does.
+pub fn clear(lab: &mut dyn Backend, node: NodeId) {
+    if let Some(machine) = machine_if(lab, node, |machine| !machine.runs) {
+        machine.evicted = true;
+        control(lab, node, MachineCommand::RemoveDatabase);
+    }
+}
+
 /// Installs this cluster database file on a newly added node and starts its service. Does nothing
 /// if the service is running.
 pub fn set_up(lab: &mut dyn Backend, node: NodeId, image: &[u8]) {

@@ -32,7 +32,8 @@ impl Session {
         Underway::begin(&mut self.world, at, commands)
     }
 
-    /// Stops the cluster service of evicted nodes, and lets them be added again.
+    /// Stops the cluster service of evicted nodes, and lets them be added again. Clearing all
+    /// servers of a stopped cluster at once destroys it: they lose its database.
     pub(super) fn clear(&mut self, nodes: &[String]) -> Result<Underway, Unfit> {
         let nodes = self.select(nodes)?;
         for &node in &nodes {
@@ -48,10 +49,19 @@ impl Session {
                 return Ok(Underway::refused(code::NODE_ALREADY_MEMBER, reason));
             }
         }
+        let destroys = self
+            .world
+            .plan
+            .all()
+            .iter()
+            .all(|it| nodes.contains(&it) && self.world.run_state(it) == RunState::Stopped);
         let waits = nodes.into_iter().map(|node| {
             let wait = ServiceWait::end(&self.world, node);
             self.uncleared.remove(node);
             machines::stop(&mut self.world, node);
+            if destroys {
+                machines::clear(&mut self.world, node);
+            }
             wait
         });
         Ok(Underway::of_services(waits.collect()))
